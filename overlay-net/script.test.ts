@@ -5,6 +5,8 @@ test.each([
   [word.address("10.0.1.3"), "10.0.1.3"],
   [word.subnet("10.0.0.0/8"), "10.0.0.0/8"],
   [word.subnet("10.0.1.3"), "10.0.1.3"],
+  [word.address6("fd00::3"), "fd00::3"],
+  [word.subnet6("fd00::/64"), "fd00::/64"],
   [word.mac("02:42:0a:00:01:03"), "02:42:0a:00:01:03"],
   [word.link("skg0123456789ab"), "skg0123456789ab"],
   [word.path("/var/lib/skein/données/netns/1a"), "/var/lib/skein/données/netns/1a"],
@@ -32,6 +34,8 @@ const more = [
 
 test.each(more)("a right value followed by %j is a wrong one", (end) => {
   expect(() => word.address(`10.0.1.3${end}`)).toThrow("is not an IPv4 address");
+  expect(() => word.address6(`fd00::3${end}`)).toThrow("is not an IPv6 address");
+  expect(() => word.subnet6(`fd00::/64${end}`)).toThrow("is not an IPv6 address or subnet");
   expect(() => word.machine(`10.0.1.3${end}`)).toThrow("is not an IPv4 address");
   expect(() => word.subnet(`10.0.1.0/24${end}`)).toThrow("is not an IPv4 address or subnet");
   expect(() => word.mac(`02:42:0a:00:01:03${end}`)).toThrow("is not a MAC address");

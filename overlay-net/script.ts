@@ -1,5 +1,5 @@
 import { invalid } from "../base/error.ts";
-import { isIpv4, isIpv4Block, isMachineAddress } from "../model/ip-address.ts";
+import { isIpv4, isIpv4Block, isIpv6, isIpv6Block, isMachineAddress } from "../model/ip-address.ts";
 
 /**
  * Text for nft, `ip -batch` and `bridge -batch`. It consists only of literals in this program and of values that a function of `word` has
@@ -24,6 +24,8 @@ export const word = {
   machine: (text: string): Script => checked(text, isMachineAddress(text), "an IPv4 address that a machine can have"),
   /** One address, or a subnet. */
   subnet: (text: string): Script => checked(text, isIpv4Block(text), "an IPv4 address or subnet"),
+  address6: (text: string): Script => checked(text, isIpv6(text), "an IPv6 address"),
+  subnet6: (text: string): Script => checked(text, isIpv6Block(text), "an IPv6 address or subnet"),
   mac: (text: string): Script => checked(text, /^[\da-f]{2}(?::[\da-f]{2}){5}$/.test(text), "a MAC address"),
   link: (text: string): Script => checked(text, /^[\w.-]{1,15}$/.test(text), "the name of an interface"),
   id: (text: string): Script => checked(text, /^[\w-]+$/.test(text), "an id"),

@@ -1,4 +1,6 @@
-import { parseAddress, parseInterface } from "../ipv4.ts";
+import { familyOf, type IpFamily } from "../../model/ip-address.ts";
+import { bareAddress } from "../ipv4.ts";
+import { addressBytes, kernelFamily, prefixOf } from "./address.ts";
 import {
   type Attribute,
   bigEndian16,
@@ -27,7 +29,8 @@ export type KernelChange =
   /** Turns off learning for a port of a bridge, and makes the bridge answer neighbour requests itself. */
   | { readonly do: "suppressPort"; readonly link: string }
   | { readonly do: "deleteLink"; readonly link: string }
-  | { readonly do: "addAddress"; readonly link: string; readonly address: string }
+  | { readonly do: "setMtu"; readonly link: string; readonly mtu: number }
+  | { readonly do: "addAddress" | "deleteAddress"; readonly link: string; readonly address: string }
   | ({ readonly do: "replaceRoute" | "deleteRoute" } & Route)
   | { readonly do: "addBlackhole" | "deleteBlackhole"; readonly to: string }
   | ({ readonly do: "addRule" | "deleteRule" } & MarkRule)
@@ -59,7 +62,7 @@ interface NewVxlan {
 }
 
 interface Route {
-  /** A subnet such as "10.0.1.0/24", or "default". */
+  /** A subnet such as "10.0.1.0/24", or "default", which has the family of `via`, else IPv4. */
   readonly to: string;
   readonly link: string;
   /** The next hop, which is taken to be on the link whatever its addresses are. */
@@ -72,6 +75,8 @@ export interface MarkRule {
   readonly priority: number;
   readonly mark: number;
   readonly mask: number;
+  /** IPv4 if absent. */
+  readonly family?: IpFamily;
   readonly table: number;
 }
 
@@ -86,7 +91,7 @@ const acknowledge = 0x4;
 const replace = 0x100;
 const exclusive = 0x200;
 const create = 0x400;
-const addressFamily = { any: 0, inet: 2, bridge: 7 } as const;
+const addressFamily = { any: 0, bridge: 7 } as const;
 const isUp = 1;
 const permanent = 0x80;
 /** An entry that neither ages nor is learnt: NUD_NOARP and NUD_REACHABLE. */
@@ -131,6 +136,7 @@ const types = {
   deleteLink: 17,
   setLink: 19,
   newAddress: 20,
+  deleteAddress: 21,
   newRoute: 24,
   deleteRoute: 25,
   newNeighbour: 28,
@@ -171,23 +177,13 @@ function parts(change: KernelChange, numbers: Numbers): Parts {
         start: linkStart(),
         attributes: [[linkAttribute.name, text(change.link)]],
       };
-    case "addAddress": {
-      const { prefix } = parseInterface(change.address);
-      const value = addressBytes(change.address.split("/", 1)[0] ?? "");
-      const start = concatenated([
-        Uint8Array.of(addressFamily.inet, prefix, 0, 0),
-        word32(numbers.indexOf(change.link)),
-      ]);
-      return {
-        type: types.newAddress,
-        flags: create | replace,
-        start,
-        attributes: [
-          [1, value],
-          [2, value],
-        ],
-      };
+    case "setMtu": {
+      const start = linkStart({ index: numbers.indexOf(change.link) });
+      return { type: types.setLink, flags: 0, start, attributes: [[linkAttribute.mtu, word32(change.mtu)]] };
     }
+    case "addAddress":
+    case "deleteAddress":
+      return linkAddress(change, numbers);
     case "replaceRoute":
     case "deleteRoute":
     case "addBlackhole":
@@ -213,7 +209,7 @@ const linkAttribute = {
 } as const;
 const portAttribute = { learning: 8, suppressNeighbours: 32 } as const;
 const bridgeAttribute = { forwardDelay: 1, ageingTime: 4, multicastSnooping: 23 } as const;
-const vxlanAttribute = { id: 1, local: 4, learning: 7, port: 15 } as const;
+const vxlanAttribute = { id: 1, local: 4, learning: 7, port: 15, local6: 17 } as const;
 
 function linkStart({ family = addressFamily.any, index = 0, up = false }: LinkStart = {}): Uint8Array {
   const bytes = new Uint8Array(16);
@@ -250,7 +246,7 @@ function newLink(change: NewLink, numbers: Numbers): readonly Attribute[] {
   }
   const data: Attribute[] = [
     [vxlanAttribute.id, word32(change.vni)],
-    [vxlanAttribute.local, addressBytes(change.local)],
+    [familyOf(change.local) === 6 ? vxlanAttribute.local6 : vxlanAttribute.local, addressBytes(change.local)],
     [vxlanAttribute.learning, byte(0)],
     [vxlanAttribute.port, bigEndian16(change.port)],
   ];
@@ -280,6 +276,24 @@ function flat(attribute: Attribute): Uint8Array {
   return messageOf({ type: 0, flags: 0, sequence: 0 }, new Uint8Array(), [attribute]).subarray(16);
 }
 
+/** Without duplicate address detection, an IPv6 address can be used at once. */
+const noDad = 2;
+
+function linkAddress(change: Extract<KernelChange, { readonly do: `${string}Address` }>, numbers: Numbers): Parts {
+  const family = familyOf(change.address);
+  const value = addressBytes(bareAddress(change.address));
+  const head = Uint8Array.of(kernelFamily[family], prefixOf(change.address), family === 6 ? noDad : 0, 0);
+  return {
+    type: change.do === "addAddress" ? types.newAddress : types.deleteAddress,
+    flags: change.do === "addAddress" ? create | replace : 0,
+    start: concatenated([head, word32(numbers.indexOf(change.link))]),
+    attributes: [
+      [1, value],
+      [2, value],
+    ],
+  };
+}
+
 const mainTable = 254;
 const routeType = { unicast: 1, blackhole: 6 } as const;
 const byAdministrator = 3;
@@ -291,7 +305,7 @@ const routeAttribute = { to: 1, link: 4, via: 5, table: 15 } as const;
 type OfRoute = Extract<KernelChange, { readonly do: `${"replace" | "delete"}Route` | `${"add" | "delete"}Blackhole` }>;
 
 function route(change: OfRoute, numbers: Numbers): Parts {
-  const { prefix, base } = change.to === "default" ? { prefix: 0, base: "0.0.0.0" } : destination(change.to);
+  const prefix = change.to === "default" ? 0 : prefixOf(change.to);
   const isGone = change.do === "deleteRoute" || change.do === "deleteBlackhole";
   const way: Partial<Route> = "link" in change ? change : {};
   const { table = mainTable, via, link } = way;
@@ -300,7 +314,7 @@ function route(change: OfRoute, numbers: Numbers): Parts {
   const bytes = new Uint8Array(12);
   const type = isBlackhole ? routeType.blackhole : routeType.unicast;
   bytes.set([
-    addressFamily.inet,
+    kernelFamily[familyOf(via ?? change.to)],
     prefix,
     0,
     0,
@@ -315,7 +329,7 @@ function route(change: OfRoute, numbers: Numbers): Parts {
     flags: isGone ? 0 : create | replace,
     start: bytes,
     attributes: [
-      ...(prefix === 0 ? [] : [[routeAttribute.to, addressBytes(base)] as const]),
+      ...(prefix === 0 ? [] : [[routeAttribute.to, addressBytes(bareAddress(change.to))] as const]),
       ...(link === undefined ? [] : [[routeAttribute.link, word32(numbers.indexOf(link))] as const]),
       ...(via === undefined ? [] : [[routeAttribute.via, addressBytes(via)] as const]),
       [routeAttribute.table, word32(table)],
@@ -323,18 +337,13 @@ function route(change: OfRoute, numbers: Numbers): Parts {
   };
 }
 
-function destination(to: string): { readonly prefix: number; readonly base: string } {
-  const whole = to.includes("/") ? to : `${to}/32`;
-  return { prefix: parseInterface(whole).prefix, base: whole.split("/", 1)[0] ?? "" };
-}
-
 const ruleAttribute = { priority: 6, mark: 10, table: 15, mask: 16, protocol: 21 } as const;
 /** The kernel's own, because systemd-networkd removes other programs' rules when it starts. */
 const ofKernel = 2;
 
-function rule({ do: action, priority, mark, mask, table }: MarkRule & { readonly do: string }): Parts {
+function rule({ do: action, priority, mark, mask, table, family = 4 }: MarkRule & { readonly do: string }): Parts {
   const bytes = new Uint8Array(12);
-  bytes.set([addressFamily.inet, 0, 0, 0, table < 256 ? table : 0, 0, 0, 1]);
+  bytes.set([kernelFamily[family], 0, 0, 0, table < 256 ? table : 0, 0, 0, 1]);
   return {
     type: action === "addRule" ? types.newRule : types.deleteRule,
     flags: action === "addRule" ? create | exclusive : 0,
@@ -359,7 +368,7 @@ function neighbour(change: OfNeighbour, numbers: Numbers): Parts {
   const isFrame = change.do.endsWith("Tunnel") || change.do.endsWith("Forwarding");
   const bytes = new Uint8Array(12);
   const view = viewOf(bytes);
-  bytes[0] = isFrame ? addressFamily.bridge : addressFamily.inet;
+  bytes[0] = "address" in change ? kernelFamily[familyOf(change.address)] : addressFamily.bridge;
   view.setInt32(4, numbers.indexOf(change.link), true);
   view.setUint16(8, isFrame ? fixed : permanent, true);
   bytes[10] = isFrame ? (change.do.endsWith("Tunnel") ? ofItself : ofMaster) : 0;
@@ -373,11 +382,6 @@ function neighbour(change: OfNeighbour, numbers: Numbers): Parts {
       ...("mac" in change ? [[2, macBytes(change.mac)] as const] : []),
     ],
   };
-}
-
-function addressBytes(address: string): Uint8Array {
-  const number = parseAddress(address);
-  return Uint8Array.of(number >>> 24, (number >>> 16) & 255, (number >>> 8) & 255, number & 255);
 }
 
 function macBytes(mac: string): Uint8Array {

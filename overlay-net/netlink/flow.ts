@@ -1,5 +1,6 @@
-import { formatAddress } from "../ipv4.ts";
+import { familyOf, type IpFamily } from "../../model/ip-address.ts";
 import type { UdpFlow } from "../udp-flow.ts";
+import { addressIn, kernelFamily } from "./address.ts";
 import { attributesIn, messageOf, viewOf } from "./wire.ts";
 
 /** A UDP conversation that connection tracking knows, with what identifies it to the kernel. */
@@ -10,12 +11,13 @@ export interface TrackedFlow extends UdpFlow {
 const [list, remove, statistics] = [0x101, 0x102, 0x105];
 const nested = 0x8000;
 const udp = 17;
-const inet = Uint8Array.of(2, 0, 0, 0);
+const startOf = (family: IpFamily): Uint8Array => Uint8Array.of(kernelFamily[family], 0, 0, 0);
+const inet = startOf(4);
 const attribute = { original: 1, reply: 2 } as const;
 
-/** The request for the list of all tracked connections over IPv4. */
-export function flowsRequest(sequence: number): Uint8Array {
-  return messageOf({ type: list, flags: 0x301, sequence }, inet, []);
+/** The request for the list of all tracked connections of one family. */
+export function flowsRequest(family: IpFamily, sequence: number): Uint8Array {
+  return messageOf({ type: list, flags: 0x301, sequence }, startOf(family), []);
 }
 
 /** The request for the number of tracked connections in the namespace. Acknowledged, because the answer looks like the first part of several. */
@@ -29,8 +31,10 @@ export function flowCountOf(body: Uint8Array): number {
 }
 
 /** The message that makes the kernel forget the flow. */
-export function forgetRequest({ identity }: TrackedFlow, sequence: number): Uint8Array {
-  return messageOf({ type: remove, flags: 0x5, sequence }, inet, [[attribute.original | nested, identity]]);
+export function forgetRequest({ identity, address }: TrackedFlow, sequence: number): Uint8Array {
+  return messageOf({ type: remove, flags: 0x5, sequence }, startOf(familyOf(address)), [
+    [attribute.original | nested, identity],
+  ]);
 }
 
 /** Undefined for a connection that is not over UDP. */
@@ -55,16 +59,12 @@ function endsOf(tuple: Uint8Array) {
   const addresses = attributesIn(parts.get(1) ?? new Uint8Array());
   const ports = attributesIn(parts.get(2) ?? new Uint8Array());
   return {
-    from: address(addresses.get(1)),
-    to: address(addresses.get(2)),
+    from: addressIn(addresses.get(1) ?? addresses.get(3)) ?? "",
+    to: addressIn(addresses.get(2) ?? addresses.get(4)) ?? "",
     protocol: ports.get(1)?.[0],
     fromPort: port(ports.get(2)),
     toPort: port(ports.get(3)),
   } as const;
-}
-
-function address(bytes: Uint8Array | undefined): string {
-  return bytes?.length === 4 ? formatAddress(viewOf(bytes).getUint32(0)) : "";
 }
 
 function port(bytes: Uint8Array | undefined): number {

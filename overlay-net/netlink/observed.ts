@@ -1,4 +1,5 @@
-import { formatAddress } from "../ipv4.ts";
+import type { IpFamily } from "../../model/ip-address.ts";
+import { addressIn, kernelFamily } from "./address.ts";
 import { attributesIn, messageOf, number32In, text, textIn, viewOf } from "./wire.ts";
 
 /** An interface as the kernel lists it. */
@@ -43,16 +44,16 @@ export interface NeighbourRow {
 }
 
 const dump = 0x301;
-const [inet, bridge] = [2, 7];
+const [bothFamilies, bridge] = [0, 7];
 
 /** The requests for lists. The kernel answers with many messages. */
 export const lists = {
   links: (sequence: number): Uint8Array => messageOf({ type: 18, flags: dump, sequence }, new Uint8Array(16), []),
   link: (name: string, sequence: number): Uint8Array =>
     messageOf({ type: 18, flags: 1, sequence }, new Uint8Array(16), [[3, text(name)]]),
-  routes: (sequence: number): Uint8Array => listOf(26, inet, sequence),
-  rules: (sequence: number): Uint8Array => listOf(34, inet, sequence),
-  neighbours: (sequence: number): Uint8Array => listOf(30, inet, sequence),
+  routes: (family: IpFamily, sequence: number): Uint8Array => listOf(26, kernelFamily[family], sequence),
+  rules: (family: IpFamily, sequence: number): Uint8Array => listOf(34, kernelFamily[family], sequence),
+  neighbours: (sequence: number): Uint8Array => listOf(30, bothFamilies, sequence),
   forwarding: (sequence: number): Uint8Array => listOf(30, bridge, sequence),
 } as const;
 
@@ -79,7 +80,7 @@ export function linkOf(body: Uint8Array): Link {
     ...(kind === "vxlan" && {
       vxlan: {
         vni: number32In(data.get(1)) ?? 0,
-        local: addressIn(data.get(4)) ?? "",
+        local: addressIn(data.get(4) ?? data.get(17)) ?? "",
         port: port === undefined ? 0 : viewOf(port).getUint16(0),
       },
     }),
@@ -115,10 +116,6 @@ export function neighbourOf(body: Uint8Array): NeighbourRow {
     isStatic: (state & 0x40) !== 0,
     isOfMaster: attributes.has(9),
   };
-}
-
-function addressIn(bytes: Uint8Array | undefined): string | undefined {
-  return bytes?.length === 4 ? formatAddress(viewOf(bytes).getUint32(0)) : undefined;
 }
 
 function macIn(bytes: Uint8Array = new Uint8Array()): string {

@@ -170,3 +170,58 @@ test.runIf(isRoot)("a UDP conversation is listed with who answers it, and can be
   expect(await own.udpFlows()).toEqual([]);
   await own.forgetFlow(flow); // It has ended already.
 });
+
+test.runIf(isRoot)("tunnels, addresses, routes, rules and neighbours of IPv6, there and gone again", async () => {
+  const link = "vx0";
+  const vxlan = { vni: 4_097, local: "fd99::1", port: 4_789 };
+  const rule = { priority: 5_077, mark: 1, mask: 1, table: 5_077, family: 6 } as const;
+  await host.change([
+    { do: "addVxlan", link, mtu: 1_430, ...vxlan },
+    { do: "up", link: "lo" },
+    { do: "up", link },
+    { do: "setMtu", link, mtu: 8_930 },
+    { do: "addAddress", link, address: "fd00:1::1/128" },
+    { do: "replaceTunnel", link, mac, to: "fd99::2" },
+    { do: "replaceNeighbour", link, address: "fd00:2::1", mac },
+    { do: "replaceRoute", to: "fd00:2::/64", via: "fd00:2::1", link },
+    { do: "replaceRoute", to: "default", via: "fd00::", link, table: 5_077 },
+    { do: "addBlackhole", to: "fd00:1::/64" },
+    { do: "addRule", ...rule },
+  ]);
+  const shown = (): string => within(names[0], "sh", "-c", "ip addr; ip -6 route; ip -6 rule; ip neigh; bridge fdb");
+  expect(shown()).toContain("fd00:1::1/128 scope global nodad");
+  expect(shown()).toContain("fd00:2::/64 via fd00:2::1 dev vx0");
+  expect(await host.links()).toContainEqual(expect.objectContaining({ mtu: 8_930, vxlan }));
+  expect(observedTable(await host.peers(), { vxlan: link })).toMatchObject({
+    neighbours: new Map([["fd00:2::1", mac]]),
+    tunnels: new Map([[mac, "fd99::2"]]),
+  });
+  expect(await host.routes(6)).toContainEqual(expect.objectContaining({ to: "default", via: "fd00::", table: 5_077 }));
+  expect(await host.routes(6)).toContainEqual(expect.objectContaining({ to: "fd00:1::/64", isBlackhole: true }));
+  expect(await host.rules(6)).toContainEqual({ priority: 5_077, mask: 1 });
+  expect(await host.rules()).not.toContainEqual({ priority: 5_077, mask: 1 });
+  await host.change([
+    { do: "deleteRule", ...rule },
+    { do: "deleteBlackhole", to: "fd00:1::/64" },
+    { do: "deleteRoute", to: "fd00:2::/64", link },
+    { do: "deleteNeighbour", link, address: "fd00:2::1" },
+    { do: "deleteTunnel", link, mac, to: "fd99::2" },
+    { do: "deleteAddress", link, address: "fd00:1::1/128" },
+  ]);
+  expect(shown()).not.toMatch(/ fd00:| fd99:|5077:\s/);
+});
+
+test.runIf(isRoot)("UDP conversations over IPv6 are listed apart, and can be forgotten", async () => {
+  await own.change([{ do: "up", link: "lo" }]);
+  within(
+    names[1],
+    "nft",
+    "table ip6 t { chain out { type nat hook output priority -100; udp dport 53 dnat to [::1]:5353; }; }",
+  );
+  within(names[1], "bash", "-c", "echo >/dev/udp/::1/53");
+  const flows = await own.udpFlows(6);
+  expect(flows).toMatchObject([{ address: "::1", port: 53, backend: "::1", backendPort: 5_353 }]);
+  expect(await own.udpFlows()).toEqual([]);
+  for (const flow of flows) await own.forgetFlow(flow);
+  expect(await own.udpFlows(6)).toEqual([]);
+});

@@ -1,4 +1,6 @@
 import { getSystemErrorName } from "node:util";
+import type { IpFamily } from "../../../model/ip-address.ts";
+import { kernelFamily } from "../../netlink/address.ts";
 import { encodeChange, type KernelChange, linksOf } from "../../netlink/change.ts";
 import {
   flowCountOf,
@@ -113,12 +115,14 @@ export class NetworkStack {
     return (await this.#list(lists.links)).map(linkOf);
   }
 
-  async routes(): Promise<readonly RouteRow[]> {
-    return (await this.#list(lists.routes)).map(routeOf);
+  async routes(family: IpFamily = 4): Promise<readonly RouteRow[]> {
+    const rows = await this.#list((sequence) => lists.routes(family, sequence));
+    // A kernel without IPv6 answers with the routes of all other families.
+    return rows.filter((body) => body[0] === kernelFamily[family]).map(routeOf);
   }
 
-  async rules(): Promise<readonly RuleRow[]> {
-    return (await this.#list(lists.rules)).map(ruleOf);
+  async rules(family: IpFamily = 4): Promise<readonly RuleRow[]> {
+    return (await this.#list((sequence) => lists.rules(family, sequence))).map(ruleOf);
   }
 
   async neighbours(): Promise<readonly NeighbourRow[]> {
@@ -145,12 +149,13 @@ export class NetworkStack {
     });
   }
 
-  async udpFlows(): Promise<readonly TrackedFlow[]> {
+  async udpFlows(family: IpFamily = 4): Promise<readonly TrackedFlow[]> {
     const socket = this.#rulesSocket();
     return ruleQueue.run(async () => {
       // For the list the kernel looks at the connections of all namespaces, and most of ours have none.
       const [count = new Uint8Array()] = await this.#answersTo(socket, flowCountRequest);
-      const rows = flowCountOf(count) === 0 ? [] : await this.#answersTo(socket, flowsRequest, { isList: true });
+      if (flowCountOf(count) === 0) return [];
+      const rows = await this.#answersTo(socket, (sequence) => flowsRequest(family, sequence), { isList: true });
       return rows.flatMap((body) => flowOf(body) ?? []);
     });
   }

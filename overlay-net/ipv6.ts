@@ -1,0 +1,52 @@
+import { invalid } from "../base/error.ts";
+import { ipv6Groups, ipv6Text, isIpv6, isIpv6Block } from "../model/ip-address.ts";
+
+/** An IPv6 subnet. Addresses are unsigned 128-bit numbers, so that plain arithmetic works on them. */
+export interface Subnet6 {
+  /** The lowest address; host bits are zero. */
+  readonly base: bigint;
+  readonly prefix: number;
+}
+
+/** Parses "fd00:1::/64". Refuses host bits, as `parseSubnet` does. */
+export function parseSubnet6(text: string): Subnet6 {
+  const subnet = parseInterface6(text);
+  if (subnet.base !== parseAddress6(text.slice(0, text.indexOf("/")))) {
+    throw invalid(`subnet "${text}" has host bits set: did you mean ${formatSubnet6(subnet)}?`);
+  }
+  return subnet;
+}
+
+/** The subnet of an interface address such as "fd00:1::5/64". */
+export function parseInterface6(text: string): Subnet6 {
+  const [address = "", length] = text.split("/");
+  if (length === undefined || !isIpv6Block(text)) throw invalid(`"${text}" is not an IPv6 subnet such as fd00:1::/64`);
+  const hostBits = 128n - BigInt(length);
+  return { base: (parseAddress6(address) >> hostBits) << hostBits, prefix: Number(length) };
+}
+
+export function formatSubnet6({ base, prefix }: Subnet6): string {
+  return `${formatAddress6(base)}/${prefix}`;
+}
+
+export function parseAddress6(text: string): bigint {
+  if (!isIpv6(text)) throw invalid(`"${text}" is not an IPv6 address such as fd00:1::3`);
+  return ipv6Groups(text).reduce((above, group) => (above << 16n) | BigInt(group), 0n);
+}
+
+/** The canonical text, so that equal addresses are equal strings. */
+export function formatAddress6(address: bigint): string {
+  return ipv6Text(Array.from({ length: 8 }, (_, at) => Number((address >> BigInt(112 - 16 * at)) & 0xffffn)));
+}
+
+export function sizeOf6({ prefix }: Subnet6): bigint {
+  return 1n << BigInt(128 - prefix);
+}
+
+export function contains6(subnet: Subnet6, address: bigint): boolean {
+  return address >= subnet.base && address < subnet.base + sizeOf6(subnet);
+}
+
+export function overlaps6(left: Subnet6, right: Subnet6): boolean {
+  return contains6(left, right.base) || contains6(right, left.base);
+}

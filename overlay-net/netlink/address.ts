@@ -1,0 +1,31 @@
+import { familyOf, type IpFamily, ipv6Text } from "../../model/ip-address.ts";
+import { formatAddress, parseAddress, parseInterface } from "../ipv4.ts";
+import { parseAddress6, parseInterface6 } from "../ipv6.ts";
+import { viewOf } from "./wire.ts";
+
+/** AF_INET and AF_INET6. */
+export const kernelFamily: Readonly<Record<IpFamily, number>> = { 4: 2, 6: 10 };
+
+/** The 4 or 16 bytes of an address. */
+export function addressBytes(address: string): Uint8Array {
+  if (familyOf(address) === 6) {
+    const number = parseAddress6(address);
+    return Uint8Array.from({ length: 16 }, (_, at) => Number((number >> BigInt(120 - 8 * at)) & 255n));
+  }
+  const number = parseAddress(address);
+  return Uint8Array.of(number >>> 24, (number >>> 16) & 255, (number >>> 8) & 255, number & 255);
+}
+
+/** The canonical text of an address of either family. */
+export function addressIn(bytes: Uint8Array | undefined): string | undefined {
+  if (bytes?.length === 4) return formatAddress(viewOf(bytes).getUint32(0));
+  if (bytes?.length !== 16) return undefined;
+  const view = viewOf(bytes);
+  return ipv6Text(Array.from({ length: 8 }, (_, at) => view.getUint16(2 * at)));
+}
+
+/** The prefix length of a subnet; all bits for a single address. */
+export function prefixOf(block: string): number {
+  if (familyOf(block) === 6) return block.includes("/") ? parseInterface6(block).prefix : 128;
+  return block.includes("/") ? parseInterface(block).prefix : 32;
+}
