@@ -9,6 +9,7 @@ import type { dispatcher } from "../../proto/rpc.ts";
 import type { Wanted } from "../assign/assigner.ts";
 import { AssignmentStream } from "./assignment-stream.ts";
 import type { ManagerAddresses } from "./manager-addresses.ts";
+import { Questions } from "./questions.ts";
 
 export type SessionCall = grpc.ServerDuplexStream<
   ReturnType<typeof dispatcher.session.requestDeserialize>,
@@ -40,6 +41,7 @@ export interface SessionPort {
 /** The stream between the leader and one worker: reports and heartbeats arrive, assignments are sent. Decisions are made elsewhere. */
 export class Session {
   readonly node: NodeId;
+  readonly questions = new Questions((question) => this.send({ question }));
   readonly #call: SessionCall;
   readonly #port: SessionPort;
   #stream = new AssignmentStream();
@@ -60,6 +62,7 @@ export class Session {
     const over = (): void => {
       if (this.#ended) return;
       this.#ended = true;
+      this.questions.close();
       onEnd(this);
     };
     call.on("data", (message: WorkerMessage) => {
@@ -106,7 +109,7 @@ export class Session {
 
   #receive(message: WorkerMessage): void {
     if (this.#ended) return;
-    const { hello, heartbeat, describe, reports, unable, restarting } = message;
+    const { hello, heartbeat, describe, reports, unable, restarting, reply } = message;
     const isAnswered = hello != null || heartbeat != null;
     if (isAnswered) this.#periodMs = this.#port.heartbeatMs();
     // The period that the worker was told, or is about to be told. Reports are not answered with a period, so they do not change it.
@@ -115,6 +118,7 @@ export class Session {
     else if (!this.#welcomed) this.end(new SkeinError("BAD_REQUEST", { reason: "the first message must be hello" }));
     else if (describe != null) this.#observe(this.#nodeStatus({ description: describe.description ?? undefined }));
     else if (reports != null) this.#reports(reports);
+    else if (reply != null) this.questions.take(reply);
     else if (unable != null) this.#observe(this.#without("down", reportedText(unable.reason ?? "")));
     else if (restarting != null) this.#observe(this.#without("unknown", "skeind restarts"));
     else this.send({ heartbeat: { heartbeatMs: this.#periodMs, spreadMs: this.#port.spreadMs() } });
@@ -131,6 +135,7 @@ export class Session {
     this.#observe(this.#nodeStatus({ description, dataPathAddress, address, unable: hello.unable ?? "" }));
     const spreadMs = this.#port.spreadMs();
     this.send({ welcome: { nodeId: this.node, heartbeatMs: this.#periodMs, spreadMs } });
+    this.questions.open(hello.topics ?? []);
     this.update();
   }
 

@@ -51,6 +51,11 @@ export function attachmentDocument(json: Uint8Array): unknown {
   return documentOf(json, "a request for a place on networks", limits.attachmentBytesMax);
 }
 
+/** A node's reply to a question of the leader's, parsed from JSON. Throws BAD_REQUEST. */
+export function replyDocument(json: Uint8Array): unknown {
+  return documentOf(json, "a node's reply");
+}
+
 /** The timestamp of a log line, as engines write it. Clients print it before the line, so anything else becomes "". */
 export function reportedTime(text: string): string {
   return /^[\d:.TZ+-]{0,40}$/.test(text) ? text : "";

@@ -1742,8 +1742,11 @@ export namespace skein {
             /** WorkerMessage restarting. */
             restarting?: (skein.v1.Restarting.$Properties|null);
 
+            /** WorkerMessage reply. */
+            reply?: (skein.v1.Reply.$Properties|null);
+
             /** WorkerMessage kind. */
-            kind?: ("hello"|"heartbeat"|"reports"|"describe"|"unable"|"restarting");
+            kind?: ("hello"|"heartbeat"|"reports"|"describe"|"unable"|"restarting"|"reply");
 
             /**
              * Creates a new WorkerMessage instance using the specified properties.
@@ -1802,8 +1805,11 @@ export namespace skein {
                 /** WorkerMessage restarting */
                 restarting?: (skein.v1.Restarting.$Properties|null);
 
+                /** WorkerMessage reply */
+                reply?: (skein.v1.Reply.$Properties|null);
+
                 /** WorkerMessage kind */
-                kind?: ("hello"|"heartbeat"|"reports"|"describe"|"unable"|"restarting");
+                kind?: ("hello"|"heartbeat"|"reports"|"describe"|"unable"|"restarting"|"reply");
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -1817,9 +1823,10 @@ export namespace skein {
               describe?: skein.v1.Describe.$Shape|null;
               unable?: skein.v1.Unable.$Shape|null;
               restarting?: skein.v1.Restarting.$Shape|null;
+              reply?: skein.v1.Reply.$Shape|null;
               $unknowns?: Uint8Array[];
             } & (
-              ({ kind?: undefined; hello?: null; heartbeat?: null; reports?: null; describe?: null; unable?: null; restarting?: null }|{ kind?: "hello"; hello: skein.v1.Hello.$Shape; heartbeat?: null; reports?: null; describe?: null; unable?: null; restarting?: null }|{ kind?: "heartbeat"; hello?: null; heartbeat: skein.v1.Heartbeat.$Shape; reports?: null; describe?: null; unable?: null; restarting?: null }|{ kind?: "reports"; hello?: null; heartbeat?: null; reports: skein.v1.Reports.$Shape; describe?: null; unable?: null; restarting?: null }|{ kind?: "describe"; hello?: null; heartbeat?: null; reports?: null; describe: skein.v1.Describe.$Shape; unable?: null; restarting?: null }|{ kind?: "unable"; hello?: null; heartbeat?: null; reports?: null; describe?: null; unable: skein.v1.Unable.$Shape; restarting?: null }|{ kind?: "restarting"; hello?: null; heartbeat?: null; reports?: null; describe?: null; unable?: null; restarting: skein.v1.Restarting.$Shape })
+              ({ kind?: undefined; hello?: null; heartbeat?: null; reports?: null; describe?: null; unable?: null; restarting?: null; reply?: null }|{ kind?: "hello"; hello: skein.v1.Hello.$Shape; heartbeat?: null; reports?: null; describe?: null; unable?: null; restarting?: null; reply?: null }|{ kind?: "heartbeat"; hello?: null; heartbeat: skein.v1.Heartbeat.$Shape; reports?: null; describe?: null; unable?: null; restarting?: null; reply?: null }|{ kind?: "reports"; hello?: null; heartbeat?: null; reports: skein.v1.Reports.$Shape; describe?: null; unable?: null; restarting?: null; reply?: null }|{ kind?: "describe"; hello?: null; heartbeat?: null; reports?: null; describe: skein.v1.Describe.$Shape; unable?: null; restarting?: null; reply?: null }|{ kind?: "unable"; hello?: null; heartbeat?: null; reports?: null; describe?: null; unable: skein.v1.Unable.$Shape; restarting?: null; reply?: null }|{ kind?: "restarting"; hello?: null; heartbeat?: null; reports?: null; describe?: null; unable?: null; restarting: skein.v1.Restarting.$Shape; reply?: null }|{ kind?: "reply"; hello?: null; heartbeat?: null; reports?: null; describe?: null; unable?: null; restarting?: null; reply: skein.v1.Reply.$Shape })
             );
         }
 
@@ -1853,6 +1860,9 @@ export namespace skein {
 
             /** Hello unable. */
             unable: string;
+
+            /** Hello topics. */
+            topics: string[];
 
             /**
              * Creates a new Hello instance using the specified properties.
@@ -1904,6 +1914,9 @@ export namespace skein {
 
                 /** Hello unable */
                 unable?: (string|null);
+
+                /** Hello topics */
+                topics?: (string[]|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -2388,8 +2401,11 @@ export namespace skein {
             /** ManagerMessage tunnelRequest. */
             tunnelRequest?: (skein.v1.TunnelRequest.$Properties|null);
 
+            /** ManagerMessage question. */
+            question?: (skein.v1.Question.$Properties|null);
+
             /** ManagerMessage kind. */
-            kind?: ("welcome"|"heartbeat"|"assignments"|"reportsTaken"|"logRequest"|"logCancel"|"managers"|"tunnelRequest");
+            kind?: ("welcome"|"heartbeat"|"assignments"|"reportsTaken"|"logRequest"|"logCancel"|"managers"|"tunnelRequest"|"question");
 
             /**
              * Creates a new ManagerMessage instance using the specified properties.
@@ -2454,8 +2470,11 @@ export namespace skein {
                 /** ManagerMessage tunnelRequest */
                 tunnelRequest?: (skein.v1.TunnelRequest.$Properties|null);
 
+                /** ManagerMessage question */
+                question?: (skein.v1.Question.$Properties|null);
+
                 /** ManagerMessage kind */
-                kind?: ("welcome"|"heartbeat"|"assignments"|"reportsTaken"|"logRequest"|"logCancel"|"managers"|"tunnelRequest");
+                kind?: ("welcome"|"heartbeat"|"assignments"|"reportsTaken"|"logRequest"|"logCancel"|"managers"|"tunnelRequest"|"question");
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -2471,9 +2490,10 @@ export namespace skein {
               logCancel?: skein.v1.LogCancel.$Shape|null;
               managers?: skein.v1.ManagerList.$Shape|null;
               tunnelRequest?: skein.v1.TunnelRequest.$Shape|null;
+              question?: skein.v1.Question.$Shape|null;
               $unknowns?: Uint8Array[];
             } & (
-              ({ kind?: undefined; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null }|{ kind?: "welcome"; welcome: skein.v1.Welcome.$Shape; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null }|{ kind?: "heartbeat"; welcome?: null; heartbeat: skein.v1.HeartbeatReply.$Shape; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null }|{ kind?: "assignments"; welcome?: null; heartbeat?: null; assignments: skein.v1.AssignmentSet.$Shape; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null }|{ kind?: "reportsTaken"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken: skein.v1.ReportsTaken.$Shape; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null }|{ kind?: "logRequest"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest: skein.v1.LogRequest.$Shape; logCancel?: null; managers?: null; tunnelRequest?: null }|{ kind?: "logCancel"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel: skein.v1.LogCancel.$Shape; managers?: null; tunnelRequest?: null }|{ kind?: "managers"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers: skein.v1.ManagerList.$Shape; tunnelRequest?: null }|{ kind?: "tunnelRequest"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest: skein.v1.TunnelRequest.$Shape })
+              ({ kind?: undefined; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null }|{ kind?: "welcome"; welcome: skein.v1.Welcome.$Shape; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null }|{ kind?: "heartbeat"; welcome?: null; heartbeat: skein.v1.HeartbeatReply.$Shape; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null }|{ kind?: "assignments"; welcome?: null; heartbeat?: null; assignments: skein.v1.AssignmentSet.$Shape; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null }|{ kind?: "reportsTaken"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken: skein.v1.ReportsTaken.$Shape; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null }|{ kind?: "logRequest"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest: skein.v1.LogRequest.$Shape; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null }|{ kind?: "logCancel"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel: skein.v1.LogCancel.$Shape; managers?: null; tunnelRequest?: null; question?: null }|{ kind?: "managers"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers: skein.v1.ManagerList.$Shape; tunnelRequest?: null; question?: null }|{ kind?: "tunnelRequest"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest: skein.v1.TunnelRequest.$Shape; question?: null }|{ kind?: "question"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question: skein.v1.Question.$Shape })
             );
         }
 
@@ -3039,6 +3059,174 @@ export namespace skein {
 
             /** Shape of a ManagerList. */
             type $Shape = skein.v1.ManagerList.$Properties;
+        }
+
+        /**
+         * Properties of a Question.
+         * @deprecated Use skein.v1.Question.$Properties instead.
+         */
+        interface IQuestion extends skein.v1.Question.$Properties {
+        }
+
+        /** Represents a Question. */
+        class Question {
+
+            /**
+             * Constructs a new Question.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: skein.v1.Question.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** Question id. */
+            id: number;
+
+            /** Question topic. */
+            topic: string;
+
+            /** Question body. */
+            body: Uint8Array;
+
+            /**
+             * Creates a new Question instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns Question instance
+             */
+            static create(properties: skein.v1.Question.$Shape): skein.v1.Question & skein.v1.Question.$Shape;
+            static create(properties?: skein.v1.Question.$Properties): skein.v1.Question;
+
+            /**
+             * Encodes the specified Question message. Does not implicitly {@link skein.v1.Question.verify|verify} messages.
+             * @param message Question message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: skein.v1.Question.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a Question message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {skein.v1.Question & skein.v1.Question.$Shape} Question
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): skein.v1.Question & skein.v1.Question.$Shape;
+
+            /**
+             * Gets the type url for Question
+             * @param [prefix] Custom type url prefix, defaults to `"type.googleapis.com"`
+             * @returns The type url
+             */
+            static getTypeUrl(prefix?: string): string;
+        }
+
+        namespace Question {
+
+            /** Properties of a Question. */
+            interface $Properties {
+
+                /** Question id */
+                id?: (number|null);
+
+                /** Question topic */
+                topic?: (string|null);
+
+                /** Question body */
+                body?: (Uint8Array|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a Question. */
+            type $Shape = skein.v1.Question.$Properties;
+        }
+
+        /**
+         * Properties of a Reply.
+         * @deprecated Use skein.v1.Reply.$Properties instead.
+         */
+        interface IReply extends skein.v1.Reply.$Properties {
+        }
+
+        /** Represents a Reply. */
+        class Reply {
+
+            /**
+             * Constructs a new Reply.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: skein.v1.Reply.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** Reply id. */
+            id: number;
+
+            /** Reply body. */
+            body: Uint8Array;
+
+            /** Reply error. */
+            error: string;
+
+            /**
+             * Creates a new Reply instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns Reply instance
+             */
+            static create(properties: skein.v1.Reply.$Shape): skein.v1.Reply & skein.v1.Reply.$Shape;
+            static create(properties?: skein.v1.Reply.$Properties): skein.v1.Reply;
+
+            /**
+             * Encodes the specified Reply message. Does not implicitly {@link skein.v1.Reply.verify|verify} messages.
+             * @param message Reply message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: skein.v1.Reply.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a Reply message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {skein.v1.Reply & skein.v1.Reply.$Shape} Reply
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): skein.v1.Reply & skein.v1.Reply.$Shape;
+
+            /**
+             * Gets the type url for Reply
+             * @param [prefix] Custom type url prefix, defaults to `"type.googleapis.com"`
+             * @returns The type url
+             */
+            static getTypeUrl(prefix?: string): string;
+        }
+
+        namespace Reply {
+
+            /** Properties of a Reply. */
+            interface $Properties {
+
+                /** Reply id */
+                id?: (number|null);
+
+                /** Reply body */
+                body?: (Uint8Array|null);
+
+                /** Reply error */
+                error?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a Reply. */
+            type $Shape = skein.v1.Reply.$Properties;
         }
 
         /**

@@ -4141,7 +4141,8 @@ export const skein = $root.skein = (() => {
              * @property {skein.v1.Describe.$Properties|null} [describe] WorkerMessage describe
              * @property {skein.v1.Unable.$Properties|null} [unable] WorkerMessage unable
              * @property {skein.v1.Restarting.$Properties|null} [restarting] WorkerMessage restarting
-             * @property {"hello"|"heartbeat"|"reports"|"describe"|"unable"|"restarting"} [kind] WorkerMessage kind
+             * @property {skein.v1.Reply.$Properties|null} [reply] WorkerMessage reply
+             * @property {"hello"|"heartbeat"|"reports"|"describe"|"unable"|"restarting"|"reply"} [kind] WorkerMessage kind
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -4162,9 +4163,10 @@ export const skein = $root.skein = (() => {
              *   describe?: skein.v1.Describe.$Shape|null;
              *   unable?: skein.v1.Unable.$Shape|null;
              *   restarting?: skein.v1.Restarting.$Shape|null;
+             *   reply?: skein.v1.Reply.$Shape|null;
              *   $unknowns?: Array.<Uint8Array>;
              * } & (
-             *   ({ kind?: undefined; hello?: null; heartbeat?: null; reports?: null; describe?: null; unable?: null; restarting?: null }|{ kind?: "hello"; hello: skein.v1.Hello.$Shape; heartbeat?: null; reports?: null; describe?: null; unable?: null; restarting?: null }|{ kind?: "heartbeat"; hello?: null; heartbeat: skein.v1.Heartbeat.$Shape; reports?: null; describe?: null; unable?: null; restarting?: null }|{ kind?: "reports"; hello?: null; heartbeat?: null; reports: skein.v1.Reports.$Shape; describe?: null; unable?: null; restarting?: null }|{ kind?: "describe"; hello?: null; heartbeat?: null; reports?: null; describe: skein.v1.Describe.$Shape; unable?: null; restarting?: null }|{ kind?: "unable"; hello?: null; heartbeat?: null; reports?: null; describe?: null; unable: skein.v1.Unable.$Shape; restarting?: null }|{ kind?: "restarting"; hello?: null; heartbeat?: null; reports?: null; describe?: null; unable?: null; restarting: skein.v1.Restarting.$Shape })
+             *   ({ kind?: undefined; hello?: null; heartbeat?: null; reports?: null; describe?: null; unable?: null; restarting?: null; reply?: null }|{ kind?: "hello"; hello: skein.v1.Hello.$Shape; heartbeat?: null; reports?: null; describe?: null; unable?: null; restarting?: null; reply?: null }|{ kind?: "heartbeat"; hello?: null; heartbeat: skein.v1.Heartbeat.$Shape; reports?: null; describe?: null; unable?: null; restarting?: null; reply?: null }|{ kind?: "reports"; hello?: null; heartbeat?: null; reports: skein.v1.Reports.$Shape; describe?: null; unable?: null; restarting?: null; reply?: null }|{ kind?: "describe"; hello?: null; heartbeat?: null; reports?: null; describe: skein.v1.Describe.$Shape; unable?: null; restarting?: null; reply?: null }|{ kind?: "unable"; hello?: null; heartbeat?: null; reports?: null; describe?: null; unable: skein.v1.Unable.$Shape; restarting?: null; reply?: null }|{ kind?: "restarting"; hello?: null; heartbeat?: null; reports?: null; describe?: null; unable?: null; restarting: skein.v1.Restarting.$Shape; reply?: null }|{ kind?: "reply"; hello?: null; heartbeat?: null; reports?: null; describe?: null; unable?: null; restarting?: null; reply: skein.v1.Reply.$Shape })
              * )} skein.v1.WorkerMessage.$Shape
              */
 
@@ -4231,17 +4233,25 @@ export const skein = $root.skein = (() => {
              */
             WorkerMessage.prototype.restarting = null;
 
+            /**
+             * WorkerMessage reply.
+             * @member {skein.v1.Reply.$Properties|null|undefined} reply
+             * @memberof skein.v1.WorkerMessage
+             * @instance
+             */
+            WorkerMessage.prototype.reply = null;
+
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
 
             /**
              * WorkerMessage kind.
-             * @member {"hello"|"heartbeat"|"reports"|"describe"|"unable"|"restarting"|undefined} kind
+             * @member {"hello"|"heartbeat"|"reports"|"describe"|"unable"|"restarting"|"reply"|undefined} kind
              * @memberof skein.v1.WorkerMessage
              * @instance
              */
             $Object.defineProperty(WorkerMessage.prototype, "kind", {
-                get: $util.oneOfGetter($oneOfFields = ["hello", "heartbeat", "reports", "describe", "unable", "restarting"]),
+                get: $util.oneOfGetter($oneOfFields = ["hello", "heartbeat", "reports", "describe", "unable", "restarting", "reply"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -4289,6 +4299,8 @@ export const skein = $root.skein = (() => {
                     $root.skein.v1.Unable.encode(message.unable, writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
                 if (message.restarting != null && $Object.hasOwnProperty.call(message, "restarting"))
                     $root.skein.v1.Restarting.encode(message.restarting, writer.uint32(/* id 6, wireType 2 =*/50).fork(), _depth + 1).ldelim();
+                if (message.reply != null && $Object.hasOwnProperty.call(message, "reply"))
+                    $root.skein.v1.Reply.encode(message.reply, writer.uint32(/* id 7, wireType 2 =*/58).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -4375,6 +4387,13 @@ export const skein = $root.skein = (() => {
                             message.kind = "restarting";
                             continue;
                         }
+                    case 7: {
+                            if (wireType !== 2)
+                                break;
+                            message.reply = $root.skein.v1.Reply.decode(reader, reader.size(), $undefined, _depth + 1, message.reply);
+                            message.kind = "reply";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -4418,6 +4437,7 @@ export const skein = $root.skein = (() => {
              * @property {string|null} [dataPathAddress] Hello dataPathAddress
              * @property {Array.<skein.v1.Shelf.$Properties>|null} [shelves] Hello shelves
              * @property {string|null} [unable] Hello unable
+             * @property {Array.<string>|null} [topics] Hello topics
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -4444,6 +4464,7 @@ export const skein = $root.skein = (() => {
              */
             const Hello = function (properties) {
                 this.shelves = [];
+                this.topics = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -4481,6 +4502,14 @@ export const skein = $root.skein = (() => {
              * @instance
              */
             Hello.prototype.unable = "";
+
+            /**
+             * Hello topics.
+             * @member {Array.<string>} topics
+             * @memberof skein.v1.Hello
+             * @instance
+             */
+            Hello.prototype.topics = $util.emptyArray;
 
             /**
              * Creates a new Hello instance using the specified properties.
@@ -4523,6 +4552,9 @@ export const skein = $root.skein = (() => {
                         $root.skein.v1.Shelf.encode(message.shelves[i], writer.uint32(/* id 3, wireType 2 =*/26).fork(), _depth + 1).ldelim();
                 if (message.unable != null && $Object.hasOwnProperty.call(message, "unable") && message.unable !== "")
                     writer.uint32(/* id 4, wireType 2 =*/34).string(message.unable);
+                if (message.topics != null && message.topics.length)
+                    for (let i = 0; i < message.topics.length; ++i)
+                        writer.uint32(/* id 5, wireType 2 =*/42).string(message.topics[i]);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -4600,6 +4632,14 @@ export const skein = $root.skein = (() => {
                                 message.unable = value;
                             else
                                 delete message.unable;
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.topics && message.topics.length))
+                                message.topics = [];
+                            message.topics.push(reader.stringVerify());
                             continue;
                         }
                     }
@@ -5640,7 +5680,8 @@ export const skein = $root.skein = (() => {
              * @property {skein.v1.LogCancel.$Properties|null} [logCancel] ManagerMessage logCancel
              * @property {skein.v1.ManagerList.$Properties|null} [managers] ManagerMessage managers
              * @property {skein.v1.TunnelRequest.$Properties|null} [tunnelRequest] ManagerMessage tunnelRequest
-             * @property {"welcome"|"heartbeat"|"assignments"|"reportsTaken"|"logRequest"|"logCancel"|"managers"|"tunnelRequest"} [kind] ManagerMessage kind
+             * @property {skein.v1.Question.$Properties|null} [question] ManagerMessage question
+             * @property {"welcome"|"heartbeat"|"assignments"|"reportsTaken"|"logRequest"|"logCancel"|"managers"|"tunnelRequest"|"question"} [kind] ManagerMessage kind
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -5663,9 +5704,10 @@ export const skein = $root.skein = (() => {
              *   logCancel?: skein.v1.LogCancel.$Shape|null;
              *   managers?: skein.v1.ManagerList.$Shape|null;
              *   tunnelRequest?: skein.v1.TunnelRequest.$Shape|null;
+             *   question?: skein.v1.Question.$Shape|null;
              *   $unknowns?: Array.<Uint8Array>;
              * } & (
-             *   ({ kind?: undefined; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null }|{ kind?: "welcome"; welcome: skein.v1.Welcome.$Shape; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null }|{ kind?: "heartbeat"; welcome?: null; heartbeat: skein.v1.HeartbeatReply.$Shape; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null }|{ kind?: "assignments"; welcome?: null; heartbeat?: null; assignments: skein.v1.AssignmentSet.$Shape; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null }|{ kind?: "reportsTaken"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken: skein.v1.ReportsTaken.$Shape; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null }|{ kind?: "logRequest"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest: skein.v1.LogRequest.$Shape; logCancel?: null; managers?: null; tunnelRequest?: null }|{ kind?: "logCancel"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel: skein.v1.LogCancel.$Shape; managers?: null; tunnelRequest?: null }|{ kind?: "managers"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers: skein.v1.ManagerList.$Shape; tunnelRequest?: null }|{ kind?: "tunnelRequest"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest: skein.v1.TunnelRequest.$Shape })
+             *   ({ kind?: undefined; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null }|{ kind?: "welcome"; welcome: skein.v1.Welcome.$Shape; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null }|{ kind?: "heartbeat"; welcome?: null; heartbeat: skein.v1.HeartbeatReply.$Shape; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null }|{ kind?: "assignments"; welcome?: null; heartbeat?: null; assignments: skein.v1.AssignmentSet.$Shape; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null }|{ kind?: "reportsTaken"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken: skein.v1.ReportsTaken.$Shape; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null }|{ kind?: "logRequest"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest: skein.v1.LogRequest.$Shape; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null }|{ kind?: "logCancel"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel: skein.v1.LogCancel.$Shape; managers?: null; tunnelRequest?: null; question?: null }|{ kind?: "managers"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers: skein.v1.ManagerList.$Shape; tunnelRequest?: null; question?: null }|{ kind?: "tunnelRequest"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest: skein.v1.TunnelRequest.$Shape; question?: null }|{ kind?: "question"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question: skein.v1.Question.$Shape })
              * )} skein.v1.ManagerMessage.$Shape
              */
 
@@ -5748,17 +5790,25 @@ export const skein = $root.skein = (() => {
              */
             ManagerMessage.prototype.tunnelRequest = null;
 
+            /**
+             * ManagerMessage question.
+             * @member {skein.v1.Question.$Properties|null|undefined} question
+             * @memberof skein.v1.ManagerMessage
+             * @instance
+             */
+            ManagerMessage.prototype.question = null;
+
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
 
             /**
              * ManagerMessage kind.
-             * @member {"welcome"|"heartbeat"|"assignments"|"reportsTaken"|"logRequest"|"logCancel"|"managers"|"tunnelRequest"|undefined} kind
+             * @member {"welcome"|"heartbeat"|"assignments"|"reportsTaken"|"logRequest"|"logCancel"|"managers"|"tunnelRequest"|"question"|undefined} kind
              * @memberof skein.v1.ManagerMessage
              * @instance
              */
             $Object.defineProperty(ManagerMessage.prototype, "kind", {
-                get: $util.oneOfGetter($oneOfFields = ["welcome", "heartbeat", "assignments", "reportsTaken", "logRequest", "logCancel", "managers", "tunnelRequest"]),
+                get: $util.oneOfGetter($oneOfFields = ["welcome", "heartbeat", "assignments", "reportsTaken", "logRequest", "logCancel", "managers", "tunnelRequest", "question"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -5810,6 +5860,8 @@ export const skein = $root.skein = (() => {
                     $root.skein.v1.ManagerList.encode(message.managers, writer.uint32(/* id 7, wireType 2 =*/58).fork(), _depth + 1).ldelim();
                 if (message.tunnelRequest != null && $Object.hasOwnProperty.call(message, "tunnelRequest"))
                     $root.skein.v1.TunnelRequest.encode(message.tunnelRequest, writer.uint32(/* id 8, wireType 2 =*/66).fork(), _depth + 1).ldelim();
+                if (message.question != null && $Object.hasOwnProperty.call(message, "question"))
+                    $root.skein.v1.Question.encode(message.question, writer.uint32(/* id 9, wireType 2 =*/74).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -5908,6 +5960,13 @@ export const skein = $root.skein = (() => {
                                 break;
                             message.tunnelRequest = $root.skein.v1.TunnelRequest.decode(reader, reader.size(), $undefined, _depth + 1, message.tunnelRequest);
                             message.kind = "tunnelRequest";
+                            continue;
+                        }
+                    case 9: {
+                            if (wireType !== 2)
+                                break;
+                            message.question = $root.skein.v1.Question.decode(reader, reader.size(), $undefined, _depth + 1, message.question);
+                            message.kind = "question";
                             continue;
                         }
                     }
@@ -7311,6 +7370,418 @@ export const skein = $root.skein = (() => {
             };
 
             return ManagerList;
+        })();
+
+        v1.Question = (function() {
+
+            /**
+             * Properties of a Question.
+             * @typedef {Object} skein.v1.Question.$Properties
+             * @property {number|null} [id] Question id
+             * @property {string|null} [topic] Question topic
+             * @property {Uint8Array|null} [body] Question body
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+
+            /**
+             * Properties of a Question.
+             * @memberof skein.v1
+             * @interface IQuestion
+             * @augments skein.v1.Question.$Properties
+             * @deprecated Use skein.v1.Question.$Properties instead.
+             */
+
+            /**
+             * Shape of a Question.
+             * @typedef {skein.v1.Question.$Properties} skein.v1.Question.$Shape
+             */
+
+            /**
+             * Constructs a new Question.
+             * @memberof skein.v1
+             * @classdesc Represents a Question.
+             * @constructor
+             * @param {skein.v1.Question.$Properties=} [properties] Properties to set
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+            const Question = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            /**
+             * Question id.
+             * @member {number} id
+             * @memberof skein.v1.Question
+             * @instance
+             */
+            Question.prototype.id = 0;
+
+            /**
+             * Question topic.
+             * @member {string} topic
+             * @memberof skein.v1.Question
+             * @instance
+             */
+            Question.prototype.topic = "";
+
+            /**
+             * Question body.
+             * @member {Uint8Array} body
+             * @memberof skein.v1.Question
+             * @instance
+             */
+            Question.prototype.body = $util.newBuffer([]);
+
+            /**
+             * Creates a new Question instance using the specified properties.
+             * @function create
+             * @memberof skein.v1.Question
+             * @static
+             * @param {skein.v1.Question.$Properties=} [properties] Properties to set
+             * @returns {skein.v1.Question} Question instance
+             * @type {{
+             *   (properties: skein.v1.Question.$Shape): skein.v1.Question & skein.v1.Question.$Shape;
+             *   (properties?: skein.v1.Question.$Properties): skein.v1.Question;
+             * }}
+             */
+            Question.create = function(properties) {
+                return new Question(properties);
+            };
+
+            /**
+             * Encodes the specified Question message. Does not implicitly {@link skein.v1.Question.verify|verify} messages.
+             * @function encode
+             * @memberof skein.v1.Question
+             * @static
+             * @param {skein.v1.Question.$Properties} message Question message or plain object to encode
+             * @param {$protobuf.Writer} [writer] Writer to encode to
+             * @returns {$protobuf.Writer} Writer
+             */
+            Question.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.id != null && $Object.hasOwnProperty.call(message, "id") && !$Object.is(message.id, 0))
+                    writer.uint32(/* id 1, wireType 1 =*/9).double(message.id);
+                if (message.topic != null && $Object.hasOwnProperty.call(message, "topic") && message.topic !== "")
+                    writer.uint32(/* id 2, wireType 2 =*/18).string(message.topic);
+                if (message.body != null && $Object.hasOwnProperty.call(message, "body") && message.body.length)
+                    writer.uint32(/* id 3, wireType 2 =*/26).bytes(message.body);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            /**
+             * Decodes a Question message from the specified reader or buffer.
+             * @function decode
+             * @memberof skein.v1.Question
+             * @static
+             * @param {$protobuf.Reader|Uint8Array} reader Reader or buffer to decode from
+             * @param {number} [length] Message length if known beforehand
+             * @returns {skein.v1.Question & skein.v1.Question.$Shape} Question
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            Question.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.skein.v1.Question();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 1)
+                                break;
+                            if (!$Object.is(value = reader.double(), 0))
+                                message.id = value;
+                            else
+                                delete message.id;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.topic = value;
+                            else
+                                delete message.topic;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.bytes()).length)
+                                message.body = value;
+                            else
+                                delete message.body;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            /**
+             * Gets the type url for Question
+             * @function getTypeUrl
+             * @memberof skein.v1.Question
+             * @static
+             * @param {string} [prefix] Custom type url prefix, defaults to `"type.googleapis.com"`
+             * @returns {string} The type url
+             */
+            Question.getTypeUrl = function(prefix) {
+                if (prefix === $undefined)
+                    prefix = "type.googleapis.com";
+                return prefix + "/skein.v1.Question";
+            };
+
+            return Question;
+        })();
+
+        v1.Reply = (function() {
+
+            /**
+             * Properties of a Reply.
+             * @typedef {Object} skein.v1.Reply.$Properties
+             * @property {number|null} [id] Reply id
+             * @property {Uint8Array|null} [body] Reply body
+             * @property {string|null} [error] Reply error
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+
+            /**
+             * Properties of a Reply.
+             * @memberof skein.v1
+             * @interface IReply
+             * @augments skein.v1.Reply.$Properties
+             * @deprecated Use skein.v1.Reply.$Properties instead.
+             */
+
+            /**
+             * Shape of a Reply.
+             * @typedef {skein.v1.Reply.$Properties} skein.v1.Reply.$Shape
+             */
+
+            /**
+             * Constructs a new Reply.
+             * @memberof skein.v1
+             * @classdesc Represents a Reply.
+             * @constructor
+             * @param {skein.v1.Reply.$Properties=} [properties] Properties to set
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+            const Reply = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            /**
+             * Reply id.
+             * @member {number} id
+             * @memberof skein.v1.Reply
+             * @instance
+             */
+            Reply.prototype.id = 0;
+
+            /**
+             * Reply body.
+             * @member {Uint8Array} body
+             * @memberof skein.v1.Reply
+             * @instance
+             */
+            Reply.prototype.body = $util.newBuffer([]);
+
+            /**
+             * Reply error.
+             * @member {string} error
+             * @memberof skein.v1.Reply
+             * @instance
+             */
+            Reply.prototype.error = "";
+
+            /**
+             * Creates a new Reply instance using the specified properties.
+             * @function create
+             * @memberof skein.v1.Reply
+             * @static
+             * @param {skein.v1.Reply.$Properties=} [properties] Properties to set
+             * @returns {skein.v1.Reply} Reply instance
+             * @type {{
+             *   (properties: skein.v1.Reply.$Shape): skein.v1.Reply & skein.v1.Reply.$Shape;
+             *   (properties?: skein.v1.Reply.$Properties): skein.v1.Reply;
+             * }}
+             */
+            Reply.create = function(properties) {
+                return new Reply(properties);
+            };
+
+            /**
+             * Encodes the specified Reply message. Does not implicitly {@link skein.v1.Reply.verify|verify} messages.
+             * @function encode
+             * @memberof skein.v1.Reply
+             * @static
+             * @param {skein.v1.Reply.$Properties} message Reply message or plain object to encode
+             * @param {$protobuf.Writer} [writer] Writer to encode to
+             * @returns {$protobuf.Writer} Writer
+             */
+            Reply.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.id != null && $Object.hasOwnProperty.call(message, "id") && !$Object.is(message.id, 0))
+                    writer.uint32(/* id 1, wireType 1 =*/9).double(message.id);
+                if (message.body != null && $Object.hasOwnProperty.call(message, "body") && message.body.length)
+                    writer.uint32(/* id 2, wireType 2 =*/18).bytes(message.body);
+                if (message.error != null && $Object.hasOwnProperty.call(message, "error") && message.error !== "")
+                    writer.uint32(/* id 3, wireType 2 =*/26).string(message.error);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            /**
+             * Decodes a Reply message from the specified reader or buffer.
+             * @function decode
+             * @memberof skein.v1.Reply
+             * @static
+             * @param {$protobuf.Reader|Uint8Array} reader Reader or buffer to decode from
+             * @param {number} [length] Message length if known beforehand
+             * @returns {skein.v1.Reply & skein.v1.Reply.$Shape} Reply
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            Reply.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.skein.v1.Reply();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 1)
+                                break;
+                            if (!$Object.is(value = reader.double(), 0))
+                                message.id = value;
+                            else
+                                delete message.id;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.bytes()).length)
+                                message.body = value;
+                            else
+                                delete message.body;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.error = value;
+                            else
+                                delete message.error;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            /**
+             * Gets the type url for Reply
+             * @function getTypeUrl
+             * @memberof skein.v1.Reply
+             * @static
+             * @param {string} [prefix] Custom type url prefix, defaults to `"type.googleapis.com"`
+             * @returns {string} The type url
+             */
+            Reply.getTypeUrl = function(prefix) {
+                if (prefix === $undefined)
+                    prefix = "type.googleapis.com";
+                return prefix + "/skein.v1.Reply";
+            };
+
+            return Reply;
         })();
 
         v1.LogRequest = (function() {

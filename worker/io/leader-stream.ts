@@ -8,9 +8,11 @@ import type { skein } from "../../proto/gen/skein.js";
 import { dispatcher } from "../../proto/rpc.ts";
 import type { AssignmentPart } from "../assignment-set.ts";
 import { partOf } from "./assignment-part.ts";
+import { replyTo, type Topics } from "./reply.ts";
 
 /** Receives the leader's messages. */
 export interface LeaderListener {
+  readonly topics: Topics;
   onWelcome(): void;
   onAssignments(part: AssignmentPart): void;
   onReportsTaken(sequence: number): void;
@@ -95,7 +97,8 @@ export class LeaderStream {
 
   /** `shelves` describes the assignments that this node already has, so that the leader need not send them. */
   hello(description: NodeDescription, dataPathAddress: string, shelves: readonly Shelf[]): void {
-    this.#send({ hello: { description: bytesOf(description), dataPathAddress, shelves: [...shelves] } });
+    const topics = Object.keys(this.#listener.topics);
+    this.#send({ hello: { description: bytesOf(description), dataPathAddress, shelves: [...shelves], topics } });
   }
 
   /** Sent instead of hello, when this node can run no tasks for now. The leader confirms it with its welcome. */
@@ -167,7 +170,9 @@ export class LeaderStream {
     else if (logRequest != null) this.#listener.onLogRequest(logRequest, this.#client);
     else if (logCancel != null) this.#listener.onLogCancel(logCancel.id ?? "");
     else if (tunnelRequest != null) this.#listener.onTunnelRequest(tunnelRequest.id ?? "", this.#client);
-    else if (managers != null) {
+    else if (message.question != null) {
+      void replyTo(message.question, this.#listener.topics).then((reply) => this.#send({ reply }));
+    } else if (managers != null) {
       this.#listener.onManagers((managers.managers ?? []).flatMap(({ address }) => (address ? [address] : [])));
     }
   }

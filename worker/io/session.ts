@@ -37,6 +37,7 @@ export interface SessionOptions {
   onStranger?(): void;
   readonly logs: Pick<LeaderListener, "onLogRequest" | "onLogCancel">;
   readonly tunnels: Pick<LeaderListener, "onTunnelRequest">;
+  readonly topics?: LeaderListener["topics"];
 }
 
 /** A stream to one manager: first an attempt, and after the manager's welcome the session itself. */
@@ -221,10 +222,11 @@ export class Session {
   }
 
   #listener(attempt: () => Attempt, reader: AssignmentReader): LeaderListener {
-    const { logs, tunnels, onManagers, onAssignments, assignments } = this.#options;
+    const { logs, tunnels, topics = {}, onManagers, onAssignments, assignments } = this.#options;
     return {
       ...logs,
       ...tunnels,
+      topics,
       onWelcome: () => this.#welcomed(attempt()),
       onDoubt: () => this.#wake(),
       onAssignments: (part) => {

@@ -1,0 +1,34 @@
+import { expect, test } from "vitest";
+import { replyTo, type Topics } from "../../worker/io/reply.ts";
+import { Questions } from "./questions.ts";
+
+const { signal } = new AbortController();
+
+function connected(topics: Topics): Questions {
+  const questions: Questions = new Questions((question) => {
+    void replyTo(question, topics).then((reply) => questions.take(reply));
+  });
+  questions.open(Object.keys(topics));
+  return questions;
+}
+
+test("each question gets its own reply, in whatever order they come", async () => {
+  const late = Promise.withResolvers<string>();
+  const questions = connected({ slow: () => late.promise, echo: async (body) => body });
+  const slow = questions.ask("slow", {}, signal);
+  expect(await questions.ask("echo", [1], signal)).toEqual([1]);
+  late.resolve("at last");
+  expect(await slow).toBe("at last");
+});
+
+test("nobody waits for a node that fails, is older, or has gone", async () => {
+  const questions = connected({
+    broken: () => Promise.reject(new Error("no disk")),
+    silent: () => new Promise(() => undefined),
+  });
+  await expect(questions.ask("broken", {}, signal)).rejects.toThrow("no disk");
+  await expect(questions.ask("news", {}, signal)).rejects.toThrow("upgrade its skeind");
+  const asked = questions.ask("silent", {}, signal);
+  questions.close();
+  await expect(asked).rejects.toThrow("not reachable");
+});
