@@ -53,6 +53,8 @@ export interface LiveService {
   readonly replicas?: number | undefined;
   readonly isStopped: boolean;
   readonly isScheduled: boolean;
+  /** As the label `skein.schedule` has it. */
+  readonly schedule?: string | undefined;
   /** When a job with a schedule runs next. */
   readonly nextRun?: Instant | undefined;
   readonly update?:

@@ -8,6 +8,8 @@ import { isStopped } from "../../../model/service-stop.ts";
 import { isTerminal, isWanted, type Task } from "../../../model/task.ts";
 import type { View } from "../../../model/view.ts";
 import { countTasks } from "../convert-service.ts";
+import { problemsOfCertificates } from "./certificate-problem.ts";
+import { problemsOfJob } from "./job-problem.ts";
 
 /** How long a task may take to run before that is a problem, unless it says itself what is wrong. */
 const startMs = 60_000;
@@ -24,7 +26,12 @@ export function worstFirst(problems: readonly Problem[]): readonly Problem[] {
 
 export function problemsOfNodes(view: View, now: Instant): readonly Problem[] {
   const nodes = [...view.nodes()];
-  return [...nodes.flatMap(ofNode), ...ofManagers(nodes, now), ...ofVersions(nodes)];
+  return [
+    ...nodes.flatMap(ofNode),
+    ...ofManagers(nodes, now),
+    ...ofVersions(nodes),
+    ...problemsOfCertificates(view, now),
+  ];
 }
 
 function ofNode(node: Node): readonly Problem[] {
@@ -117,7 +124,8 @@ export function problemsOfService(view: View, service: Service, now: Instant): r
       },
     ];
   }
-  if (isStopped(spec) || !["replicated", "global"].includes(modeOf(spec.Mode).kind)) return [];
+  if (isStopped(spec)) return [];
+  if (modeOf(spec.Mode).kind.endsWith("job")) return problemsOfJob(service, [...view.tasksOfService(id)]);
   return ofTasks(service, [...view.tasksOfService(id)], now);
 }
 

@@ -130,6 +130,7 @@ function summarizeService(service: Service): LiveService | undefined {
     replicas: mode.kind === "replicated" ? mode.replicas : undefined,
     isStopped: isStopped(spec),
     isScheduled: runs !== undefined,
+    schedule: spec.Labels["skein.schedule"],
     nextRun: scheduleOf(spec.Labels)?.suspend === false ? runs?.due : undefined,
     update: updateStatus && { state: updateStatus.state, message: updateStatus.message, at: updateStatus.startedAt },
     ports: endpoint.ports.map(

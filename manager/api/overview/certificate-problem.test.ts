@@ -1,0 +1,32 @@
+import { expect, test } from "vitest";
+import { realChance } from "../../../base/io/real.ts";
+import { createRoot } from "../../ca/io/certificate.ts";
+import { dayMs, rootValidity } from "../../ca/renewal.ts";
+import { VisibleView } from "../../rights/visible-view.ts";
+import { FakeManager, sample } from "../test/fake-manager.ts";
+import { problemsOf } from "./problem.ts";
+
+test("the root certificate is a problem in its last month", () => {
+  const manager = new FakeManager();
+  manager.put("cluster", { ...sample.cluster(), rootCa: createRoot(sample.at, realChance) });
+  const levels = (days) =>
+    problemsOf(manager.view(), rootValidity(sample.at).notAfter + days * dayMs).map(({ level }) => level);
+  expect([-31, -29, 1].map(levels)).toEqual([[], ["warning"], ["error"]]);
+});
+
+test("admins hear in its last week that a long access ends", () => {
+  const manager = new FakeManager();
+  const { meta } = sample.cluster();
+  for (const [name, days] of [
+    ["ci", 90],
+    ["guest", 2],
+  ]) {
+    const rights = { role: "deploy", stacks: ["shop"], credential: { kind: "token", digest: name } };
+    manager.put("grant", { id: name, name, meta, ...rights, expiresAt: meta.createdAt + days * dayMs });
+  }
+  const commands = (day, view = manager.view()) =>
+    problemsOf(view, meta.createdAt + day * dayMs).map(({ command }) => command);
+  expect([1, 82, 91].flatMap((day) => commands(day))).toEqual([]);
+  expect(commands(84)).toEqual(["skein access grant ci --role deploy --stack shop --expires 90d --token"]);
+  expect(commands(84, new VisibleView({ name: "visitor", role: "view" }, manager.view()))).toEqual([]);
+});
