@@ -319,6 +319,8 @@ export interface Outage {
   readonly Hostname: string;
   /** Whether enough managers would be left to change anything. */
   readonly KeepsMajority: boolean;
+  /** A drain was planned. Leaders of older versions plan a failure, whatever they are asked. */
+  readonly Drain?: true;
   readonly Services: readonly ServiceOutage[];
 }
 

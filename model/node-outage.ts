@@ -10,3 +10,6 @@ export interface ServiceOutage {
   /** Why the others do not run until the node is back. */
   readonly reasons: readonly string[];
 }
+
+/** Why a node would run its tasks no longer. */
+export type OutageCause = "failure" | "drain";

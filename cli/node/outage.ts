@@ -1,6 +1,7 @@
 import type { Outage, ServiceOutage } from "../../model/answer.ts";
 import { command } from "../command.ts";
-import { text } from "../flag.ts";
+import { CliFailure } from "../failure.ts";
+import { present, text } from "../flag.ts";
 import { type Listing, printList } from "../template/list.ts";
 import { visibleLine } from "../text/visible.ts";
 import { naturalOrder } from "../text/words.ts";
@@ -17,11 +18,17 @@ export const outage = command({
     ["skein node outage --format '{{.Service}} {{.Lost}}' w1", "how many tasks of each service would be missing"],
   ],
   next: "skein node update --availability drain NODE moves its tasks first, and then it can be switched off",
-  flags: { format: text("table, json, or a Go template such as '{{.Service}} {{.Lost}} {{.Reasons}}'") },
+  flags: {
+    drain: present("Plan a drain of the node, not its failure"),
+    format: text("table, json, or a Go template such as '{{.Service}} {{.Lost}} {{.Reasons}}'"),
+  },
   arguments: { min: 1, max: 1 },
   run: async ({ api, terminal }, values, [name = ""]) => {
     const reference = encodeURIComponent(await nodeReference(api, name));
-    const found = await api.get<Outage>(`/skein/v1/nodes/${reference}/outage`);
+    const query = values.drain === true ? { drain: "true" } : {};
+    const found = await api.get<Outage>(`/skein/v1/nodes/${reference}/outage`, query);
+    if (values.drain === true && found.Drain !== true)
+      throw new CliFailure("--drain needs a newer leader: upgrade the managers");
     printList(terminal, listing(found.Services), values);
     if (!found.KeepsMajority) {
       terminal.warn(

@@ -5,7 +5,7 @@ import type { CaConfig, SwarmSpec } from "../../model/cluster.ts";
 import type { Command, CommandResult } from "../../model/command.ts";
 import type { ContainerNetworking } from "../../model/dataplane.ts";
 import type { Availability } from "../../model/node.ts";
-import type { ServiceOutage } from "../../model/node-outage.ts";
+import type { OutageCause, ServiceOutage } from "../../model/node-outage.ts";
 import type { NodeVerdict } from "../../model/node-verdict.ts";
 import type { Move } from "../../model/rebalance.ts";
 import type { PreparedCa } from "../../model/root.ts";
@@ -192,7 +192,7 @@ export interface ManagerPort extends ReadPort {
   /** For every node, whether it could take the service's next task, and why not. */
   explain(service: Service): readonly NodeVerdict[];
   /** For every service with tasks on the node, what would become of them if it failed. */
-  outage(node: NodeId): readonly ServiceOutage[];
+  outage(node: NodeId, cause: OutageCause): readonly ServiceOutage[];
   /** A new join token for this cluster's root. */
   mintToken(): string;
   /**

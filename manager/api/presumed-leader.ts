@@ -55,7 +55,7 @@ export function submittingBy(manager: ManagerPort, submit: ManagerPort["submit"]
     noteAskedAgain: (service) => manager.noteAskedAgain(service),
     moves: (id) => manager.moves(id),
     explain: (service) => manager.explain(service),
-    outage: (node) => manager.outage(node),
+    outage: (node, cause) => manager.outage(node, cause),
     mintToken: () => manager.mintToken(),
     prepareCa: (config) => manager.prepareCa(config),
     mintUnlockKey: () => manager.mintUnlockKey(),

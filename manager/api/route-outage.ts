@@ -2,15 +2,20 @@ import type * as answer from "../../model/answer.ts";
 import type { ServiceOutage } from "../../model/node-outage.ts";
 import type { View } from "../../model/view.ts";
 import { type Answer, type Call, type ClusterRoute, json } from "./call.ts";
+import { strictFlag } from "./http/query.ts";
 import type { ManagerPort } from "./port.ts";
 import { findNode, hostnameOf } from "./rows.ts";
 
-/** `GET /skein/v1/nodes/{id}/outage`: what would become of the node's tasks, and of the managers, if it failed. */
+/**
+ * `GET /skein/v1/nodes/{id}/outage`: what would become of the node's tasks, and of the managers, if it failed or,
+ * with `drain=true`, if it were drained.
+ */
 export function outageRoutes(): readonly ClusterRoute[] {
   return [{ method: "GET", path: "/skein/v1/nodes/:id/outage", handle: nodeOutage }];
 }
 
-async function nodeOutage(manager: ManagerPort, { params }: Call): Promise<Answer> {
+async function nodeOutage(manager: ManagerPort, { params, query }: Call): Promise<Answer> {
+  const isDrain = strictFlag(query, "drain");
   const view = manager.view();
   const node = findNode(view, params["id"] ?? "");
   const states = manager.managerStates();
@@ -18,8 +23,9 @@ async function nodeOutage(manager: ManagerPort, { params }: Call): Promise<Answe
   const outage: answer.Outage = {
     NodeID: node.id,
     Hostname: hostnameOf(node),
-    KeepsMajority: !states.has(node.id) || left * 2 > states.size,
-    Services: manager.outage(node.id).map((service) => convertOutage(service, view)),
+    ...(isDrain && { Drain: true }),
+    KeepsMajority: isDrain || !states.has(node.id) || left * 2 > states.size,
+    Services: manager.outage(node.id, isDrain ? "drain" : "failure").map((service) => convertOutage(service, view)),
   };
   return json(200, outage);
 }

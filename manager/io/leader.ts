@@ -7,7 +7,7 @@ import { loadMeter } from "../../base/io/load.ts";
 import type { CaConfig, Cluster } from "../../model/cluster.ts";
 import type { Command, CommandResult } from "../../model/command.ts";
 import type { Node } from "../../model/node.ts";
-import type { ServiceOutage } from "../../model/node-outage.ts";
+import type { OutageCause, ServiceOutage } from "../../model/node-outage.ts";
 import type { NodeVerdict } from "../../model/node-verdict.ts";
 import type { Observation } from "../../model/observation.ts";
 import type { Move } from "../../model/rebalance.ts";
@@ -215,8 +215,8 @@ export class Leader implements ManagerPort {
     return explainService(this.view(), service);
   }
 
-  outage(node: NodeId): readonly ServiceOutage[] {
-    return outageOf(this.#options.store.state, node, this.#options.clock.now());
+  outage(node: NodeId, cause: OutageCause): readonly ServiceOutage[] {
+    return outageOf(this.#options.store.state, node, this.#options.clock.now(), cause);
   }
 
   /** Signs this cluster's certificates. */

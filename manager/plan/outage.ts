@@ -3,7 +3,8 @@ import type { Instant } from "../../base/clock.ts";
 import { addToCount } from "../../base/count.ts";
 import { asId, type Id, type NodeId } from "../../base/id.ts";
 import { times } from "../../base/limit.ts";
-import type { ServiceOutage } from "../../model/node-outage.ts";
+import type { Node } from "../../model/node.ts";
+import type { OutageCause, ServiceOutage } from "../../model/node-outage.ts";
 import { modeOf } from "../../model/service.ts";
 import { settingsOf } from "../../model/service-settings.ts";
 import type { ServiceSpec } from "../../model/service-spec.ts";
@@ -18,20 +19,25 @@ import { plan } from "./plan.ts";
 const turnsMax = 20;
 
 /**
- * Finds out where the tasks of a node would start if it failed, by planning that outage on rows that nobody else sees.
+ * Finds out where the tasks of a node would start if it failed or were drained, by planning that on rows that nobody else sees.
  * Like `explainService` it answers a user's question and is not a part of any turn.
  */
-export function outageOf(view: IndexedView, nodeId: NodeId, now: Instant): readonly ServiceOutage[] {
+export function outageOf(
+  view: IndexedView,
+  nodeId: NodeId,
+  now: Instant,
+  cause: OutageCause = "failure",
+): readonly ServiceOutage[] {
   const lost = view.tasksOfNode(nodeId).filter((task) => isServing(task, view));
   if (lost.length === 0) return [];
-  const after = planned(view, nodeId, now);
+  const after = planned(view, withdrawn(present(view.node(nodeId), "the node"), cause, now), now);
   return [...Map.groupBy(lost, ({ serviceId }) => serviceId)].map(([serviceId, tasks]) => {
     const { spec } = present(view.service(serviceId), "the task's service");
     const outage = { serviceId, tasks: tasks.length, moves: new Map<NodeId, number>() };
     if (modeOf(spec.Mode).kind.startsWith("global")) return { ...outage, reasons: ["one runs on each node"] };
     const reasons = new Set<string>();
     for (const heir of heirsOf(tasks, after)) {
-      if (heir === undefined) reasons.add(whyNone(spec));
+      if (heir === undefined) reasons.add(whyNone(spec, cause));
       else if (heir.nodeId === undefined || !isAssigned(heir)) reasons.add(heir.status.error ?? "no node yet");
       else addToCount(outage.moves, heir.nodeId, 1);
     }
@@ -46,15 +52,23 @@ function isServing(task: Task, view: IndexedView): boolean {
   return service !== undefined && service.removedAt === undefined && service.attachedTo === undefined;
 }
 
-/** The rows as they would be once all services have given the node up. */
-function planned(view: IndexedView, nodeId: NodeId, now: Instant): Draft {
-  const aside = new Aside();
-  const node = present(view.node(nodeId), "the node");
+function withdrawn(node: Node, cause: OutageCause, now: Instant): Node {
   // After a day its tasks would be given up for good, even those that have to wait for its return.
-  const downSince = now - times.orphanMs + 1;
+  if (cause === "failure")
+    return { ...node, status: { ...node.status, state: "down", downSince: now - times.orphanMs + 1 } };
+  // A drain in waves needs the same places as one of all tasks at once, which a single plan shows.
+  return {
+    ...node,
+    spec: { ...node.spec, Availability: "drain", Labels: { ...node.spec.Labels, "skein.drain": "now" } },
+  };
+}
+
+/** The rows as they would be once all services have given the node up. */
+function planned(view: IndexedView, node: Node, now: Instant): Draft {
+  const aside = new Aside();
   for (;;) {
     const draft = draftOf(view);
-    draft.put("node", { ...node, status: { ...node.status, state: "down", downSince } });
+    draft.put("node", node);
     const covered = aside.cover(draft);
     try {
       settle(covered, now);
@@ -84,9 +98,9 @@ function heirsOf(lost: readonly Task[], after: IndexedView): readonly (Task | un
   return lost.map(({ slot }) => heirs.get(slot));
 }
 
-function whyNone(spec: ServiceSpec): string {
+function whyNone(spec: ServiceSpec, cause: OutageCause): string {
   const { onLost } = settingsOf(spec);
-  return onLost.kind === "replace"
+  return cause === "drain" || onLost.kind === "replace"
     ? "nothing takes its place"
     : `waits for the node (label skein.on-lost=${onLost.kind})`;
 }
