@@ -80,6 +80,7 @@ export const commands: Readonly<Record<string, Entry | Group>> = {
     summary: "Deploy and remove compose files",
     commands: {
       deploy: entry("Deploy a compose file and wait", async () => (await import("./stack/deploy.ts")).deploy, ["up"]),
+      export: entry("Print what runs as a compose file", async () => (await import("./stack/export.ts")).exportStack),
       config: entry("Show the compose file as understood", async () => (await import("./stack/config.ts")).config),
       ls: entry("List stacks", async () => (await import("./stack/list.ts")).list, ["list"]),
       ps: entry("List the tasks of a stack", async () => (await import("./stack/tasks.ts")).tasks),

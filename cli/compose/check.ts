@@ -206,8 +206,7 @@ function checkContent(kind: "secret" | "config", object: FileObject, { place, re
   if (environment !== undefined && value === undefined) {
     fail(place, `the variable ${environment} is not set`);
   }
-  const bytes =
-    file === undefined ? Buffer.byteLength(content ?? value ?? "") : Buffer.from(read(file), "base64").length;
+  const bytes = file === undefined ? new TextEncoder().encode(content ?? value ?? "").length : atob(read(file)).length;
   const bytesMax = kind === "secret" ? limits.secretBytesMax : limits.configBytesMax;
   if (bytes === 0) refuse(place, `is empty: a ${kind} needs a content`);
   if (bytes >= bytesMax) refuse(place, `has ${bytes} bytes, and a ${kind} less than ${bytesMax}`);

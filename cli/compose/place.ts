@@ -22,6 +22,8 @@ export interface Setting {
   /** Content of a file that a compose file names; undefined if there is none. */
   readonly readText: (path: string) => string | undefined;
   readonly skipInterpolation?: boolean;
+  /** The text came without a folder: `directory` is no path on any machine. */
+  readonly isPasted?: boolean;
 }
 
 /** Errors, warnings and places of all files, collected while they are read. */
@@ -55,6 +57,8 @@ export interface Source extends Setting, Notes {
    * length of that part.
    */
   readonly locate: (path: Path) => { readonly line: number; readonly column: number; readonly depth: number };
+  /** Hears which keys or words may stand at a path, for editors. */
+  readonly onChoice?: (path: Path, kind: "key" | "value", words: readonly string[]) => void;
 }
 
 /** Thrown by shapes and caught by the record around them, so that one bad key does not hide errors in the next. */

@@ -1,5 +1,6 @@
 import type { PayloadSpec } from "../../model/secret.ts";
 import { omitEmpty } from "../api/service-spec.ts";
+import { base64Of } from "../text/base64.ts";
 import { withKey } from "../text/words.ts";
 import type { FileObject } from "./file-object.ts";
 import type { Network } from "./network.ts";
@@ -119,7 +120,7 @@ function fileSpecs(
   const own = Object.entries(objects).filter(([, object]) => !isExternal(object));
   return own.map(([key, object]) => {
     const { content, file, value } = object;
-    const data = file === undefined ? Buffer.from(content ?? value ?? "").toString("base64") : readData(file);
+    const data = file === undefined ? base64Of(content ?? value ?? "") : readData(file);
     return {
       Name: objectName(stack, key, object),
       Labels: stackLabels(stack, object.labels),

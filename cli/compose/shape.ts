@@ -24,6 +24,7 @@ interface RecordOptions {
  */
 export function record<Given extends Fields>(fields: Given, options: RecordOptions = {}): Shape<Record_<Given>> {
   return (value, place) => {
+    place.source.onChoice?.(place.path, "key", Object.keys(fields));
     const result: Record<string, unknown> = {};
     for (const [key, item] of entriesOf(value, place)) {
       const at = inside(place, key);
@@ -109,6 +110,7 @@ export const decimal: Shape<number> = (value, place) => {
 };
 
 export const truth: Shape<boolean> = (value, place) => {
+  place.source.onChoice?.(place.path, "value", ["true", "false"]);
   if (typeof value === "boolean") return value;
   if (typeof value === "string" && /^(true|y|yes|on)$/i.test(value)) return true;
   if (typeof value === "string" && /^(false|n|no|off)$/i.test(value)) return false;
@@ -188,6 +190,7 @@ export function ignored(why: string): Shape<undefined> {
 
 export function oneOfTexts<Word extends string>(...known: readonly Word[]): Shape<Word> {
   return (value, place) => {
+    place.source.onChoice?.(place.path, "value", known);
     const given = text(value, place);
     return known.find((word) => word === given) ?? fail(place, `must be ${eitherOf(known)}, not "${given}"`);
   };

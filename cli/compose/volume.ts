@@ -83,6 +83,9 @@ function withAbsoluteSource(given: Volume, place: Place): Volume {
   const { source } = given;
   if (source === undefined || source === "") return fail(place, "a bind mount needs a source");
   if (source.startsWith("{{")) return given;
+  if (place.source.isPasted === true && !source.startsWith("/")) {
+    fail(place, `a pasted file is in no folder: write "${source}" as an absolute path on the nodes`);
+  }
   const home = place.source.variables["HOME"];
   if (source.startsWith("~") && home === undefined) warn(place, "cannot expand '~': HOME is not set");
   const expanded = home === undefined ? source : source.replace(/^~/, home);

@@ -42,7 +42,7 @@ function writtenDeploy({ resources, ...deploy }: Deploy): object {
 }
 
 /** Variables are filled into values, and never into keys. */
-function withDollars(value: unknown): unknown {
+export function withDollars(value: unknown): unknown {
   if (typeof value === "string") return value.replaceAll("$", "$$$$");
   if (Array.isArray(value)) return value.map(withDollars);
   if (!isMapping(value)) return value;

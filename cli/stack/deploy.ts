@@ -1,21 +1,20 @@
-import type { Info, Network } from "../../model/answer.ts";
-import { type Api, ApiFailure } from "../api/client.ts";
+import type { Info } from "../../model/answer.ts";
+import type { Api } from "../api/client.ts";
+import { registryAuth } from "../api/registry-auth.ts";
 import { type Context, command } from "../command.ts";
 import { checkStack } from "../compose/check.ts";
-import { namespaceLabel } from "../compose/plan.ts";
 import type { Compose } from "../compose/schema.ts";
 import { CliFailure } from "../failure.ts";
 import { present, text } from "../flag.ts";
 import { waitFlags } from "../service/flags.ts";
-import { waitForServices } from "../service/wait.ts";
+import { deployStack, type StackRequest } from "./deploy-stack.ts";
 import { composeFlags, dataReader, loadFiles } from "./files.ts";
 import { stackServices } from "./put-services.ts";
-import { putStack } from "./put-stack.ts";
-import { removeIfThere } from "./remove.ts";
 
 const flags = {
   ...waitFlags,
   ...composeFlags,
+  "dry-run": present("Print what would be created, changed, restarted and removed, and do none of it"),
   prune: present("Remove services that are no longer in the file; those of other profiles stay"),
   "resolve-image": text('When to ask the registry for digests: "always", "changed", "never" (default "always")'),
   "with-registry-auth": present("Hand your registry login to the nodes that pull the images"),
@@ -55,13 +54,16 @@ export const deploy = command({
       throw new CliFailure(`nothing to deploy without a --profile: ${disabled.join(", ")} have profiles`);
     }
     await mustBeManager(context.api, stack);
-    // Services whose profile is not asked for are not pruned: they are still in the file. Docker compose's
-    // --remove-orphans keeps them too.
-    if (values.prune === true) await prune(context, stack, [...Object.keys(compose.services ?? {}), ...disabled]);
-    await checkExternal(context.api, plan.externalNetworks);
-    const awaited = await putStack(context, { stack, compose, plan, options: values });
-    if (awaited === undefined) return 1;
-    return values.detach === true ? 0 : waitForServices(context, awaited, values);
+    const loginFor = (image: string): Promise<string> => registryAuth(image, context.environment);
+    const request = {
+      stack,
+      compose,
+      disabled,
+      plan,
+      options: values,
+      ...(values["with-registry-auth"] && { loginFor }),
+    };
+    return values["dry-run"] === true ? printPreview(context, request) : deployStack(context, request);
   },
 });
 
@@ -97,37 +99,12 @@ async function mustBeManager(api: Api, stack: string): Promise<void> {
   }
 }
 
-async function prune({ api, terminal }: Context, stack: string, keys: readonly string[]): Promise<void> {
-  const kept = new Set(keys.map((key) => `${stack}_${key}`));
-  for (const service of await stackServices(api, stack)) {
-    // The label is checked again: if a daemon overlooks the filter, that must not cost somebody else's services.
-    if (kept.has(service.Spec.Name) || service.Spec.Labels[namespaceLabel] !== stack) continue;
-    terminal.printLine(`Removing service ${service.Spec.Name}`);
-    await removeIfThere(api, `/services/${service.ID}`);
+async function printPreview(context: Context, request: StackRequest): Promise<number> {
+  const { previewStack } = await import("./preview.ts");
+  for (const { effect, kind, name, details } of await previewStack(context, request)) {
+    context.terminal.printLine(
+      `${effect.padEnd(8)}${kind} ${name}${details.length > 0 ? `: ${details.join(", ")}` : ""}`,
+    );
   }
-}
-
-async function checkExternal(api: Api, names: readonly string[]): Promise<void> {
-  for (const name of names.filter((name) => !["bridge", "host", "none", "default"].includes(name))) {
-    const network = await findNetwork(api, name);
-    if (network === undefined) {
-      throw new CliFailure(
-        `network "${name}" is declared as external, but could not be found. You need to create a swarm-scoped network before the stack is deployed`,
-      );
-    }
-    if (network.Scope !== "swarm") {
-      throw new CliFailure(
-        `network "${name}" is declared as external, but it is not in the right scope: "${network.Scope}" instead of "swarm"`,
-      );
-    }
-  }
-}
-
-async function findNetwork(api: Api, name: string): Promise<Network | undefined> {
-  try {
-    return await api.get<Network>(`/networks/${encodeURIComponent(name)}`);
-  } catch (error) {
-    if (error instanceof ApiFailure && error.status === 404) return undefined;
-    throw error;
-  }
+  return 0;
 }

@@ -3,7 +3,6 @@ import type { Service, ServiceCreated } from "../../model/answer.ts";
 import { type Api, ApiFailure } from "../api/client.ts";
 import { filtersOf } from "../api/filters.ts";
 import { pinImage } from "../api/image.ts";
-import { registryAuth } from "../api/registry-auth.ts";
 import type { ServiceSpec } from "../api/service-spec.ts";
 import type { Context } from "../command.ts";
 import { dependenciesOf, startOrder } from "../compose/depends-on.ts";
@@ -39,8 +38,9 @@ export interface Deployment {
   readonly options: WaitOptions & {
     readonly detach?: boolean | undefined;
     readonly "resolve-image"?: string | undefined;
-    readonly "with-registry-auth"?: boolean | undefined;
   };
+  /** The X-Registry-Auth header for an image, if nodes are to get a login. */
+  readonly loginFor?: (image: string) => Promise<string | undefined>;
 }
 
 /**
@@ -95,12 +95,9 @@ async function putService(
   context: Context,
   before: Service | undefined,
   spec: ServiceSpec,
-  { stack, options, progress: { hasWaited } }: Deployment,
+  { stack, options, loginFor, progress: { hasWaited } }: Deployment,
 ): Promise<Awaited> {
-  const auth =
-    options["with-registry-auth"] === true
-      ? await registryAuth(spec.TaskTemplate.ContainerSpec.Image, context.environment)
-      : undefined;
+  const auth = await loginFor?.(spec.TaskTemplate.ContainerSpec.Image);
   const resolve = options["resolve-image"] ?? "always";
   const update = { stack, spec, auth, resolve, hasWaited };
   if (before !== undefined) return updateService(context, before, update);
@@ -127,13 +124,13 @@ function queryOf({ hasWaited }: Update): Readonly<Record<string, string>> {
 }
 
 async function createService(context: Context, update: Update): Promise<string> {
-  const { spec, auth, resolve } = update;
+  const { spec, auth } = update;
   const { api, terminal } = context;
   terminal.printLine(`Creating service ${spec.Name}`);
-  const body = resolve === "never" ? spec : await pinnedSpec(context, spec, auth);
+  const body = await specToSend(context, undefined, update);
   const { ID, Warnings } = await api.post<ServiceCreated>("/services/create", {
     query: queryOf(update),
-    body: tagged(body),
+    body,
     headers: auth === undefined ? {} : { "x-registry-auth": auth },
   });
   for (const warning of Warnings ?? []) terminal.warn(`${quoted(warning)}\n`);
@@ -149,9 +146,30 @@ interface Update {
 }
 
 async function updateService(context: Context, before: Service, update: Update): Promise<Awaited> {
-  const { spec, auth, resolve } = update;
+  const { spec, auth } = update;
   const { api, terminal } = context;
   terminal.printLine(`Updating service ${spec.Name} (id: ${before.ID})`);
+  const body = await specToSend(context, before, update);
+  try {
+    const sent = await sendSpec(api, before, body, { auth, query: queryOf(update) });
+    for (const warning of sent.warnings) terminal.warn(`${warning}\n`);
+    return { id: before.ID, olderUpdate: sent.before.UpdateStatus?.StartedAt };
+  } catch (error) {
+    if (!(error instanceof CliFailure) || update.hasWaited) throw error;
+    // The file defines the whole service, so it overwrites what another deploy of the stack has changed meanwhile.
+    const now = (await stackServices(api, update.stack)).find(({ ID }) => ID === before.ID);
+    if (now === undefined || isDeepStrictEqual(now.Spec, before.Spec)) throw error;
+    return updateService(context, now, update);
+  }
+}
+
+/** The file's spec with the image's digest, and with what it keeps of the service that is there. */
+export async function specToSend(
+  context: Context,
+  before: Service | undefined,
+  { spec, auth, resolve }: Pick<Update, "spec" | "auth" | "resolve">,
+): Promise<ServiceSpec> {
+  if (before === undefined) return tagged(resolve === "never" ? spec : await pinnedSpec(context, spec, auth));
   const isSameImage = before.Spec.Labels[imageLabel] === spec.Labels[imageLabel];
   const asks = resolve === "always" || (resolve === "changed" && !isSameImage);
   const image = before.Spec.TaskTemplate.ContainerSpec.Image;
@@ -164,18 +182,7 @@ async function updateService(context: Context, before: Service, update: Update):
       ContainerSpec: { ...spec.TaskTemplate.ContainerSpec, ...(isSameImage && !asks ? { Image: image } : {}) },
     },
   };
-  const body = asks ? await pinnedSpec(context, kept, auth) : kept;
-  try {
-    const sent = await sendSpec(api, before, tagged(body), { auth, query: queryOf(update) });
-    for (const warning of sent.warnings) terminal.warn(`${warning}\n`);
-    return { id: before.ID, olderUpdate: sent.before.UpdateStatus?.StartedAt };
-  } catch (error) {
-    if (!(error instanceof CliFailure) || update.hasWaited) throw error;
-    // The file defines the whole service, so it overwrites what another deploy of the stack has changed meanwhile.
-    const now = (await stackServices(api, update.stack)).find(({ ID }) => ID === before.ID);
-    if (now === undefined || isDeepStrictEqual(now.Spec, before.Spec)) throw error;
-    return updateService(context, now, update);
-  }
+  return tagged(asks ? await pinnedSpec(context, kept, auth) : kept);
 }
 
 async function pinnedSpec(

@@ -8,7 +8,7 @@ import type { Awaited } from "../service/convergence.ts";
 import { type Deployment, type Progress, putServices, stackServices } from "./put-services.ts";
 import { removeOutdated, storeFiles } from "./store-file.ts";
 
-type Request = Omit<Deployment, "secrets" | "configs" | "progress"> & { readonly plan: StackPlan };
+export type Request = Omit<Deployment, "secrets" | "configs" | "progress"> & { readonly plan: StackPlan };
 
 const triesMax = 5;
 
@@ -59,7 +59,7 @@ async function createNetworks(context: Context, stack: string, wanted: readonly 
   }
 }
 
-async function networkNames(api: Api, stack: string): Promise<ReadonlySet<string>> {
+export async function networkNames(api: Api, stack: string): Promise<ReadonlySet<string>> {
   const filters = filtersOf([], { label: [`${namespaceLabel}=${stack}`] });
   return new Set((await api.get<readonly Network[]>("/networks", { filters })).map(({ Name }) => Name));
 }

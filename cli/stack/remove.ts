@@ -40,7 +40,7 @@ export const remove = command({
  * Removes everything that has the stack's label, even what somebody deploys meanwhile. But it gives up after some
  * rounds: whoever goes on deploying the stack wants it there.
  */
-async function removeStack(context: Context, stack: string): Promise<"removed" | "deployed" | "failed"> {
+export async function removeStack(context: Context, stack: string): Promise<"removed" | "deployed" | "failed"> {
   const { api, terminal } = context;
   const seen = new Set<string>();
   let failures: readonly string[] = [];

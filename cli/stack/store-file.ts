@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import type { Stored } from "../../model/answer.ts";
 import type { PayloadSpec } from "../../model/secret.ts";
 import { type Api, ApiFailure } from "../api/client.ts";
@@ -50,7 +51,7 @@ async function storeFile(context: Context, kind: Kind, spec: PayloadSpec): Promi
     if (newest !== undefined && (await takesLabels(api, kind, newest, spec))) {
       return { name: newest.Spec.Name, older: versions.slice(0, -2) };
     }
-    const next = newest === undefined ? spec.Name : `${spec.Name}.${numberOf(newest) + 1}`;
+    const next = nextName(spec, newest);
     terminal.printLine(`Creating ${kind} ${next}`);
     await api.post(`/${kind}s/create`, { body: versionOf(spec, next) });
     return { name: next, older: versions.slice(0, -1) };
@@ -61,6 +62,31 @@ async function storeFile(context: Context, kind: Kind, spec: PayloadSpec): Promi
     if (now?.ID === newest?.ID && now?.Version.Index === newest?.Version.Index) throw error;
     return await storeFile(context, kind, spec);
   }
+}
+
+function nextName({ Name }: PayloadSpec, newest: Stored | undefined): string {
+  return newest === undefined ? Name : `${Name}.${numberOf(newest) + 1}`;
+}
+
+export interface FilePreview extends StoredFile {
+  readonly effect: "create" | "change" | "keep";
+  /** Absent if it is still to be created. */
+  readonly id?: string;
+}
+
+/**
+ * What `storeFile` would do. Managers never show a secret's content, so they are asked to store it with the labels that it
+ * has: that changes nothing, and they refuse it if the content differs.
+ */
+export async function previewFile(api: Api, kind: Kind, spec: PayloadSpec): Promise<FilePreview> {
+  const versions = await versionsOf(api, kind, spec.Name);
+  const newest = versions.at(-1);
+  if (newest === undefined || !(await takesLabels(api, kind, newest, { ...spec, Labels: newest.Spec.Labels }))) {
+    return { effect: "create", name: nextName(spec, newest), older: versions.slice(0, -1) };
+  }
+  const { Name: name, Labels } = newest.Spec;
+  const effect = isDeepStrictEqual(versionOf(spec, name).Labels, Labels) ? "keep" : "change";
+  return { effect, name, id: newest.ID, older: versions.slice(0, -2) };
 }
 
 /** The files that a service asks for, under the names of their newest versions. */

@@ -1,0 +1,19 @@
+import { expect, test } from "vitest";
+import { choicesAt } from "./completion.ts";
+
+test.each([
+  [[], "key", "services"],
+  [["services", "web"], "key", "healthcheck"],
+  [["services", "web", "ports", 1], "key", "published"],
+  [["services", "web", "volumes", 0, "bind"], "key", "propagation"],
+  [["services", "web", "depends_on", "db", "condition"], "value", "service_healthy"],
+  [["services", "web", "deploy", "update_config", "failure_action"], "value", "rollback"],
+  [["networks", "back", "internal"], "value", "true"],
+])("at %j a %s may be %s", (path, kind, word) => {
+  expect(choicesAt(path, kind)).toContain(word);
+});
+
+test("names are the user's own, and keys without effect are not offered", () => {
+  expect(choicesAt(["services"], "key")).toEqual([]);
+  expect(choicesAt(["services", "web"], "key")).not.toContain("build");
+});

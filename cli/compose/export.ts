@@ -1,0 +1,100 @@
+import { stringify } from "yaml";
+import type { Network } from "../../model/answer.ts";
+import { isSame } from "../../model/same.ts";
+import type { ServiceSpec } from "../../model/service-spec.ts";
+import { byText } from "../text/words.ts";
+import { type Declarations, exportService, ownLabels } from "./export-service.ts";
+import { namespaceLabel } from "./plan.ts";
+import { isMapping } from "./tree.ts";
+import { withDollars } from "./written.ts";
+
+type Section = "networks" | "volumes" | "secrets" | "configs";
+
+/**
+ * Services of one stack, or of none, as a compose file. Deploying it under the stack's name changes nothing, unless a
+ * comment at its top names a setting for which there is no key. Secrets and configs are external: no content is in it.
+ */
+export function exportCompose(specs: readonly ServiceSpec[], networks: readonly Network[]): string {
+  const stack = specs[0]?.Labels[namespaceLabel];
+  const file = new TopLevel(stack, networks);
+  const comments: string[] = [];
+  const services = specs
+    .toSorted((left, right) => byText(left.Name, right.Name))
+    .map((spec) => {
+      const key = file.shortName(spec.Name);
+      const service = exportService(spec, key, file);
+      const omitted = [...new Set(file.omitted.splice(0))].join(", ");
+      if (omitted !== "") comments.push(`# ${key} also has ${omitted}, for which compose files have no key.\n`);
+      return [key, service] as const;
+    });
+  const whole = withoutEmpty({ name: stack, services: Object.fromEntries(services), ...file.sections() });
+  // Programs that read YAML 1.1 take "no" and "22:22" for something else, unless they are in quotes.
+  const options = { lineWidth: 0, aliasDuplicateObjects: false, nullStr: "", compat: "yaml-1.1" };
+  return comments.join("") + stringify(withDollars(whole), options);
+}
+
+class TopLevel implements Declarations {
+  readonly omitted: string[] = [];
+  readonly #stack: string | undefined;
+  readonly #networks: readonly Network[];
+  readonly #objects: { section: Section; name: string; key: string; value: object | null }[] = [];
+
+  constructor(stack: string | undefined, networks: readonly Network[]) {
+    this.#stack = stack;
+    this.#networks = networks;
+  }
+
+  shortName(name: string): string {
+    return this.#stack !== undefined && name.startsWith(`${this.#stack}_`) ? name.slice(this.#stack.length + 1) : name;
+  }
+
+  declare(section: Section, name: string, settings?: object): string {
+    const others = this.#objects.filter((object) => object.section === section);
+    const known = others.find((object) => object.name === name);
+    if (known !== undefined) return known.key;
+    const taken = new Set(others.map((object) => object.key));
+    let key = this.shortName(name).replace(/[^\w.-]|^\./g, ""); // Names of volumes may have templates.
+    while (key === "" || taken.has(key)) key += "_";
+    const implied = settings === undefined ? key : `${this.#stack}_${key}`;
+    const value = { ...(settings ?? { external: true }), name: name === implied ? undefined : name };
+    this.#objects.push({ section, name, key, value: isSame(value, {}) ? null : value });
+    return key;
+  }
+
+  network(target: string): string {
+    const found = this.#networks.find(({ Id }) => Id === target);
+    const isOwn = this.#stack !== undefined && found?.Labels?.[namespaceLabel] === this.#stack;
+    return this.declare("networks", found?.Name ?? target, isOwn ? settingsOf(found) : undefined);
+  }
+
+  omit(fields: object): void {
+    for (const [name, value] of Object.entries(fields)) if (!isSame(value, undefined)) this.omitted.push(name);
+  }
+
+  sections(): object {
+    const sections = (["networks", "volumes", "secrets", "configs"] as const).map((section) => {
+      const objects = this.#objects.filter((object) => object.section === section);
+      return [section, Object.fromEntries(objects.map(({ key, value }) => [key, value]))] as const;
+    });
+    return Object.fromEntries(sections);
+  }
+}
+
+/** Subnets and VXLAN ids are left out: most are the managers' choice, and a copy of the stack could not have them. */
+function settingsOf({ Internal, Attachable, EnableIPv6, Options, Labels }: Network): object {
+  const { "com.docker.network.driver.overlay.vxlanid_list": _, ...options } = Options ?? {};
+  return {
+    internal: Internal || undefined,
+    attachable: Attachable || undefined,
+    enable_ipv6: EnableIPv6 || undefined,
+    driver_opts: options,
+    labels: ownLabels(Labels),
+  };
+}
+
+function withoutEmpty(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(withoutEmpty);
+  if (!isMapping(value)) return value;
+  const kept = Object.entries(value).filter(([, member]) => !isSame(member, undefined));
+  return Object.fromEntries(kept.map(([key, member]) => [key, withoutEmpty(member)]));
+}

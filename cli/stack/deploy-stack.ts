@@ -1,0 +1,41 @@
+import type { Service } from "../../model/answer.ts";
+import type { Context } from "../command.ts";
+import { namespaceLabel } from "../compose/plan.ts";
+import { waitForServices } from "../service/wait.ts";
+import { checkExternal } from "./networks.ts";
+import { stackServices } from "./put-services.ts";
+import { putStack, type Request } from "./put-stack.ts";
+import { removeIfThere } from "./remove.ts";
+
+export type StackRequest = Request & {
+  /** Services that the files have, but whose profiles are not asked for. */
+  readonly disabled: readonly string[];
+  readonly options: { readonly prune?: boolean | undefined };
+};
+
+/**
+ * Deploys files that were read and checked, and returns the exit code. The dashboard runs this in browsers, so nothing
+ * below it may touch files or processes.
+ */
+export async function deployStack(context: Context, request: StackRequest): Promise<number> {
+  const { api, terminal } = context;
+  const { stack, plan, options } = request;
+  for (const { ID, Spec } of options.prune === true ? orphansOf(await stackServices(api, stack), request) : []) {
+    terminal.printLine(`Removing service ${Spec.Name}`);
+    await removeIfThere(api, `/services/${ID}`);
+  }
+  await checkExternal(api, plan.externalNetworks);
+  const awaited = await putStack(context, request);
+  if (awaited === undefined) return 1;
+  return options.detach === true ? 0 : waitForServices(context, awaited, options);
+}
+
+/** Services that are no longer in the file. Those of other profiles still are, as for docker compose's --remove-orphans. */
+export function orphansOf(
+  services: readonly Service[],
+  { stack, compose, disabled }: StackRequest,
+): readonly Service[] {
+  const kept = new Set([...Object.keys(compose.services ?? {}), ...disabled].map((key) => `${stack}_${key}`));
+  // The label is checked again: if a daemon overlooks the filter, that must not cost somebody else's services.
+  return services.filter(({ Spec }) => !kept.has(Spec.Name) && Spec.Labels[namespaceLabel] === stack);
+}

@@ -1,0 +1,115 @@
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { Cluster } from "../test/cluster.ts";
+import { skein } from "../test/session.ts";
+
+/* `stack deploy --dry-run` and `stack export`, held against what the real planner then does. */
+
+let cluster: Cluster;
+let directory: string;
+beforeEach(async () => {
+  cluster = await Cluster.start();
+  directory = mkdtempSync(join(tmpdir(), "skein-preview-"));
+});
+afterEach(async () => {
+  await cluster.stop();
+  rmSync(directory, { recursive: true });
+});
+
+async function run(...words) {
+  const { exitCode, stdout, stderr } = await skein(words, { host: cluster.host, directory });
+  if (exitCode !== 0) throw new Error(stderr);
+  return stdout;
+}
+
+async function deploy(file, ...flags) {
+  writeFileSync(join(directory, "compose.yml"), typeof file === "string" ? file : JSON.stringify(file));
+  const printed = await run("stack", "deploy", "-d", "--resolve-image=never", ...flags, "shop");
+  return printed.trim().replace(/ +/g, " ").split("\n");
+}
+
+const shop = (web = {}, content = "one") => ({
+  services: { web: { image: "web:1", ports: ["80:80"], configs: ["site"], ...web } },
+  configs: { site: { content } },
+});
+
+test.each([
+  ["keep service shop_web", shop()],
+  ["restart service shop_web: image web:1 → web:2", shop({ image: "web:2" })],
+  ["restart service shop_web: env A", shop({ environment: { A: "secret" } })],
+  ["restart service shop_web: configs", shop({}, "two")],
+  ["restart service shop_web: ports", shop({ ports: [{ target: 80, published: 80, mode: "host" }] })],
+  ["restart service shop_web: networks", { ...shop({ networks: ["back"] }), networks: { back: {} } }],
+  ["change service shop_web: ports", shop({ ports: ["81:80"] })],
+  ["change service shop_web: replicas 1 → 3", shop({ deploy: { replicas: 3 } })],
+  ["change service shop_web: labels", shop({ deploy: { labels: { a: "b" } } })],
+  [
+    "change service shop_web: placement (tasks leave nodes that no longer suit)",
+    shop({ deploy: { placement: { constraints: ["node.role==manager"] } } }),
+  ],
+])("%s", async (line, file) => {
+  await deploy(shop());
+  const { state } = cluster.world;
+  const rows = () => JSON.stringify([...state.services(), ...state.networks(), ...state.configs()]);
+  const [[task], before] = [state.tasks(), rows()];
+  expect((await deploy(file, "--dry-run"))[0]).toBe(line);
+  expect(rows()).toBe(before);
+  await deploy(file);
+  expect(rows() === before).toBe(line.startsWith("keep"));
+  expect(state.task(task.id).desiredState).toBe(line.startsWith("restart") ? "shutdown" : "running");
+});
+
+test("a dry run names what is created and removed, and fails where the deploy would", async () => {
+  expect(await deploy(shop(), "--dry-run")).toEqual([
+    "create service shop_web: web:1",
+    "create network shop_default",
+    "create config shop_site",
+  ]);
+  for (const content of ["one", "two"]) await deploy(shop({}, content));
+  const other = { ...shop({}, "three"), services: { api: { image: "api:1" } } };
+  expect(await deploy(other, "--dry-run")).toContain("keep service shop_web: not in the file");
+  expect(await deploy(other, "--dry-run", "--prune")).toEqual([
+    "create service shop_api: api:1",
+    "remove service shop_web: not in the file",
+    "keep network shop_default",
+    "create config shop_site.3: new content",
+    "remove config shop_site: has newer versions",
+  ]);
+  await expect(deploy(shop({ deploy: { mode: "global" } }), "--dry-run")).rejects.toThrow("cannot become global");
+});
+
+test("deploying an exported stack changes nothing", async () => {
+  const full = fileURLToPath(new URL("../test/compose-files/full.yml", import.meta.url));
+  await run("network", "create", "--driver=overlay", "back");
+  await run("secret", "create", "key", full);
+  const rare = {
+    image: "a",
+    network_mode: "host",
+    privileged: true,
+    security_opt: ["seccomp:unconfined"],
+    platform: "linux/arm64",
+    mem_limit: "64m",
+    memswap_limit: "96m",
+    tmpfs: "/tmp:mode=1777",
+  };
+  const more = `services: {rare: ${JSON.stringify(rare)}}\nnetworks: {front: {driver_opts: !reset {}}}`;
+  await deploy(more, "-c", full, "-c", "compose.yml");
+  const specs = () => [...cluster.world.state.services()].map(({ spec }) => spec);
+  const before = specs();
+  const exported = await run("stack", "export", "shop");
+  expect(exported).toMatch(/^name: shop\n/);
+  expect((await deploy(exported, "--dry-run", "--prune")).filter((line) => !line.startsWith("keep"))).toEqual([]);
+  await deploy(exported, "--prune");
+  expect(specs()).toEqual(before);
+});
+
+test("an export has later changes, and names what it cannot say", async () => {
+  const job = ["--name=shop_job", "--mode=replicated-job", "--replicas=4", "--max-concurrent=2"];
+  const labels = ["--label=com.docker.stack.namespace=shop", "--label=com.docker.stack.image=job:1"];
+  await run("service", "create", "-d", "--no-resolve-image", ...job, ...labels, "job:1");
+  await run("service", "update", "-d", "--no-resolve-image", "--image", "job:2", "shop_job");
+  expect(await run("stack", "export", "shop")).toMatch(/^# job also has MaxConcurrent, .*image: job:2\n/s);
+});

@@ -1,0 +1,115 @@
+import type { Service } from "../../model/answer.ts";
+import type { Api } from "../api/client.ts";
+import type { ServiceSpec } from "../api/service-spec.ts";
+import type { Context } from "../command.ts";
+import { type ServiceChange, serviceChange } from "../compose/service-change.ts";
+import { serviceSpec, wantedFiles } from "../compose/service-spec.ts";
+import type { WantedFile } from "../service/attachment.ts";
+import { fileReferences } from "../service/look-up.ts";
+import { orphansOf, type StackRequest } from "./deploy-stack.ts";
+import { checkExternal, findNetwork } from "./networks.ts";
+import { specToSend, stackServices } from "./put-services.ts";
+import { networkNames } from "./put-stack.ts";
+import { type FilePreview, previewFile } from "./store-file.ts";
+
+/** What a deploy would do to one object. */
+export interface StackChange extends Omit<ServiceChange, "effect"> {
+  readonly kind: "network" | "secret" | "config" | "service";
+  readonly name: string;
+  readonly effect: ServiceChange["effect"] | "remove";
+}
+
+/** Secrets or configs by their names in the file. */
+type Files = Map<string, FilePreview>;
+
+/** What `deployStack` would do now. Nothing is changed. */
+export async function previewStack(context: Context, request: StackRequest): Promise<readonly StackChange[]> {
+  const { api } = context;
+  const { stack, compose, plan, options } = request;
+  await checkExternal(api, plan.externalNetworks);
+  const existing = await stackServices(api, stack);
+  const files: Record<"secret" | "config", Files> = { secret: new Map(), config: new Map() };
+  for (const kind of ["secret", "config"] as const) {
+    for (const spec of plan[`${kind}s`]) files[kind].set(spec.Name, await previewFile(api, kind, spec));
+  }
+  const services: StackChange[] = [];
+  for (const [key, service] of Object.entries(compose.services ?? {})) {
+    const spec = serviceSpec(stack, key, compose, await referencesOf(api, wantedFiles(stack, service, compose), files));
+    const before = existing.find(({ Spec }) => Spec.Name === spec.Name);
+    const auth = await request.loginFor?.(spec.TaskTemplate.ContainerSpec.Image);
+    const sent = await specToSend(context, before, { spec, auth, resolve: options["resolve-image"] ?? "always" });
+    const change = serviceChange(before?.Spec, await withNetworkIds(api, sent));
+    services.push({ kind: "service", name: spec.Name, ...change, ...resumed(before, change) });
+  }
+  const networks = await networkNames(api, stack);
+  return [
+    ...services,
+    ...orphansOf(existing, request).map(({ Spec }) =>
+      plain("service", Spec.Name, options.prune === true ? "remove" : "keep", "not in the file"),
+    ),
+    ...plan.networks.map(({ Name }) => plain("network", Name, networks.has(Name) ? "keep" : "create")),
+    ...fileChanges("secret", files.secret),
+    ...fileChanges("config", files.config),
+  ];
+}
+
+/** Sending the same spec again lets a paused update go on. */
+function resumed(before: Service | undefined, { effect, details }: ServiceChange): Partial<StackChange> {
+  const isResumed = effect !== "restart" && before?.UpdateStatus?.State.endsWith("paused") === true;
+  return isResumed ? { effect: "restart", details: [...details, "its paused update goes on"] } : {};
+}
+
+function plain(
+  kind: StackChange["kind"],
+  name: string,
+  effect: StackChange["effect"],
+  ...details: string[]
+): StackChange {
+  return { kind, name, effect, details };
+}
+
+function fileChanges(kind: "secret" | "config", files: Files): readonly StackChange[] {
+  return [...files].flatMap(([first, { name, effect, older }]) => [
+    plain(
+      kind,
+      name,
+      effect,
+      ...{ create: name === first ? [] : ["new content"], change: ["labels"], keep: [] }[effect],
+    ),
+    ...older.map(({ Spec }) => plain(kind, Spec.Name, "remove", "has newer versions")),
+  ]);
+}
+
+async function referencesOf(
+  api: Api,
+  wanted: ReturnType<typeof wantedFiles>,
+  files: Record<"secret" | "config", Files>,
+) {
+  const split = (uses: readonly WantedFile[], own: Files) => ({
+    external: uses.filter(({ source }) => !own.has(source)),
+    own: uses.flatMap(({ source, reference }) => {
+      const file = own.get(source);
+      return file === undefined ? [] : [{ reference, name: file.name, id: file.id ?? "new" }];
+    }),
+  });
+  const [secrets, configs] = [split(wanted.secrets, files.secret), split(wanted.configs, files.config)];
+  return {
+    secrets: [
+      ...(await fileReferences(api, "secret", secrets.external)),
+      ...secrets.own.map(({ reference, name, id }) => ({ ...reference, SecretID: id, SecretName: name })),
+    ],
+    configs: [
+      ...(await fileReferences(api, "config", configs.external)),
+      ...configs.own.map(({ reference, name, id }) => ({ ...reference, ConfigID: id, ConfigName: name })),
+    ],
+  };
+}
+
+/** Stored specs name networks by id. Those that the deploy would create have none yet. */
+async function withNetworkIds(api: Api, spec: ServiceSpec): Promise<ServiceSpec> {
+  const attachments = (spec.TaskTemplate.Networks ?? []).map(async (attachment) => {
+    const found = await findNetwork(api, attachment.Target, "swarm");
+    return found?.Name === attachment.Target ? { ...attachment, Target: found.Id } : attachment;
+  });
+  return { ...spec, TaskTemplate: { ...spec.TaskTemplate, Networks: await Promise.all(attachments) } };
+}
