@@ -75,7 +75,7 @@ export interface PeerItem {
   readonly dataPathAddress: string;
 }
 
-/** An overlay network on which this node has a task. Key "network/<id>". */
+/** A network on which this node has a task. Key "network/<id>". */
 export interface NetworkItem {
   readonly kind: "network";
   readonly id: NetworkId;
@@ -87,6 +87,8 @@ export interface NetworkItem {
   readonly labels: Labels;
   /** Driver options, e.g. com.docker.network.driver.mtu. */
   readonly options: Labels;
+  /** Set for a network that one of the engine's own drivers makes. */
+  readonly local?: { readonly driver: string; readonly configFrom?: string };
 }
 
 /**

@@ -10,6 +10,8 @@ export interface EngineNetwork {
   readonly subnet: string;
   readonly gateway: string;
   readonly internal: boolean;
+  /** The config-only network of this engine that has the subnets and options. */
+  readonly configFrom?: string;
 }
 
 /**
@@ -22,17 +24,21 @@ export interface EngineAttachment {
   readonly address: string;
   /** The user's options for the network's driver. */
   readonly driverOptions?: Labels;
+  /** Names that the engine itself resolves to the container. */
+  readonly aliases?: readonly string[];
 }
 
 /** How the engine must connect a task's container. */
 export interface ContainerNetworking {
   readonly attachments: readonly EngineAttachment[];
+  /** The address of the container's own name, if that is not the first attachment's. */
+  readonly ownAddress?: string;
   /** DNS servers for HostConfig.Dns. */
   readonly dns: readonly string[];
   /** Options for HostConfig.DnsOptions, which come before the user's own. */
   readonly dnsOptions?: readonly string[];
   /**
-   * Set for a container on the engine's own bridge: the connection that it needs when one of its ports is published, or
+   * Set for a container on the engine's networks alone: the connection that it needs when one of its ports is published, or
    * if the engine has no bridge.
    */
   readonly gateway?: EngineAttachment;

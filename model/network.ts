@@ -7,10 +7,11 @@ export interface Network {
   readonly id: NetworkId;
   readonly meta: Meta;
   readonly spec: NetworkSpec;
-  readonly kind: "overlay" | "ingress" | "predefined";
-  /** VXLAN network identifier; 0 for predefined (node-local) networks. */
+  /** "local": each node makes it with one of its engine's drivers, such as macvlan. */
+  readonly kind: "overlay" | "ingress" | "predefined" | "local";
+  /** VXLAN network identifier; 0 for predefined and local networks. */
   readonly vni: number;
-  /** "10.0.1.0/24"; "" for predefined networks. */
+  /** "10.0.1.0/24"; "" where each engine gives out addresses by itself. */
   readonly subnet: string;
   readonly gateway: string;
   /**
@@ -36,6 +37,8 @@ export interface NetworkSpec {
   readonly Attachable: boolean;
   readonly Ingress: boolean;
   readonly Options: Labels;
+  /** Names the network that has the subnets and options on each node. */
+  readonly ConfigFrom?: { readonly Network: string };
   readonly IPAM: {
     readonly Driver: string;
     readonly Options?: Labels;

@@ -1,6 +1,6 @@
 import { SkeinError } from "../base/error.ts";
 import type { Assignments, NetworkItem, SelfItem, TaskItem } from "../model/assignment.ts";
-import { attachmentLabel } from "../model/attachment-label.ts";
+import { attachmentLabel, defaultRouteOption } from "../model/attachment-label.ts";
 import type { ContainerNetworking, EngineAttachment, EngineNetwork } from "../model/dataplane.ts";
 import type { NetworkAttachment } from "../model/task.ts";
 import { bareAddress, contains, parseAddress, parseSubnet } from "./ipv4.ts";
@@ -44,7 +44,7 @@ const reserved: ReadonlySet<string> = new Set([
 /**
  * What the engine must know to connect a task's container: its networks in the user's order, and the DNS server. Its way outside is the first
  * network that is not internal, or else the gateway network. Without a network of the user's, a task that publishes no port is on the engine's
- * own bridge, as with Docker's services.
+ * own bridge, as with Docker's services. Networks of the engine's drivers come first, and lead outside, as in Swarm.
  */
 export function containerNetworking(task: TaskItem, assignments: Assignments): ContainerNetworking {
   const self = assignments.get("self");
@@ -56,9 +56,29 @@ export function containerNetworking(task: TaskItem, assignments: Assignments): C
       network: networkItem(attachment.networkId, assignments),
     }),
   );
-  const predefined = attached.find(({ network }) => network.vni === 0);
+  const locals = attached.filter(({ network }) => network.vni === 0);
+  const others = attached.filter(({ network }) => network.vni !== 0);
+  if (locals.length === 0) return overlayNetworking(task, others, self);
+  const attachments = locals.map((one) => localAttachment(one, task, others));
   // The task is on the host's network, or has none: no further network can be added.
-  if (predefined !== undefined) return { attachments: [predefinedAttachment(predefined)], dns: [] };
+  if (locals.some(({ network }) => network.name === "host" || network.name === "none")) return { attachments, dns: [] };
+  const options = {
+    [endpointOption.prefix]: interfacePrefix.other,
+    ...((others.length === 0 || locals.some(({ network }) => !network.internal)) && { [defaultRouteOption]: "false" }),
+  };
+  const beside = (one: EngineAttachment): EngineAttachment => ({
+    ...one,
+    driverOptions: { ...one.driverOptions, ...options },
+  });
+  const { gateway, ...rest } = overlayNetworking(task, others, self);
+  if (gateway !== undefined) return { attachments, dns: [], gateway: beside(gateway) };
+  const all = [...attachments, ...rest.attachments.map(beside)];
+  const [first] = others;
+  if (first === undefined) return { attachments: all, dns: [] };
+  return { ...rest, attachments: all, ownAddress: bareAddress(first.attachment.address) };
+}
+
+function overlayNetworking(task: TaskItem, attached: readonly AttachedNetwork[], self: SelfItem): ContainerNetworking {
   const mesh = bareAddress(task.gatewayAddress);
   const gateway = { network: gatewayNetworkOf(task, self), address: mesh };
   if (attached.length === 0 && task.ports.length === 0) return { attachments: [enginesBridge], dns: [], gateway };
@@ -100,7 +120,7 @@ interface AttachedNetwork {
 function overlayNetwork(network: NetworkItem): EngineNetwork {
   const own = { [networkOption.network]: network.id, [networkOption.vni]: `${network.vni}` };
   return {
-    name: reserved.has(network.name) ? `${network.name}_${network.id}` : network.name,
+    name: engineName(network),
     driver: driverName,
     ipamDriver: driverName,
     options: { ...network.options, ...own },
@@ -136,9 +156,28 @@ function gatewayNetwork(self: Pick<SelfItem, "meshPool" | "slice">): EngineNetwo
   };
 }
 
-function predefinedAttachment({ attachment, network: { name } }: AttachedNetwork): EngineAttachment {
+function engineName({ id, name }: NetworkItem): string {
+  return reserved.has(name) ? `${name}_${id}` : name;
+}
+
+/** A connection to a network of one of the engine's drivers. `overlays` are the task's other networks. */
+function localAttachment(
+  { attachment, network }: AttachedNetwork,
+  task: TaskItem,
+  overlays: readonly AttachedNetwork[],
+): EngineAttachment {
   const { driverOptions } = attachment;
-  return { network: predefinedNetwork(name), address: "", ...(driverOptions !== undefined && { driverOptions }) };
+  const common = { address: bareAddress(attachment.address), ...(driverOptions !== undefined && { driverOptions }) };
+  const { id, name, local, options, subnet, gateway, internal } = network;
+  if (local === undefined) return { ...common, network: predefinedNetwork(name) };
+  // The engine answers before Skein's resolver, so it must not know a name that stands for a virtual IP.
+  const balanced = overlays.flatMap((one) => [task.serviceName, ...one.attachment.aliases]);
+  const labels = { ...network.labels, [networkOption.network]: id };
+  return {
+    ...common,
+    network: { name: engineName(network), ...local, ipamDriver: "default", options, labels, subnet, gateway, internal },
+    aliases: [task.serviceName, ...attachment.aliases].filter((alias) => !balanced.includes(alias)),
+  };
 }
 
 function predefinedNetwork(name: string): EngineNetwork {

@@ -45,6 +45,8 @@ interface LocalTask {
   readonly networks: readonly NetworkId[];
   /** All networks of the task are internal: it may answer on published ports and resolve names, but open no connection to the outside. */
   readonly confined: boolean;
+  /** The task is also on a network of one of the engine's drivers, which has routes of its own. */
+  readonly hasOtherRoutes?: true;
   /** The service sets DNS servers of its own, for names that the cluster does not know. */
   readonly hasNameservers: boolean;
 }
@@ -107,6 +109,7 @@ function localTask(task: TaskItem, networks: readonly NetworkItem[]): LocalTask 
     gatewayAddress: bareAddress(task.gatewayAddress),
     networks: task.attachments.map(({ networkId }) => networkId),
     confined: own.length > 0 && own.every((network) => network.internal),
+    ...(own.length < task.attachments.length && { hasOtherRoutes: true }),
     hasNameservers: (task.spec.ContainerSpec.DNSConfig?.Nameservers ?? []).length > 0,
   };
 }

@@ -142,7 +142,7 @@ function neighbourhoods({ networks, tasks }: Desired): readonly { name: Script; 
   return all.filter(({ addresses }) => addresses.length > 1);
 }
 
-function translationChains({ self }: Desired): readonly Script[] {
+function translationChains({ self, tasks }: Desired): readonly Script[] {
   const slice = word.subnet(sliceSubnet(self.meshPool, self.slice));
   const gateway = word.address(sliceGateway(self.meshPool, self.slice));
   const publish = [
@@ -158,6 +158,10 @@ function translationChains({ self }: Desired): readonly Script[] {
     script`}`,
     script`chain masquerade_out {`,
     script`  type nat hook postrouting priority 100;`,
+    // These tasks would answer the client's own address over another interface.
+    ...tasks
+      .filter((task) => task.hasOtherRoutes)
+      .map((task) => script`  ip daddr ${addressOf(task)} snat to ${gateway}`),
     script`  oifgroup ${group} ip saddr . ip daddr @itself masquerade`,
     script`  ip saddr 127.0.0.0/8 oifgroup ${group} masquerade`,
     script`  ip saddr 127.0.0.0/8 oifname "${linkNames.mesh}" masquerade`,

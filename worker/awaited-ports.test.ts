@@ -18,7 +18,12 @@ describe("which ports a task's requests wait for", () => {
     ["one that the image exposes, for callers on a network", web, [80, 443], { ports: [80, 443], all: false }],
     ["nothing published or exposed", web, [], undefined],
     ["exposed, and on no network with callers", {}, [80], undefined],
-    ["on a network of the engine's own", { ports: [port(80)], attachments: attached("") }, [80], undefined],
+    [
+      "published from a network of the engine's own",
+      { ports: [port(80)], attachments: attached("") },
+      [80],
+      { ports: [80], all: true },
+    ],
     ["a job", { ports: [port(80)], desiredState: "complete" }, [80], undefined],
   ];
   test.each(cases)("%s", (_, task, exposedPorts, expected) => {

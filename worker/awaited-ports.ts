@@ -14,7 +14,8 @@ export interface AwaitedPorts {
  */
 export function awaitedPorts(task: TaskItem, { exposedPorts = [] }: ContainerStatus): AwaitedPorts | undefined {
   const isJob = task.desiredState === "complete";
-  const isElsewhere = task.attachments.some(({ address }) => address === ""); // On a network of the engine's own.
+  const isOnEngine = task.attachments.length > 0 && task.attachments.every(({ address }) => address === "");
+  const isElsewhere = isOnEngine && !task.ports.some(({ PublishMode }) => PublishMode === "ingress");
   if (isJob || isElsewhere) return undefined;
   const published = task.ports.filter(({ Protocol }) => Protocol === "tcp").map(({ TargetPort }) => TargetPort);
   if (published.length > 0) return { ports: published, all: true };

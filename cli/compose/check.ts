@@ -101,7 +101,7 @@ function checkVolumes(service: Service, { compose }: Stack, wrong: Refuse): void
 }
 
 /** Every engine has these networks. A service that is on one of them cannot be on any other. */
-const ofEngine = ["bridge", "host", "none"];
+const ofEngine = ["host", "none"];
 
 function checkNetworks(service: Service, { name: stack, compose }: Stack, wrong: Refuse): void {
   const names = Object.keys(service.networks ?? {});

@@ -94,6 +94,7 @@ const pools: Shape<readonly Shaped<typeof pool>[]> = (value, place) => {
 const driver: Shape<string | undefined> = (value, place) => {
   const given = text(value, place);
   if (["", "default", "overlay"].includes(given)) return given === "overlay" ? given : undefined;
+  if (given === "macvlan" || given === "ipvlan") return given;
   if (given === "bridge") {
     return warn(
       place,
@@ -103,7 +104,7 @@ const driver: Shape<string | undefined> = (value, place) => {
   const instead = given === "host" || given === "none" ? `; for the service write network_mode: ${given}` : "";
   return fail(
     place,
-    `"${given}" is not supported by services: networks between nodes are overlays. Leave it out${instead}`,
+    `"${given}" is not supported by services: the drivers are overlay, macvlan and ipvlan. Leave it out${instead}`,
   );
 };
 

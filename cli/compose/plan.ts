@@ -100,7 +100,7 @@ function networkRequest(stack: string, key: string, network: Network): NetworkRe
   return {
     Name: objectName(stack, key, network),
     Driver: network.driver ?? "overlay",
-    Scope: "",
+    Scope: (network.driver ?? "overlay") === "overlay" ? "" : "swarm",
     ...(hasIpam ? { IPAM: { Driver: network.ipam?.driver ?? "", Options: null, Config: pools } } : {}),
     Internal: network.internal ?? false,
     Attachable: network.attachable ?? false,

@@ -5,12 +5,12 @@ import { networkRequest } from "./request.ts";
 
 export const networkFlags = {
   driver: text("Driver (default overlay, as a swarm's networks span nodes; docker's default is bridge)", "d"),
-  attachable: present("As docker's; only services attach in this version"),
+  attachable: present("Let containers that are started by hand connect, too"),
   ingress: present("Make it the network of published ports"),
   internal: present("No way out to other networks"),
   ipv4: present("IPv4 addresses (default true)"),
   ipv6: present("IPv6 addresses"),
-  scope: text("swarm or local"),
+  scope: text("swarm or local; services can use macvlan, ipvlan and bridge networks of scope swarm"),
   subnet: list("Subnet in CIDR form"),
   gateway: list("Gateway of the subnet"),
   "ip-range": list("Part of the subnet that addresses come from"),

@@ -15,7 +15,7 @@ interface Pool {
 export function networkRequest(name: string, values: Values<typeof networkFlags>) {
   return {
     Name: name,
-    Driver: values.driver ?? "overlay",
+    Driver: values.driver ?? (values["config-only"] === true ? "bridge" : "overlay"),
     Scope: values.scope ?? "",
     ...withKey("EnableIPv4", values.ipv4),
     ...withKey("EnableIPv6", values.ipv6),

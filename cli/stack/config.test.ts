@@ -228,8 +228,8 @@ describe("is refused with its place, before anything is asked of anybody:", () =
     ],
     [web("memswap_limit: 1g"), "4:5 services.web.memswap_limit: needs mem_limit beside it"],
     [
-      web("networks: [a]\nnetworks: { a: { driver: macvlan } }"),
-      '5:18 networks.a.driver: "macvlan" is not supported by services',
+      web("networks: [a]\nnetworks: { a: { driver: weave } }"),
+      '5:18 networks.a.driver: "weave" is not supported by services',
     ],
     ["services: { web: { image: My/Image } }", '1:20 services.web.image: ContainerSpec: "My/Image" is not a valid'],
     [

@@ -21,7 +21,7 @@ export function convertNetwork(network: Network, containers: unknown = {}): answ
     Internal: spec.Internal,
     Attachable: spec.Attachable,
     Ingress: spec.Ingress,
-    ConfigFrom: { Network: "" },
+    ConfigFrom: spec.ConfigFrom ?? { Network: "" },
     ConfigOnly: false,
     Containers: containers,
     Options: { ...spec.Options, ...(network.vni > 0 && { [vniOption]: String(network.vni) }) },

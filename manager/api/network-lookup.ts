@@ -1,5 +1,6 @@
 import { SkeinError } from "../../base/error.ts";
 import { attachmentLabel } from "../../model/attachment-label.ts";
+import { localDrivers } from "../../model/local-network.ts";
 import { type Attempt, attemptCluster } from "./attempt.ts";
 import type { Call, Here } from "./call.ts";
 import type { Engine } from "./engine/engine.ts";
@@ -36,8 +37,9 @@ export async function ownNetworks(engine: Engine, signal: AbortSignal): Promise<
 export function asInSwarm(network: unknown): Readonly<Record<string, unknown>> {
   const side = objectOf(network);
   const ipam = { ...objectOf(side["IPAM"]), Driver: "default" };
+  const Driver = localDrivers.find((driver) => driver === side["Driver"]) ?? "overlay";
   const [Options, Labels] = [side["Options"], side["Labels"]].map(withoutOurs);
-  return { ...side, Id: swarmIdOf(network), Scope: "swarm", Driver: "overlay", IPAM: ipam, Options, Labels };
+  return { ...side, Id: swarmIdOf(network), Scope: "swarm", Driver, IPAM: ipam, Options, Labels };
 }
 
 function withoutOurs(values: unknown): Readonly<Record<string, unknown>> {

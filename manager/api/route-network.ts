@@ -167,18 +167,19 @@ interface Destination {
   readonly Driver: string;
   readonly Scope: string;
   readonly Ingress: boolean;
+  readonly ConfigOnly: boolean;
 }
 
 const destination = shape<Destination>(
-  { Name: text, Driver: text, Scope: text, Ingress: flag },
-  { defaults: { Name: "", Driver: "", Scope: "", Ingress: false } },
+  { Name: text, Driver: text, Scope: text, Ingress: flag, ConfigOnly: flag },
+  { defaults: { Name: "", Driver: "", Scope: "", Ingress: false, ConfigOnly: false } },
 );
 
 async function createAnywhere(here: Here, call: Call): Promise<Answer> {
   const body = readJson(call);
   const asked = readDocument(destination, body);
   refuseMismatch(asked);
-  const isLocal = asked.Driver !== "overlay" && asked.Scope !== "swarm" && !asked.Ingress;
+  const isLocal = (asked.Driver !== "overlay" || asked.ConfigOnly) && asked.Scope !== "swarm" && !asked.Ingress;
   if (asked.Name !== "") await refuseTakenName(here, call, asked.Name, isLocal ? "swarm" : "engine");
   if (isLocal) {
     // From API 1.44 on, clients no longer ask for unique names, which an older engine would then not enforce.

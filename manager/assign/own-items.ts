@@ -140,7 +140,7 @@ function hostPortsOf(view: IndexedView, task: Task): readonly PortItem[] {
     mode: "host",
     serviceId: task.serviceId,
     ...waysTo(view.service(task.serviceId)),
-    backends: isBackend(task) ? backendOf(task, port.TargetPort) : [],
+    backends: isBackend(task) ? backendOf(view, task, port.TargetPort) : [],
   }));
 }
 

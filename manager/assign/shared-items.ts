@@ -1,5 +1,6 @@
 import type { NetworkId } from "../../base/id.ts";
 import type { EndpointItem, NetworkItem, PeerItem, PortItem, ServiceItem } from "../../model/assignment.ts";
+import { isExclusive } from "../../model/local-network.ts";
 import type { Network } from "../../model/network.ts";
 import type { Node } from "../../model/node.ts";
 import { type Service, taskName } from "../../model/service.ts";
@@ -24,9 +25,21 @@ export function peerItem(peer: Node): PeerItem | undefined {
 }
 
 /** A network for the nodes that have a task on it. */
-export function networkItem({ id, spec, vni, subnet, gateway }: Network): NetworkItem {
+export function networkItem({ id, kind, spec, vni, subnet, gateway }: Network): NetworkItem {
   const { Name: name, Internal: internal, Labels: labels, Options: options } = spec;
-  return { kind: "network", id, name, vni, subnet, gateway, internal, labels, options };
+  const local = { driver: spec.Driver, ...(spec.ConfigFrom && { configFrom: spec.ConfigFrom.Network }) };
+  return {
+    kind: "network",
+    id,
+    name,
+    vni,
+    subnet,
+    gateway,
+    internal,
+    labels,
+    options,
+    ...(kind === "local" && { local }),
+  };
 }
 
 /**
@@ -81,7 +94,7 @@ export function ingressItems(view: View, service: Service): readonly PortItem[] 
     mode: "ingress",
     serviceId: service.id,
     ...waysTo(service),
-    backends: backends.flatMap((task) => backendOf(task, port.TargetPort)).sort(byAddress),
+    backends: backends.flatMap((task) => backendOf(view, task, port.TargetPort)).sort(byAddress),
   }));
 }
 
@@ -101,10 +114,18 @@ export function ingressPorts(service: Service): Service["endpoint"]["ports"] {
   return service.endpoint.ports.filter((port) => port.PublishMode === "ingress");
 }
 
-/** A task's address on the mesh, once it has one. Tasks on an engine's own network have none there. */
-export function backendOf(task: Task, port: number): { taskId: Task["id"]; address: string; port: number }[] {
+/** A task's address on the mesh, once it has one. Tasks on `host` or `none` have none there. */
+export function backendOf(
+  view: View,
+  task: Task,
+  port: number,
+): { taskId: Task["id"]; address: string; port: number }[] {
   const { id, gatewayAddress, attachments } = task;
-  if (gatewayAddress === undefined || attachments.some(({ address }) => address === "")) return [];
+  if (
+    gatewayAddress === undefined ||
+    attachments.some(({ address, networkId }) => address === "" && isExclusive(view.network(networkId)))
+  )
+    return [];
   return [{ taskId: id, address: gatewayAddress, port }];
 }
 

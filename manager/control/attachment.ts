@@ -1,4 +1,4 @@
-import { SkeinError } from "../../base/error.ts";
+import { invalid, SkeinError } from "../../base/error.ts";
 import type { NodeId } from "../../base/id.ts";
 import { limits } from "../../base/limit.ts";
 import type { Command, CommandResult } from "../../model/command.ts";
@@ -55,6 +55,7 @@ function requireRoom(draft: Draft, nodeId: NodeId): void {
 }
 
 function requireFree(draft: Draft, network: Network, address: string): void {
+  if (network.subnet === "") throw invalid(`--ip: network ${network.spec.Name} was not created with --subnet`);
   hostIn(network.subnet, address, "--ip");
   if (address !== network.gateway && !isAddressTaken(draft, network.id, address)) return;
   throw new SkeinError("CONFLICT", { reason: `address ${address} of network ${network.spec.Name} is already in use` });

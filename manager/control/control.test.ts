@@ -40,11 +40,7 @@ test("a cluster comes with its networks and its first node", () => {
 test.each<[string, Partial<NetworkSpec>, string]>([
   ["encryption", { Options: { encrypted: "" } }, "501 encrypted overlay networks are not supported by this version"],
   ["IPv6", { EnableIPv6: true }, "501 IPv6 on overlay networks is not supported by this version"],
-  [
-    "another driver",
-    { Driver: "macvlan" },
-    "400 rpc error: code = InvalidArgument desc = network driver macvlan has no",
-  ],
+  ["another driver", { Driver: "weave" }, "400 rpc error: code = InvalidArgument desc = network driver weave has no"],
   ["a foreign IPAM", { IPAM: { Driver: "dhcp", Config: [] } }, "501 IPAM driver dhcp is not supported by this version"],
   ["two pools", { IPAM: { Driver: "", Config: [{}, {}] } }, "501 more than one IPAM config per network"],
   [
@@ -65,7 +61,7 @@ test.each<[string, Partial<NetworkSpec>, string]>([
   [
     "the mesh's VNI",
     { Options: { "com.docker.network.driver.overlay.vxlanid_list": "4095" } },
-    "400 rpc error: code = InvalidArgument desc = vxlanid_list",
+    "400 rpc error: code = InvalidArgument desc = VXLAN identifier 4095",
   ],
   [
     "a taken VNI",

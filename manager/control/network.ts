@@ -2,11 +2,13 @@ import { invalid, SkeinError } from "../../base/error.ts";
 import type { NetworkId } from "../../base/id.ts";
 import type { CommandResult } from "../../model/command.ts";
 import { hostnameOf, networksOfMachine } from "../../model/description.ts";
+import { localDrivers } from "../../model/local-network.ts";
 import { newMeta } from "../../model/meta.ts";
 import type { NetworkSpec } from "../../model/network.ts";
 import { isSame } from "../../model/same.ts";
 import type { Service } from "../../model/service.ts";
 import { compareStates, isWanted, type Task } from "../../model/task.ts";
+import { mtuOption } from "../../overlay-net/container-networking.ts";
 import { contains, overlaps, parseSubnet } from "../../overlay-net/ipv4.ts";
 import { blocksInUse } from "../../overlay-net/slice.ts";
 import { allocateSubnet, gatewayOf } from "../../overlay-net/subnet.ts";
@@ -30,6 +32,7 @@ export function createNetwork(draft: Draft, spec: NetworkSpec, context: Context)
     return { id: existing.id, warnings: isSame(existing.spec, spec) ? [] : [warning] };
   }
   refuseTaken(draft, spec);
+  if (localDrivers.includes(spec.Driver)) return createLocalNetwork(draft, spec, context);
   const cluster = clusterOf(draft);
   const hasNodes = (block: number): boolean => draft.has("node", "block", `${block}`);
   const [config = {}] = spec.IPAM.Config;
@@ -47,7 +50,7 @@ export function createNetwork(draft: Draft, spec: NetworkSpec, context: Context)
   const gateway = gatewayOf(subnet, config.Gateway);
   refuseForeignRange(subnet, config.IPRange ?? "");
   draft.put("network", { id, meta: newMeta(context.now), spec, kind, vni, subnet, gateway, nextHost: 2 });
-  return { id, warnings: [] };
+  return { id, warnings: unusedOptions(spec) };
 }
 
 /**
@@ -79,7 +82,7 @@ function containerOf({ spec }: Service, id: NetworkId): string {
 
 function refuseWhatWeCannot(spec: NetworkSpec): void {
   const { Driver, Options, IPAM } = spec;
-  if (Driver !== "" && Driver !== "overlay") {
+  if (Driver !== "" && Driver !== "overlay" && (spec.Ingress || !localDrivers.includes(Driver))) {
     const code = spec.Ingress ? "NOT_IMPLEMENTED" : "INVALID";
     throw new SkeinError(code, { reason: `network driver ${Driver} has no cluster scope: use overlay` });
   }
@@ -118,15 +121,60 @@ function usesNetwork(task: Task): boolean {
   return isWanted(task) && compareStates(task.status.state, "running") <= 0;
 }
 
+/**
+ * Creates a network that each node makes with a driver of its engine. If it has a subnet, the managers give out the addresses, so that no two
+ * nodes use the same one on a cable that they share.
+ */
+function createLocalNetwork(draft: Draft, spec: NetworkSpec, context: Context): CommandResult {
+  const [{ Subnet = "", Gateway, IPRange = "" } = {}] = spec.IPAM.Config;
+  const row = {
+    id: context.mint<"network">(),
+    meta: newMeta(context.now),
+    spec,
+    kind: "local",
+    vni: 0,
+    nextHost: 2,
+  } as const;
+  const isOnCable = spec.Driver !== "bridge" && Object.hasOwn(spec.Options, "parent");
+  if (Subnet === "") {
+    draft.put("network", { ...row, subnet: "", gateway: "" });
+    return {
+      id: row.id,
+      warnings: isOnCable ? ["without --subnet, tasks on different nodes may get the same address"] : [],
+    };
+  }
+  const { meshPool, subnetSize: size } = clusterOf(draft);
+  const mesh = blocksInUse(meshPool, (block) => draft.has("node", "block", `${block}`));
+  const subnet = allocateSubnet({ pools: [], size, taken: [...mesh, ...subnetsOf(draft)], requested: Subnet });
+  if (spec.Driver === "bridge") refuseMachineNetwork(draft, subnet);
+  refuseForeignRange(subnet, IPRange);
+  draft.put("network", { ...row, subnet, gateway: gatewayOf(subnet, Gateway) });
+  const warning = `without --ip-range, tasks may get addresses of ${subnet} that other machines have`;
+  return { id: row.id, warnings: isOnCable && IPRange === "" ? [warning] : [] };
+}
+
+const vniOption = "com.docker.network.driver.overlay.vxlanid_list";
+
+/** Warnings about options that Swarm needs, and that have no effect here. */
+function unusedOptions({ Ingress, Options }: NetworkSpec): readonly string[] {
+  if (Ingress) {
+    const unused = [mtuOption, vniOption].filter((option) => Object.hasOwn(Options, option));
+    return unused.map((option) => `${option} has no effect on the ingress network: the mesh chooses its own`);
+  }
+  const isList = Options[vniOption]?.includes(",") === true;
+  return isList ? ["vxlanid_list: a network is one VXLAN, so only the first identifier is used"] : [];
+}
+
 /** The VXLAN identifier that the user has chosen, or the next free one. */
 function vniFor(spec: NetworkSpec, taken: ReadonlySet<number>): number {
-  const asked = spec.Options["com.docker.network.driver.overlay.vxlanid_list"];
+  const asked = spec.Options[vniOption];
   if (spec.Ingress) return ingressVni;
   if (asked === undefined || asked === "") return allocateVni(taken);
-  const vni = Number(asked);
-  const usable = /^\d+$/.test(asked) && vni >= 1 && vni < 2 ** 24 && vni !== meshVni;
+  const vni = Number.parseInt(asked, 10);
+  const usable = asked.split(",").every((one) => /^\d+$/.test(one)) && vni >= 1 && vni < 2 ** 24;
   if (!usable) throw invalid(`vxlanid_list "${asked}" is not one free VXLAN identifier from 1 to ${2 ** 24 - 1}`);
-  if (taken.has(vni)) throw invalid(`VXLAN identifier ${vni} is used by another network`);
+  if (vni === meshVni || vni === ingressVni || taken.has(vni))
+    throw invalid(`VXLAN identifier ${vni} is used by another network`);
   return vni;
 }
 

@@ -6,6 +6,7 @@ import { validateAffinity } from "../../model/affinity.ts";
 import { scaledAsAsked, scaledAsNow, validateAutoscale } from "../../model/autoscale.ts";
 import { isSameSpec, isSameWork } from "../../model/canonical-spec.ts";
 import type { Command, CommandResult } from "../../model/command.ts";
+import { isExclusive } from "../../model/local-network.ts";
 import { newMeta } from "../../model/meta.ts";
 import { validateMinAvailable } from "../../model/move-first.ts";
 import { isSameRegistry, withAuthFor } from "../../model/registry-auth.ts";
@@ -170,22 +171,19 @@ export function checkedSpec(draft: Draft, spec: ServiceSpec, service: Service | 
   validateMinAvailable(spec);
   validateAutoscale(spec);
   const resolved = resolvedSpec(draft, spec, service);
-  refuseBesideEngineNetwork(draft, resolved);
+  refuseBesideExclusive(draft, resolved);
   return resolved;
 }
 
-/**
- * A task on one of the engine's own networks has no gateway endpoint. It is reachable only over that network, and cannot be on overlay
- * networks.
- */
-function refuseBesideEngineNetwork(draft: Draft, spec: ServiceSpec): void {
+/** The engine connects a container on `host` or `none` to nothing else, and so not to the mesh. */
+function refuseBesideExclusive(draft: Draft, spec: ServiceSpec): void {
   const networks = networksOf({ spec }).map(({ Target }) => draft.get("network", Target));
-  const name = networks.find((network) => network?.kind === "predefined")?.spec.Name;
+  const name = networks.find(isExclusive)?.spec.Name;
   if (name === undefined) return;
-  if (networks.length > 1) throw notImplemented(`Networks: ${name} cannot be combined with others in this version`);
+  if (networks.length > 1) throw notImplemented(`Networks: ${name} cannot be combined with others`);
   // A task on the host's network can listen on the host's ports itself.
   if (name === "host" || (spec.EndpointSpec?.Ports ?? []).length === 0) return;
-  throw notImplemented(`EndpointSpec.Ports: network ${name} publishes no ports in this version`);
+  throw notImplemented(`EndpointSpec.Ports: network ${name} publishes no ports`);
 }
 
 function refuseChangeOfKind(before: ServiceSpec, after: ServiceSpec): void {

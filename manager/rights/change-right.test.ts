@@ -189,3 +189,20 @@ test("whoever only looks changes nothing, and nobody but admins changes nodes an
   const node = { kind: "removeNode", id: asId<"node">("n1"), force: true } as const;
   expect(() => requireRightTo({ ...deployer, privileged: true }, node, cluster.view())).toThrow("lacks the role admin");
 });
+
+test.each(["macvlan", "ipvlan", "bridge"])("a %s network is admin's to make, and a privilege to use", (Driver) => {
+  const lan = sample.network("lanid", "lan", { kind: "local", spec: { Driver } });
+  cluster.put("network", lan);
+  const privileged = { ...deployer, privileged: true } as const;
+  const commands: Command[] = [
+    { kind: "createNetwork", spec: lan.spec },
+    { kind: "removeNetwork", id: lan.id },
+  ];
+  for (const command of commands)
+    expect(() => requireRightTo(privileged, command, cluster.view())).toThrow("the role admin");
+  for (const Target of [lan.id, "lan"]) {
+    const spec = withContainer({}, { Networks: [{ Target }] });
+    expect(create(deployer, spec)).toThrow(`the right to use the ${Driver} network lan`);
+    expect(create(privileged, spec)).not.toThrow();
+  }
+});

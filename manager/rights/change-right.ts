@@ -3,13 +3,15 @@ import { asId, type ServiceId } from "../../base/id.ts";
 import type { Caller } from "../../model/access.ts";
 import { affinityOf, stackLabel } from "../../model/affinity.ts";
 import type { Command } from "../../model/command.ts";
+import { localDrivers } from "../../model/local-network.ts";
 import type { Labels } from "../../model/meta.ts";
+import type { NetworkSpec } from "../../model/network.ts";
 import { formerOf } from "../../model/revision.ts";
 import { isSame } from "../../model/same.ts";
 import type { Service } from "../../model/service.ts";
 import type { ServiceSpec } from "../../model/service-spec.ts";
 import type { View } from "../../model/view.ts";
-import { privilegesOf } from "./privileges.ts";
+import { privilegesOf, privilegesOfNetworks } from "./privileges.ts";
 import { isNamedAfter, stacksOf } from "./stack-name.ts";
 import { isOfOwnStack, VisibleView } from "./visible-view.ts";
 
@@ -31,12 +33,12 @@ export function requireRightTo(caller: Caller, command: Command, all: View): voi
       requireService(rows, command.id);
       break;
     case "createNetwork":
-      if (command.spec.Ingress) throw lacks(caller, "the role admin, for the ingress network");
+      requireOverlay(caller, command.spec);
       requireOwn(caller, "network", command.spec, all);
       break;
     case "removeNetwork": {
       const network = rows.visible.network(command.id);
-      if (network?.kind === "ingress") throw lacks(caller, "the role admin, for the ingress network");
+      if (network !== undefined && network.kind !== "predefined") requireOverlay(caller, network.spec);
       requireOwnLabels(caller, "network", network?.spec ?? { Name: command.id, Labels: {} });
       break;
     }
@@ -127,8 +129,8 @@ function requireUsable(caller: Caller, spec: ServiceSpec, rows: Rowed): void {
   // What an admin has set up may be scaled and relabelled, as long as the same containers run.
   const kept = before !== undefined && isSame(workOf(before), workOf(spec));
   if (!kept) requireVisible(spec, visible);
-  const privileges = caller.privileged === true ? [] : privilegesOf(caller, withNetworkNames(spec, all));
-  const former = kept ? privilegesOf(caller, withNetworkNames(before, all)) : [];
+  const privileges = caller.privileged === true ? [] : allPrivilegesOf(caller, spec, all);
+  const former = kept ? allPrivilegesOf(caller, before, all) : [];
   const privilege = privileges.find((one) => !former.includes(one));
   if (privilege !== undefined)
     throw lacks(caller, `the right to use ${privilege} (\`skein access grant --privileged\`)`);
@@ -196,6 +198,19 @@ function requireVisible(spec: ServiceSpec, visible: View): void {
     if (visible.network(asId<"network">(Target)) ?? visible.networkByName(Target)) continue;
     throw new SkeinError("UNKNOWN", { reason: `network ${Target} not found` });
   }
+}
+
+/** Networks of the engines' drivers change the interfaces and routes of the machines. */
+function requireOverlay(caller: Caller, { Ingress, Driver }: NetworkSpec): void {
+  if (Ingress) throw lacks(caller, "the role admin, for the ingress network");
+  if (localDrivers.includes(Driver)) throw lacks(caller, `the role admin, for a network of the driver ${Driver}`);
+}
+
+function allPrivilegesOf(caller: Caller, spec: ServiceSpec, all: View): readonly string[] {
+  const networks = [...(spec.Networks ?? []), ...(spec.TaskTemplate.Networks ?? [])].map(
+    ({ Target }) => all.network(asId(Target)) ?? all.networkByName(Target),
+  );
+  return [...privilegesOf(caller, withNetworkNames(spec, all)), ...privilegesOfNetworks(networks)];
 }
 
 /** The spec with the names of its networks: clients may send ids. */

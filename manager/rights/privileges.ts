@@ -9,6 +9,7 @@ import {
   pidLabel,
   viewsDockerSocket,
 } from "../../model/container-label.ts";
+import type { Network } from "../../model/network.ts";
 import { takePortsLabel } from "../../model/service-label.ts";
 import type { ContainerSpec, Mount, NetworkAttachmentConfig, ServiceSpec, TaskSpec } from "../../model/service-spec.ts";
 
@@ -41,6 +42,14 @@ export function privilegesOfTask(rights: Rights, { spec, networks }: RunningTask
     ...ofLogDriver(LogDriver),
     ...(networks.includes("host") ? ["the network host"] : []),
   ];
+}
+
+/**
+ * The networks among these that put a task on a network of the machines, where it can take any neighbour's address. A
+ * bridge counts, because it can be one that the host's own interface is part of.
+ */
+export function privilegesOfNetworks(networks: readonly (Network | undefined)[]): readonly string[] {
+  return networks.flatMap((one) => (one?.kind === "local" ? [`the ${one.spec.Driver} network ${one.spec.Name}`] : []));
 }
 
 function ofMount(rights: Rights, { Type, Source = "", Target, VolumeOptions }: Mount, container: ContainerSpec) {

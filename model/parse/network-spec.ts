@@ -1,13 +1,15 @@
 import { invalid, SkeinError } from "../../base/error.ts";
 import { limits } from "../../base/limit.ts";
 import { isIpv4 } from "../ip-address.ts";
+import { localDrivers } from "../local-network.ts";
 import type { NetworkSpec } from "../network.ts";
 import { validateName } from "./name.ts";
 import { flag, kept, labels, list, readDocument, shape, text } from "./schema.ts";
 
 /** Reads the body of `POST /networks/create`, and checks only its types. */
 export function parseNetworkSpec(json: unknown): NetworkSpec {
-  return readDocument(networkSpec, json);
+  const { ConfigFrom, ...spec } = readDocument(networkSpec, json);
+  return ConfigFrom === undefined || ConfigFrom.Network === "" ? spec : { ...spec, ConfigFrom };
 }
 
 /** Throws INVALID, FORBIDDEN or 501 unless the swarm can create this network. */
@@ -23,8 +25,7 @@ export function validateNetworkSpec(spec: NetworkSpec): void {
   }
   if (spec.Ingress && spec.Driver !== "overlay")
     throw unsupported("only overlay driver is currently supported for ingress network");
-  if (spec.Driver !== "overlay")
-    throw unsupported(`Driver: swarm networks need the driver overlay, not ${spec.Driver}`);
+  validateDriver(spec);
   if (spec.Ingress && spec.Attachable) throw invalid("ingress network cannot be attachable");
   if (!spec.EnableIPv4) throw invalid("IPv4 cannot be disabled in a Swarm scoped network");
   if (spec.EnableIPv6) throw unsupported("EnableIPv6: IPv6 overlay networks are not supported by this version");
@@ -38,14 +39,28 @@ function validateOptions(spec: NetworkSpec): void {
       "Options.encrypted: encrypted overlay networks are not supported by this version; they are never run in clear",
     );
   }
-  if (Object.hasOwn(spec.Options, "com.docker.network.driver.overlay.vxlanid_list")) {
-    throw invalid(
-      "Options.com.docker.network.driver.overlay.vxlanid_list: network identifiers are chosen by the cluster",
-    );
-  }
   const { "com.docker.network.driver.mtu": mtu = "0" } = spec.Options; // 0 is the driver's own choice.
   if (mtu !== "0" && !(/^\d{3,5}$/.test(mtu) && Number(mtu) <= mtuMax))
     throw invalid(`Options.com.docker.network.driver.mtu: "${mtu}" is not a number of bytes from 100 to ${mtuMax}`);
+}
+
+function validateDriver({ Driver, ConfigFrom, Options, IPAM, EnableIPv6 }: NetworkSpec): void {
+  const others = localDrivers.join(", ");
+  if (Driver === "overlay") {
+    if (ConfigFrom === undefined) return;
+    throw invalid(`ConfigFrom: an overlay is the same on all nodes; choose one of the drivers ${others}`);
+  }
+  if (!localDrivers.includes(Driver))
+    throw unsupported(`Driver: swarm networks need one of the drivers overlay, ${others}, not ${Driver}`);
+  const ofOverlay = Object.keys(Options).find((key) =>
+    /^(?:encrypted$|com\.docker\.network\.driver\.overlay\.)/.test(key),
+  );
+  if (ofOverlay !== undefined) throw invalid(`Options.${ofOverlay} is for overlays, not for ${Driver}: leave it out`);
+  const remedy = "set them in a --config-only network on each node, and name that with --config-from";
+  if (EnableIPv6 || IPAM.Config.length > 1 || IPAM.Config[0]?.Subnet?.includes(":") === true)
+    throw invalid(`IPAM.Config: for IPv6 or several subnets with the driver ${Driver}, ${remedy}`);
+  if (ConfigFrom !== undefined && (IPAM.Config.length > 0 || Object.keys(Options).length > 0))
+    throw invalid(`ConfigFrom: subnets and options come from network ${ConfigFrom.Network}; set them there`);
 }
 
 /** The largest MTU of a Linux device. */
@@ -108,6 +123,7 @@ const networkSpec = shape<NetworkSpec>(
     Ingress: flag,
     Options: labels,
     IPAM: ipam,
+    ConfigFrom: shape<{ readonly Network: string }>({ Network: text }, { defaults: { Network: "" } }),
   },
   {
     defaults: {
@@ -124,7 +140,6 @@ const networkSpec = shape<NetworkSpec>(
     },
     refused: {
       ConfigOnly: "ConfigOnly networks are local to a node, not to the swarm",
-      ConfigFrom: "ConfigFrom is not supported for networks of the swarm",
     },
   },
 );

@@ -50,7 +50,10 @@ describe("networks", () => {
     [{ Labels: { "com.docker.swarm.predefined": "true" } }, 403, "cannot be applied by users"],
     [{ Ingress: true, Attachable: true }, 400, "ingress network cannot be attachable"],
     [{ Ingress: true, Driver: "bridge" }, 501, "only overlay driver"],
-    [{ Driver: "macvlan" }, 501, "swarm networks need the driver overlay"],
+    [{ Driver: "weave" }, 501, "swarm networks need one of the drivers overlay, bridge, ipvlan, macvlan, not weave"],
+    [{ Driver: "macvlan", Options: { encrypted: "" } }, 400, "Options.encrypted is for overlays"],
+    [{ Driver: "macvlan", EnableIPv6: true }, 400, "--config-only"],
+    [{ Driver: "ipvlan", ConfigFrom: { Network: "c" }, Options: { parent: "eth0" } }, 400, "come from network c"],
     [{ Options: { encrypted: "" } }, 400, "encrypted overlay networks are not supported"],
     [{ Options: { "com.docker.network.driver.mtu": "65536" } }, 400, "is not a number of bytes from 100 to 65535"],
     [{ EnableIPv6: true }, 501, "EnableIPv6"],
@@ -65,7 +68,7 @@ describe("networks", () => {
     [{ IPAM: { Config: [{ Subnet: "10.0.0.0/24" }, { Subnet: "10.0.1.0/24" }] } }, 501, "only one subnet"],
     [{ IPAM: { Config: [{ Gateway: "10.0.0.1" }] } }, 400, "Subnet must be provided"],
     [{ IPAM: { Driver: "weave" } }, 501, "IPAM.Driver"],
-    [{ ConfigFrom: { Network: "x" } }, 501, "ConfigFrom"],
+    [{ ConfigFrom: { Network: "x" } }, 400, "ConfigFrom"],
   ])("%j is refused", (more, http, text) => {
     const found = take({ Name: "net", ...more });
     expect(found?.http).toBe(http);

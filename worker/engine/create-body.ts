@@ -36,10 +36,15 @@ export function createBody(plan: ContainerPlan): Readonly<Record<string, unknown
  * One network connection, as /networks/…/connect and ContainerCreate take it. Without an address the engine assigns
  * one, as on its own networks.
  */
-export function endpointSettings({ address, driverOptions }: EngineAttachment): Readonly<Record<string, unknown>> {
+export function endpointSettings({
+  address,
+  driverOptions,
+  aliases,
+}: EngineAttachment): Readonly<Record<string, unknown>> {
   return compact({
     IPAMConfig: address === "" ? undefined : { IPv4Address: address },
     DriverOpts: driverOptions,
+    Aliases: aliases,
   });
 }
 

@@ -1,7 +1,9 @@
 import type { EngineNetwork } from "../../model/dataplane.ts";
+import { localDrivers } from "../../model/local-network.ts";
 import type { DockerHttp } from "./docker-http.ts";
 import type { NetworkAnswer } from "./docker-shapes.ts";
 import { EngineError, isEngineError } from "./engine.ts";
+import { explained, withConfig } from "./local-network.ts";
 
 /**
  * Creates the network unless the engine already has it as wanted. An outdated one is replaced, if it is Skein's and no
@@ -12,12 +14,13 @@ export async function ensureDockerNetwork(http: DockerHttp, network: EngineNetwo
   const found = await inspect(http, network.name);
   if (found !== undefined && isSame(found, network)) return;
   if (found !== undefined) await discard(http, found, ownerLabel);
+  const body = await withConfig(createBody(network, ownerLabel), network, (name) => inspect(http, name));
   try {
-    await http.call({ method: "POST", path: "/networks/create", body: createBody(network, ownerLabel) });
+    await http.call({ method: "POST", path: "/networks/create", body });
   } catch (error) {
     // An earlier call may have created the network although its answer got lost.
     const now = isEngineError(error, "conflict") ? await inspect(http, network.name) : undefined;
-    if (now === undefined || !isSame(now, network)) throw error;
+    if (now === undefined || !isSame(now, network)) throw explained(error, network);
   }
 }
 
@@ -28,7 +31,7 @@ function isPredefined({ name, driver }: EngineNetwork): boolean {
 
 async function inspect(http: DockerHttp, name: string): Promise<NetworkAnswer | undefined> {
   try {
-    return (await http.call({ path: `/networks/${name}` })) as NetworkAnswer; // The Docker API's answer.
+    return (await http.call({ path: `/networks/${encodeURIComponent(name)}` })) as NetworkAnswer; // The Docker API's answer.
   } catch (error) {
     if (isEngineError(error, "absent")) return undefined;
     throw error;
@@ -56,6 +59,9 @@ export async function removeDockerNetwork(http: DockerHttp, name: string): Promi
 }
 
 function isSame(found: NetworkAnswer, wanted: EngineNetwork): boolean {
+  // Engines change the settings of these, but the label tells which network of the swarm it was made for.
+  const id = localDrivers.includes(wanted.driver) ? wanted.labels["skein.network"] : undefined;
+  if (id !== undefined) return found.Labels?.["skein.network"] === id;
   const subnets = (found.IPAM.Config ?? []).map(({ Subnet }) => Subnet);
   return (
     found.Driver === wanted.driver &&

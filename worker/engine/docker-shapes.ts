@@ -59,6 +59,8 @@ export interface NetworkAnswer {
   readonly Name: string;
   readonly Driver: string;
   readonly Internal: boolean;
+  readonly ConfigOnly?: boolean;
+  readonly EnableIPv6?: boolean;
   readonly Labels: Readonly<Record<string, string>> | null;
   readonly Options: Readonly<Record<string, string>> | null;
   readonly IPAM: { readonly Config: readonly { readonly Subnet?: string }[] | null };

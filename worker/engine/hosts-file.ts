@@ -19,7 +19,12 @@ export function needsHostsFile({ networking, spec }: Pick<ContainerPlan, "networ
   const { Hosts = [], Mounts = [] } = spec.ContainerSpec;
   // The engine alone knows the address that "host-gateway" stands for.
   const isPlain = Hosts.every((line) => isIpAddress(line.trim().split(/\s/, 1)[0] ?? ""));
-  return networking.attachments.length > 1 && isPlain && !Mounts.some((mount) => mount.Target === target);
+  return (
+    networking.attachments.length > 1 &&
+    ownAddressOf(networking) !== "" &&
+    isPlain &&
+    !Mounts.some((mount) => mount.Target === target)
+  );
 }
 
 /** The content of /etc/hosts: the container's name has the address on the user's first network alone. */
@@ -30,6 +35,11 @@ export function hostsFile(
   const { Hostname, Hosts = [] } = spec.ContainerSpec;
   const name = Hostname || containerId.slice(0, 12);
   const short = name.split(".", 1)[0] ?? "";
-  const own = `${networking.attachments[0]?.address}\t${name}${short === name ? "" : ` ${short}`}`;
+  const own = `${ownAddressOf(networking)}\t${name}${short === name ? "" : ` ${short}`}`;
   return [...usual, ...Hosts, own, ""].join("\n");
+}
+
+/** "" if the engine chooses it. */
+function ownAddressOf({ ownAddress, attachments }: ContainerPlan["networking"]): string {
+  return ownAddress ?? attachments[0]?.address ?? "";
 }

@@ -94,7 +94,7 @@ export class Actions {
       const { gateway } = dataplane.networkingOf({ ...task, ports: [] }, assignments());
       if (id === undefined || gateway === undefined) continue;
       await this.networks.ensure(gateway.network);
-      const leg = { ...gateway, driverOptions: { [defaultRouteOption]: "override" } };
+      const leg = { driverOptions: { [defaultRouteOption]: "override" }, ...gateway };
       await unlessConnected(engine.connect(id, leg));
       this.#onMesh.add(task.id);
     }
@@ -111,7 +111,7 @@ export class Actions {
   async #networkingOf(task: TaskItem, assignments: Assignments): Promise<ContainerNetworking> {
     const networking = this.#options.dataplane.networkingOf(task, assignments);
     const { gateway } = networking;
-    if (gateway === undefined || (await this.networks.hasBridge())) return networking;
+    if (gateway === undefined || task.attachments.length > 0 || (await this.networks.hasBridge())) return networking;
     return { dns: [], attachments: [gateway] };
   }
 

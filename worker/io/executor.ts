@@ -236,7 +236,7 @@ export class Executor {
       return;
     }
     log("warn", `${deed.do} failed`, { task: record.id, reason });
-    const text = deed.do === "start" ? `starting container failed: ${reason}` : reason;
+    const text = deed.do === "start" ? `starting container failed: ${withCause(reason)}` : reason;
     this.report(failure(this.#factsOf(record), text));
   }
 
@@ -262,4 +262,10 @@ export class Executor {
 
 function isUnwanted(item: TaskItem | undefined): boolean {
   return item?.desiredState === "shutdown" || item?.desiredState === "remove";
+}
+
+/** The engine passes on the kernel's bare error number for a kind of interface that it does not know. */
+function withCause(reason: string): string {
+  const [, driver] = /(ipvlan|macvlan) port: operation not supported/.exec(reason) ?? [];
+  return driver === undefined ? reason : `${reason} (this node's kernel lacks the module ${driver})`;
 }

@@ -86,9 +86,12 @@ export function legsWith(
   return [...legs, ...aside]; // What is left is the gateway network, if there is one.
 }
 
-function legAt({ network, address, driverOptions }: EngineAttachment): Leg {
+function legAt({ network, address, driverOptions, aliases }: EngineAttachment): Leg {
   const options = driverOptions === undefined ? {} : { DriverOpts: driverOptions };
-  return { network: network.name, endpoint: { IPAMConfig: { IPv4Address: address }, ...options } };
+  return {
+    network: network.name,
+    endpoint: { IPAMConfig: { IPv4Address: address }, ...options, ...(aliases && { Aliases: aliases }) },
+  };
 }
 
 function refuse(reason: string): SkeinError {

@@ -1,6 +1,6 @@
 import { SkeinError } from "../../../base/error.ts";
 import type { Labels } from "../../../model/meta.ts";
-import { privilegesOfTask } from "../../rights/privileges.ts";
+import { privilegesOfNetworks, privilegesOfTask } from "../../rights/privileges.ts";
 import { memberOf, objectOf, textOf } from "../json.ts";
 import type { Engine } from "./engine.ts";
 import { limitedEngine } from "./limited-engine.ts";
@@ -40,8 +40,9 @@ function requireUse(container: unknown, objects: VisibleObjects): void {
     throw new SkeinError("FORBIDDEN", { reason });
   }
   if (caller.privileged === true) return;
-  const networks = task.attachments.flatMap(({ networkId }) => objects.networkOf(networkId)?.spec.Name ?? []);
-  const [privilege] = privilegesOfTask(caller, { spec: task.spec, networks });
+  const rows = task.attachments.flatMap(({ networkId }) => objects.networkOf(networkId) ?? []);
+  const networks = rows.map(({ spec }) => spec.Name);
+  const [privilege] = [...privilegesOfTask(caller, { spec: task.spec, networks }), ...privilegesOfNetworks(rows)];
   if (privilege === undefined) return;
   const reason =
     `${caller.name} (role ${caller.role}) lacks the right to use ${privilege}, which this container has ` +

@@ -1,5 +1,6 @@
 import { SkeinError } from "../../../base/error.ts";
 import type { NetworkId } from "../../../base/id.ts";
+import { hasManagedAddresses } from "../../../model/local-network.ts";
 import type { Network } from "../../../model/network.ts";
 import type { Service, VirtualIp } from "../../../model/service.ts";
 import type { PortConfig } from "../../../model/service-spec.ts";
@@ -29,7 +30,7 @@ export function allocateEndpoint(draft: Draft, service: Service): Service {
 /** Whether services get virtual addresses on the network. The engines' own networks have none. */
 export function isAddressed(draft: Draft, id: string): boolean {
   const network = draft.get("network", id);
-  return network !== undefined && network.kind !== "predefined";
+  return network !== undefined && network.kind !== "predefined" && network.kind !== "local";
 }
 
 /** Addresses for a new task on every network of its service, or the first network that has none left. */
@@ -43,9 +44,9 @@ function allocateAttachments(
   for (const { Target, Aliases = [], DriverOpts, Address } of networksOf(service)) {
     const network = draft.get("network", Target);
     if (network === undefined || attachments.some(({ networkId }) => networkId === network.id)) continue;
-    const isSearched = network.kind !== "predefined" && (Address !== undefined || !full.has(network.id));
+    const isSearched = hasManagedAddresses(network) && (Address !== undefined || !full.has(network.id));
     const free = isSearched ? freeAddress(draft, network, Address) : undefined;
-    if (free === undefined && network.kind !== "predefined") {
+    if (free === undefined && hasManagedAddresses(network)) {
       if (Address === undefined) full.add(network.id);
       return { full: network };
     }
