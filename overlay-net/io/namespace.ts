@@ -1,6 +1,6 @@
 import { closeSync, existsSync, mkdirSync, openSync, readdirSync, rmSync, statfsSync } from "node:fs";
-import { run } from "./command.ts";
-import { unmount } from "./kernel/foreign.ts";
+import { createNamespace, unmount } from "./kernel/foreign.ts";
+import { setSysctls } from "./sysctl.ts";
 
 const nsfs = 0x6e736673;
 
@@ -14,10 +14,12 @@ export function isNamespace(path: string): boolean {
 }
 
 /** Settings of a new overlay namespace: bridged packets do not pass the firewall, and the bridge itself sends no IPv6 packets. */
-const settings = `
-for file in /proc/sys/net/bridge/bridge-nf-call-*; do [ ! -e "$file" ] || echo 0 >"$file"; done
-file=/proc/sys/net/ipv6/conf/default/disable_ipv6
-[ ! -e "$file" ] || echo 1 >"$file"`;
+const settings = {
+  "net/bridge/bridge-nf-call-arptables": "0",
+  "net/bridge/bridge-nf-call-iptables": "0",
+  "net/bridge/bridge-nf-call-ip6tables": "0",
+  "net/ipv6/conf/default/disable_ipv6": "1",
+};
 
 /** Creates a network namespace and mounts it at `folder/name`, unless it exists; returns the path. */
 export async function ensureNamespace(folder: string, name: string): Promise<string> {
@@ -25,7 +27,7 @@ export async function ensureNamespace(folder: string, name: string): Promise<str
   if (isNamespace(path)) return path;
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   closeSync(openSync(path, "a"));
-  await run(["unshare", `--net=${path}`, "--", "sh", "-c", settings]);
+  createNamespace(path, () => setSysctls(settings));
   return path;
 }
 

@@ -62,6 +62,10 @@ const c = once(() => {
       "int ioctl(int socket, unsigned long request, _Inout_ uint8_t *value)",
     ),
     close: own.func<[number], number>("int close(int file)"),
+    unshare: own.func<[number], number>("int unshare(int flags)"),
+    mount: own.func<[string, string, null, number, null], number>(
+      "int mount(const char *source, const char *target, const char *type, unsigned long flags, const void *data)",
+    ),
     unmount: own.func<[string, number], number>("int umount2(const char *path, int flags)"),
   };
 });
@@ -102,17 +106,34 @@ const networkNamespace = 0x40000000;
  */
 export function inside<Result>(namespace: string | undefined, job: () => Result): Result {
   if (namespace === undefined) return job();
-  const home = ownNamespace();
   const there = openSync(namespace, "r");
   try {
-    checked(`setns ${namespace}`, c().setns(there, networkNamespace));
-    try {
-      return job();
-    } finally {
-      if (c().setns(home, networkNamespace) !== 0) process.abort(); // Everything that follows would happen in the wrong namespace.
-    }
+    return elsewhere(() => checked(`setns ${namespace}`, c().setns(there, networkNamespace)), job);
   } finally {
     closeSync(there);
+  }
+}
+
+const bindMount = 0x1000;
+
+/** Creates a network namespace, runs `prepare` in it, and mounts it on a file. If that fails, nothing is left of it. */
+export function createNamespace(path: string, prepare: () => void): void {
+  elsewhere(
+    () => checked("unshare", c().unshare(networkNamespace)),
+    () => {
+      prepare();
+      checked(`mount ${path}`, c().mount("/proc/thread-self/ns/net", path, null, bindMount, null));
+    },
+  );
+}
+
+function elsewhere<Result>(enter: () => void, job: () => Result): Result {
+  const home = ownNamespace();
+  enter();
+  try {
+    return job();
+  } finally {
+    if (c().setns(home, networkNamespace) !== 0) process.abort(); // Everything that follows would happen in the wrong namespace.
   }
 }
 
