@@ -39,7 +39,7 @@ function engineCommand(host: HostPlan): readonly string[] {
 /** skeind's command line. No other file of the lab contains its flags. */
 function agentCommand(host: HostPlan): readonly string[] {
   return [
-    `${repositoryRoot}/bin/skeind`,
+    process.env["SKEIN_LAB_SKEIND"] ?? `${repositoryRoot}/bin/skeind`,
     ...["--state-dir", `${host.stateDirectory}/skein`],
     ...["--socket", host.skeinSocket],
     ...["--engine-socket", host.engineSocket],

@@ -1,33 +1,40 @@
 import { wait } from "../../base/io/wait.ts";
-import { composeFile, converged, docker, emptied, lab, leader, nodeNames, skein } from "../e2e/world.ts";
-import { processorSeconds, residentMb } from "./process-cost.ts";
+import { lab, leader } from "../e2e/world.ts";
+import { skeinCluster } from "./cluster.ts";
+import { Deployment } from "./deployment.ts";
+import { familySeconds, residentMb } from "./process-cost.ts";
 import type { Row } from "./run.ts";
 
-const seconds = 20;
+/** V8 compiles and collects garbage for a while after the last work. */
+const settleSeconds = 60;
+/** Long enough for all that is done once in a minute. */
+const seconds = 120;
+const tasksOn: Readonly<Record<string, number>> = { w1: 20, w2: 2 };
 
-/** Measures the processor time and memory of every skeind while the example stack runs and no client asks anything. */
+/** Measures the processor time and memory of every skeind while tasks run on an overlay, with published ports, and no client asks anything. */
 export async function idleCost(): Promise<readonly Row[]> {
-  await skein("m1", "stack", "deploy", "-c", composeFile, "counter");
-  await converged("counter_web", 3);
-  await converged("counter_agent", 5);
+  const deployment = await Deployment.on(skeinCluster, "idle");
+  await deployment.createNetwork();
+  for (const [index, [host, replicas]] of Object.entries(tasksOn).entries()) {
+    await deployment.createService({ name: host, replicas, host, port: 8080 + index });
+  }
+  await deployment.running(Object.values(tasksOn).reduce((sum, tasks) => sum + tasks));
   const leading = await leader();
-  await wait(10_000, new AbortController().signal);
-  const pids = new Map(
-    (await lab.status()).flatMap(({ name, skein: daemon }) => (daemon?.pid == null ? [] : [[name, daemon.pid]])),
+  const daemons = (await lab.status()).flatMap(({ name, skein }) =>
+    skein?.pid == null ? [] : [{ name, pid: skein.pid }],
   );
-  const before = new Map([...pids].map(([name, pid]) => [name, processorSeconds(pid)]));
-  await wait(seconds * 1000, new AbortController().signal);
-  const rows = nodeNames.map((name): Row => {
-    const pid = pids.get(name) ?? 0;
-    const percent = ((processorSeconds(pid) - (before.get(name) ?? 0)) / seconds) * 100;
-    const role = name === leading ? "leader" : name.startsWith("m") ? "manager" : "worker";
+  const { signal } = new AbortController();
+  await wait(settleSeconds * 1000, signal);
+  const started = daemons.map((daemon) => ({ ...daemon, before: familySeconds(daemon.pid) }));
+  await wait(seconds * 1000, signal);
+  const rows = started.map(({ name, pid, before }): Row => {
+    const role = name === leading ? "leader" : name in tasksOn ? `worker with ${tasksOn[name]} tasks` : "follower";
     return {
-      what: `idle skeind, ${role} ${name}`,
+      what: `idle skeind, ${role}`,
       result: `${residentMb(pid).toFixed(0)} MB`,
-      beside: `${percent.toFixed(1)} % of one core`,
+      beside: `${(((familySeconds(pid) - before) / seconds) * 100).toFixed(2)} % of one core`,
     };
   });
-  await docker("m1", "stack", "rm", "counter");
-  await emptied();
+  await deployment.remove();
   return rows;
 }

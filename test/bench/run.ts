@@ -1,14 +1,16 @@
 import { messageOf } from "../../base/error.ts";
 import { demoImages } from "../../deploy/images/build.ts";
 import { setUp } from "../../deploy/setup/setup.ts";
+import { run } from "../../deploy/tools/command.ts";
 import { printedSteps } from "../../deploy/tools/steps.ts";
-import { lab } from "../e2e/world.ts";
+import { lab, root } from "../e2e/world.ts";
 import { besideSwarm } from "./beside-swarm.ts";
 import { startSwarm, swarmCluster } from "./cluster.ts";
 import { createsPerSecond } from "./creates.ts";
 import { idleCost } from "./idle.ts";
 import { leaderLoss, workerLoss } from "./loss.ts";
 import { programs } from "./programs.ts";
+import { readsPerSecond } from "./reads.ts";
 import { timeToRunning } from "./running.ts";
 
 /*
@@ -33,9 +35,10 @@ const words = process.argv.slice(2);
 const wanted = words.filter((word) => !word.startsWith("rounds="));
 const rounds = Number(words.find((word) => word.startsWith("rounds="))?.slice("rounds=".length) ?? 3);
 const own: Measures = [
-  ["creates per second", createsPerSecond],
-  ["time to running", timeToRunning],
   ["idle cost", idleCost],
+  ["creates per second", createsPerSecond],
+  ["reads per second", readsPerSecond],
+  ["time to running", timeToRunning],
   ["leader loss", leaderLoss],
   ["worker loss", workerLoss],
   ["programs", programs],
@@ -48,6 +51,9 @@ for (const word of wanted) {
 }
 await setUp(steps);
 const images = await steps.step("demo images", demoImages);
+// What is measured is the program that machines install, not its sources.
+await steps.step("build", () => run(["sh", `${root}/deploy/run`, "build"]));
+process.env["SKEIN_LAB_SKEIND"] ??= `${root}/dist/skein/bin/skeind`;
 const downAll = (): Promise<void> => swarmCluster.lab.down().finally(() => lab.down());
 await downAll();
 try {
