@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import { describe, expect, test } from "vitest";
 import { type AddressRequest, chooseAddresses, withPort } from "./address.ts";
 
@@ -35,6 +36,11 @@ describe("addresses", () => {
   test.each([
     [{ advertise: "0.0.0.0" }, "non-zero"],
     [{ advertise: "10.0.0.1:0" }, "between 1 and 65535"],
+    [{ advertise: "[::]:2377" }, "non-zero"],
+    [{ advertise: "fe80::1" }, "other nodes cannot send to it"],
+    [{ advertise: "::ffff:10.0.0.1" }, "other nodes cannot send to it"],
+    [{ advertise: "fd00::1", dataPath: "10.0.0.1" }, "an IPv6 address with --data-path-addr"],
+    [{ advertise: "10.0.0.1", listen: "[fd00::1]:2377" }, "an IPv4 address with --listen-addr"],
     [{ listen: "somewhere:1" }, "listen address"],
     [{ advertise: "10.0.0.1", dataPath: "x" }, "data path address"],
     [{ advertise: "10.0.0.1", dataPath: "0.0.0.0" }, "other nodes cannot send to it"],
@@ -44,5 +50,55 @@ describe("addresses", () => {
 
   test("a manager's address may come without its port", () => {
     expect([withPort("10.0.0.1"), withPort("10.0.0.1:4000")]).toEqual(["10.0.0.1:2377", "10.0.0.1:4000"]);
+    expect(["fd00::1", "[fd00::1]", "[fd00::1]:2377"].map(withPort)).toEqual(Array(3).fill("[fd00::1]:2377"));
+  });
+});
+
+test.each(["FD00:0::11", "[fd00::11]", "[fd00::11]:2377"])(
+  "a node that advertises %s listens on IPv6",
+  async (advertise) => {
+    expect(await choose({ advertise })).toEqual({
+      advertise: "[fd00::11]:2377",
+      listen: "[::]:2377",
+      dataPath: "fd00::11",
+    });
+  },
+);
+
+describe.runIf(process.getuid?.() === 0)("on a machine with a lasting and a temporary IPv6 address", () => {
+  /** The data path address, or the refusal, for each request in a new network namespace. */
+  function chosenAfter(command: string, requests: readonly Partial<AddressRequest>[]): readonly string[] {
+    const setup = `ip link add eth0 type veth peer name veth0
+      cd /proc/sys/net/ipv6/conf/eth0; echo 0 >accept_dad; echo 2 >use_tempaddr
+      ip link set veth0 up; ip link set eth0 up; ip address add fd00::7/64 dev eth0 nodad mngtmpaddr
+      until ip route get fd00::1 | grep -q "src fd00::.*:" && ip link show eth0 | grep -q "state UP"; do :; done
+      ${command}; exec "$@"`;
+    const program = `import { chooseAddresses } from "${new URL("address.ts", import.meta.url)}";
+      for (const request of ${JSON.stringify(requests.map((one) => ({ ...defaults, defaults, ...one })))})
+        console.log(await chooseAddresses(request).then(({ dataPath }) => dataPath, String));`;
+    const words = ["--net", "sh", "-ec", setup, "sh", process.execPath, "-e", program];
+    return execFileSync("unshare", words, { encoding: "utf8", timeout: 30_000 }).trim().split("\n");
+  }
+  const requests = [
+    {},
+    { advertise: "eth0" },
+    { peer: "[fd00::1]:2377" },
+    { advertise: "eth0", peer: "[fd00::1]:2377" },
+  ];
+
+  test("the lasting one is found, and a manager with IPv4 is out of reach", () => {
+    expect(chosenAfter("true", [...requests, { peer: "192.0.2.1:2377" }])).toEqual([
+      ...requests.map(() => "fd00::7"),
+      expect.stringContaining("no route to 192.0.2.1:2377 over IPv4"),
+    ]);
+  });
+
+  test("an IPv4 address beside them comes first, unless the manager has IPv6", () => {
+    expect(chosenAfter("ip address add 192.0.2.7/24 dev eth0", requests)).toEqual([
+      "192.0.2.7",
+      "192.0.2.7",
+      "fd00::7",
+      "fd00::7",
+    ]);
   });
 });

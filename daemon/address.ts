@@ -1,8 +1,9 @@
-import { createSocket } from "node:dgram";
-import { isIPv4 } from "node:net";
-import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
-import { SkeinError } from "../base/error.ts";
-import { isMachineAddress } from "../model/ip-address.ts";
+import { networkInterfaces } from "node:os";
+import { messageOf, SkeinError } from "../base/error.ts";
+import { hostOf, joinHostPort, splitHostPort } from "../model/host-port.ts";
+import { canonicalAddress, familyOf, type IpFamily, isIpAddress, isMachineAddress } from "../model/ip-address.ts";
+import { type InterfaceAddress, interfaceAddresses, sourceTowards } from "./address-source.ts";
+import { isAny } from "./hosts.ts";
 
 export interface AddressRequest {
   /** What the client sent: "", an address or an interface's name, each with or without a port. */
@@ -16,7 +17,7 @@ export interface AddressRequest {
 }
 
 export interface Addresses {
-  /** "host:port". */
+  /** "host:port", with an IPv6 address in brackets. */
   readonly advertise: string;
   readonly listen: string;
   /** Without port. */
@@ -31,22 +32,30 @@ export async function chooseAddresses(request: AddressRequest): Promise<Addresse
   const { defaults } = request;
   // Docker's clients send the standard address if their user named none, so the daemon's flag applies then.
   const listenWish = request.listen === "" || request.listen === standardListen ? defaults.listen : request.listen;
-  const listen = await hostAndPort(listenWish, standardPort, "listen address");
   const wanted = [request.advertise, defaults.advertise].find((text) => text !== "");
+  const dataPathWish = [request.dataPath, defaults.dataPath].find((text) => text !== "");
+  const family = familyIn([wanted, dataPathWish, listenWish, request.peer]);
+  const listen = hostAndPort(listenWish, { what: "listen address", family }, standardPort);
   const advertise =
     wanted === undefined
-      ? { host: listen.host === "0.0.0.0" ? await ownAddress(request.peer) : listen.host, port: listen.port }
-      : await hostAndPort(wanted, listen.port, "advertise address");
-  if (advertise.host === "0.0.0.0")
-    throw refuse("advertise address must be a non-zero IP address or network interface");
-  const dataPathWish = [request.dataPath, defaults.dataPath].find((text) => text !== "");
-  const dataPath = dataPathWish === undefined ? advertise.host : addressOf(dataPathWish, "data path address");
+      ? { host: isAny(listen.host) ? await ownAddress(request.peer, family) : listen.host, port: listen.port }
+      : hostAndPort(wanted, { what: "advertise address", family }, listen.port);
+  if (isAny(advertise.host)) throw refuse("advertise address must be a non-zero IP address or network interface");
+  const own = familyOf(advertise.host);
+  const dataPath = addressOf(dataPathWish ?? advertise.host, { what: "data path address", family: own });
   if (!isMachineAddress(dataPath)) {
     throw refuse(
       `invalid data path address "${dataPath}": other nodes cannot send to it - specify one with --data-path-addr`,
     );
   }
-  return { listen: `${listen.host}:${listen.port}`, advertise: `${advertise.host}:${advertise.port}`, dataPath };
+  requireFamily(advertise.host, { "--data-path-addr": dataPath, "--listen-addr": listen.host });
+  // For Docker, 0.0.0.0 stands for the addresses of both families.
+  const listenHost = own === 6 && isAny(listen.host) ? "::" : listen.host;
+  return {
+    listen: joinHostPort(listenHost, listen.port),
+    advertise: joinHostPort(advertise.host, advertise.port),
+    dataPath,
+  };
 }
 
 /** Whether this machine has the address. */
@@ -56,31 +65,59 @@ export function isOwnAddress(address: string): boolean {
 
 /** Adds the standard port if the address has none. */
 export function withPort(address: string): string {
-  return /:\d+$/.test(address) ? address : `${address}:${standardPort}`;
+  const { host, port = standardPort } = splitHostPort(address);
+  return joinHostPort(host, port);
 }
 
-async function hostAndPort(text: string, port: number, what: string): Promise<{ host: string; port: number }> {
-  const match = /^(.*?)(?::(\d+))?$/.exec(text);
-  const named = match?.[2] === undefined ? port : Number(match[2]);
-  if (named < 1 || named > 65_535) throw refuse(`invalid ${what} "${text}": the port must be between 1 and 65535`);
-  return { host: addressOf(match?.[1] ?? "", what), port: named };
+/** The family of the first of these that is a particular address; IPv4 if none is. */
+function familyIn(texts: readonly (string | undefined)[]): IpFamily {
+  return familyOf(texts.map((text = "") => hostOf(text)).find((host) => isIpAddress(host) && !isAny(host)) ?? "");
 }
 
-function addressOf(text: string, what: string): string {
-  if (isIPv4(text)) return text;
-  const found = networkInterfaces()[text]?.find(isUsable);
+function requireFamily(advertised: string, byFlag: Readonly<Record<string, string>>): void {
+  const family = familyOf(advertised);
+  for (const [flag, address] of Object.entries(byFlag)) {
+    if (isAny(address) || familyOf(address) === family) continue;
+    throw refuse(
+      `the advertise address ${advertised} is IPv${family} and ${address} is not: a swarm uses one family between its nodes - ` +
+        `specify an IPv${family} address with ${flag}`,
+    );
+  }
+}
+
+interface Wish {
+  readonly what: string;
+  /** The family to take where an interface has addresses of both. */
+  readonly family: IpFamily;
+}
+
+function hostAndPort(text: string, wish: Wish, standard: number): { host: string; port: number } {
+  const { host, port = standard } = splitHostPort(text);
+  if (port < 1 || port > 65_535) throw refuse(`invalid ${wish.what} "${text}": the port must be between 1 and 65535`);
+  return { host: addressOf(host, wish), port };
+}
+
+function addressOf(text: string, { what, family }: Wish): string {
+  if (isIpAddress(text)) return canonicalAddress(text);
+  const [found] = preferring(
+    family,
+    interfaceAddresses().filter(({ name }) => name === text),
+  );
   if (found !== undefined) return found.address;
-  throw refuse(`invalid ${what} "${text}": it is neither an IPv4 address nor an interface with one`);
+  throw refuse(`invalid ${what} "${text}": it is neither an IP address nor an interface with one`);
+}
+
+function preferring(family: IpFamily, all: readonly InterfaceAddress[]): readonly InterfaceAddress[] {
+  const preferred = all.filter(({ address }) => familyOf(address) === family);
+  return preferred.length > 0 ? preferred : all;
 }
 
 /** The source address of packets to `peer`, or this machine's only address. */
-async function ownAddress(peer: string | undefined): Promise<string> {
-  if (peer !== undefined) return sourceTowards(peer);
-  const found = Object.entries(networkInterfaces()).flatMap(([name, addresses = []]) =>
-    addresses.filter(isUsable).map(({ address }) => ({ name, address })),
-  );
+async function ownAddress(peer: string | undefined, family: IpFamily): Promise<string> {
+  if (peer !== undefined) return addressTowards(peer, family);
   // Addresses of container bridges are left out: they come and go, and no other node can reach them.
-  const candidates = found.filter(({ name }) => !/^(docker|br-|veth|mesh|cni|virbr)/.test(name));
+  const found = interfaceAddresses().filter(({ name }) => !/^(docker|br-|veth|mesh|cni|virbr)/.test(name));
+  const candidates = preferring(family, found);
   const [only] = candidates;
   if (candidates.length === 1 && only !== undefined) return only.address;
   if (candidates.length === 0) {
@@ -93,25 +130,21 @@ async function ownAddress(peer: string | undefined): Promise<string> {
   );
 }
 
-function isUsable({ family, internal }: NetworkInterfaceInfo): boolean {
-  return family === "IPv4" && !internal;
-}
-
-/** Reads the source address from the kernel's routes. Connecting a datagram socket sends nothing. */
-function sourceTowards(peer: string): Promise<string> {
-  const [host = "", port = String(standardPort)] = peer.split(":");
-  const { promise, resolve, reject } = Promise.withResolvers<string>();
-  const socket = createSocket("udp4");
-  socket.once("error", (error) => {
-    socket.close();
-    reject(refuse(`no route to ${peer}: ${error.message} - specify an address with --advertise-addr`));
-  });
-  socket.connect(Number(port), host, () => {
-    const { address } = socket.address();
-    socket.close();
-    resolve(address);
-  });
-  return promise;
+async function addressTowards(peer: string, preferred: IpFamily): Promise<string> {
+  const host = hostOf(peer);
+  // A name may have addresses of either family.
+  const families = isIpAddress(host) ? [familyOf(host)] : new Set([preferred, 4, 6] as const);
+  const reasons: string[] = [];
+  for (const family of families) {
+    try {
+      return await sourceTowards(host, family);
+    } catch (error) {
+      reasons.push(`over IPv${family}: ${messageOf(error)}`);
+    }
+  }
+  throw refuse(
+    `no route to ${peer} ${reasons.join("; ")} - every node needs an address of the managers' family, and a route to them`,
+  );
 }
 
 function refuse(reason: string): SkeinError {

@@ -1,7 +1,8 @@
-import { isIPv4 } from "node:net";
+import { isIP } from "node:net";
 import { parseArgs } from "node:util";
 import { SkeinError } from "../base/error.ts";
 import { version } from "../base/version.ts";
+import { splitHostPort } from "../model/host-port.ts";
 import { type LogLevel, logLevels } from "./log.ts";
 import { type RemoteFlags, type RemoteSettings, remoteSettings } from "./remote-settings.ts";
 
@@ -200,9 +201,9 @@ function logLevelOf({ source, value }: Chosen): LogLevel {
 }
 
 function listenOf({ source, value, example }: Chosen): string {
-  const [host = "", port = ""] = value.split(":");
-  if (!isIPv4(host) || !/^\d+$/.test(port) || Number(port) > 65_535) {
-    throw refuse(`${source}: "${value}" must be an IPv4 address and a port, like ${example}`);
+  const { host, port } = splitHostPort(value);
+  if (isIP(host) === 0 || port === undefined || port > 65_535) {
+    throw refuse(`${source}: "${value}" must be an IP address and a port, like ${example}`);
   }
   return value;
 }

@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { createServer, type Server } from "node:http";
 import { messageOf, SkeinError } from "../base/error.ts";
 import type { NodePort } from "../manager/api/port.ts";
+import { splitHostPort } from "../model/host-port.ts";
 
 /** Serves `GET /metrics` at an address such as "127.0.0.1:9324". Throws UNAVAILABLE if it cannot listen there. */
 export async function serveMetrics(address: string, node: NodePort, version: string): Promise<Server> {
@@ -18,8 +19,8 @@ export async function serveMetrics(address: string, node: NodePort, version: str
       (error: unknown) => response.writeHead(500).end(`${String(error)}\n`),
     );
   });
-  const [host, port] = address.split(":");
-  server.listen(Number(port), host);
+  const { host, port } = splitHostPort(address);
+  server.listen(port, host);
   await once(server, "listening").catch((error: unknown) => {
     throw new SkeinError("UNAVAILABLE", { reason: `--metrics-addr ${address}: ${messageOf(error)}` });
   });

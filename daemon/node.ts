@@ -14,6 +14,7 @@ import type {
   SwarmState,
 } from "../manager/api/port.ts";
 import type { Credentials } from "../manager/io/trust.ts";
+import { hostOf } from "../model/host-port.ts";
 import type { View } from "../model/view.ts";
 import type { RaftStatus } from "../raft/io/types.ts";
 import { type Addresses, type AddressRequest, chooseAddresses, withPort } from "./address.ts";
@@ -418,8 +419,4 @@ function remoteManagersOf(member: Member): SwarmState["remoteManagers"] {
   return [...manager.store.state.nodes()].flatMap(({ id, manager: row }) =>
     row === undefined ? [] : [{ nodeId: id, address: row.address }],
   );
-}
-
-function hostOf(address: string): string {
-  return address.replace(/:\d+$/, "");
 }

@@ -4,6 +4,8 @@ import type { InitRequest } from "../manager/api/port.ts";
 import { validityOf } from "../manager/ca/io/validity.ts";
 import type { Manager } from "../manager/io/manager.ts";
 import type { Cluster } from "../model/cluster.ts";
+import { hostOf } from "../model/host-port.ts";
+import { familyOf } from "../model/ip-address.ts";
 import { isOwnAddress } from "./address.ts";
 import { type Identity, type RaftIdentity, writeIdentity } from "./identity.ts";
 import { Member, newRaftIdentity } from "./member.ts";
@@ -31,6 +33,11 @@ export async function prepareRecovery(
   options: NodeOptions,
 ): Promise<Recovery> {
   const cluster = requireLost(manager);
+  const family = familyOf(identity.dataPathAddress);
+  if (familyOf(addresses.dataPath) !== family) {
+    const reason = `the nodes of this swarm reach each other over IPv${family}: specify such an address with --advertise-addr`;
+    throw new SkeinError("BAD_REQUEST", { reason });
+  }
   const { raft, nodeId, clusterId, role, certificate, key } = identity;
   if (raft === undefined) throw new Error("a manager's identity has a raft id");
   const members = manager?.raft.status().members ?? [];
@@ -75,7 +82,7 @@ export function formerAddresses(
   { advertiseAddress }: InitRequest,
 ): Partial<Pick<NodeOptions, "defaults">> {
   const { advertiseAddress: advertise, listenAddress: listen, dataPathAddress: dataPath } = identity;
-  const isKept = advertiseAddress === "" && isOwnAddress(advertise.replace(/:\d+$/, ""));
+  const isKept = advertiseAddress === "" && isOwnAddress(hostOf(advertise));
   return isKept ? { defaults: { advertise, listen, dataPath } } : {};
 }
 

@@ -1,3 +1,5 @@
+import { hostOf } from "../model/host-port.ts";
+import { familyOf } from "../model/ip-address.ts";
 import type { Labels } from "../model/meta.ts";
 import { apiLabel } from "../model/node.ts";
 import { isAny, isLoopback, urlOf } from "./hosts.ts";
@@ -10,9 +12,10 @@ export function remoteLabel(
   identity: Pick<Identity, "role" | "advertiseAddress"> | undefined,
 ): Labels {
   if (tls === undefined || identity?.role !== "manager") return {};
-  const ownAddress = identity.advertiseAddress.replace(/:\d+$/, "");
+  const ownAddress = hostOf(identity.advertiseAddress);
   const reachable = hosts
     .filter((host) => host.kind === "tcp")
+    .filter(({ address }) => address !== "0.0.0.0" || familyOf(ownAddress) === 4)
     .map(({ address, port }) => ({ address: isAny(address) ? ownAddress : address, port }))
     .filter(({ address }) => !isLoopback(address));
   return reachable.length === 0 ? {} : { [apiLabel]: reachable.map(urlOf).join(",") };

@@ -1,11 +1,13 @@
 import { SkeinError } from "../base/error.ts";
+import { joinHostPort } from "../model/host-port.ts";
 import { DockerHttp } from "../worker/engine/docker-http.ts";
 
 /** Explains an error about a managers' port that is in use, often by the engine for a swarm of its own. Returns other errors unchanged. */
 export async function explainTakenPort(error: unknown, engineSocket: string): Promise<unknown> {
   const cause = error instanceof SkeinError ? error.cause : undefined;
   if (!(cause instanceof Error && "code" in cause && cause.code === "EADDRINUSE")) return error;
-  const address = "address" in cause && "port" in cause ? `${cause.address}:${cause.port}` : "this address";
+  const address =
+    "address" in cause && "port" in cause ? joinHostPort(String(cause.address), Number(cause.port)) : "this address";
   const another = "choose another port, as in --listen-addr 0.0.0.0:2378";
   const reason = (await isEngineInSwarm(engineSocket))
     ? `this machine is in a swarm of the Docker Engine's own, which listens on ${address}. Leave that one, which ends its services here: ` +

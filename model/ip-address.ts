@@ -12,10 +12,11 @@ export function isIpv4(text: string): boolean {
 }
 
 /**
- * An IPv4 address that a single machine can have, as a node's data path needs it: not 0.0.0.0, which is none, and no
- * multicast or broadcast address.
+ * An address that a single machine can have, as a node's data path needs it: not 0.0.0.0, which is none, and no
+ * multicast or broadcast address. Of IPv6, a global or unique local one in canonical text, as the kernel lists it.
  */
 export function isMachineAddress(text: string): boolean {
+  if (/^(?:[23].|f[cd])..:/.test(text)) return isIpAddress(text) && canonicalAddress(text) === text;
   return isIpv4(text) && text !== "0.0.0.0" && text !== "255.255.255.255" && !/^(22[4-9]|23\d)\./.test(text);
 }
 
@@ -50,6 +51,11 @@ export type IpFamily = 4 | 6;
 /** The family of a valid address or subnet. */
 export function familyOf(address: string): IpFamily {
   return address.includes(":") ? 6 : 4;
+}
+
+/** The one text of a valid address, so that equal addresses are equal strings. */
+export function canonicalAddress(address: string): string {
+  return familyOf(address) === 4 ? address : ipv6Text(ipv6Groups(address));
 }
 
 /** The eight 16-bit groups of a valid IPv6 address. */

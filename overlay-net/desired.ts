@@ -10,6 +10,7 @@ import type {
   ServiceItem,
   TaskItem,
 } from "../model/assignment.ts";
+import { familyOf } from "../model/ip-address.ts";
 import { mtuOption } from "./container-networking.ts";
 import { bareAddress } from "./ipv4.ts";
 import { type ReportInvalid, validItems } from "./valid-items.ts";
@@ -51,8 +52,8 @@ interface LocalTask {
   readonly hasNameservers: boolean;
 }
 
-/** Bytes that a VXLAN header over IPv4 adds to a frame. */
-const vxlanOverhead = 50;
+/** Bytes that VXLAN adds to a packet, by the family of the nodes' addresses. */
+const vxlanOverhead = { 4: 50, 6: 70 } as const;
 
 /**
  * Computes the desired state from the leader's assignments; undefined until they tell this node its own data path address. `underlayMtu` is
@@ -69,7 +70,8 @@ export function desiredOf(
   const networkItems = ofKind(items, "network").filter((item) => item.vni !== 0);
   const endpoints = ofKind(items, "endpoint").filter((item) => item.nodeId !== self.nodeId);
   const services = ofKind(items, "service");
-  const networks = networkItems.map((item) => [item.id, networkOf(item, underlayMtu, endpoints, services)] as const);
+  const inner = innerMtu(underlayMtu, self);
+  const networks = networkItems.map((item) => [item.id, networkOf(item, inner, endpoints, services)] as const);
   return {
     self,
     peers: ofKind(items, "peer").filter((item) => item.nodeId !== self.nodeId),
@@ -80,13 +82,13 @@ export function desiredOf(
 }
 
 /** The MTU inside the VXLAN: of the mesh, and of every overlay network that sets none. */
-export function innerMtu(underlayMtu: number): number {
-  return underlayMtu - vxlanOverhead;
+export function innerMtu(underlayMtu: number, self: Pick<SelfItem, "dataPathAddress">): number {
+  return underlayMtu - vxlanOverhead[familyOf(self.dataPathAddress)];
 }
 
 function networkOf(
   item: NetworkItem,
-  underlayMtu: number,
+  inner: number,
   endpoints: readonly EndpointItem[],
   services: readonly ServiceItem[],
 ): DesiredNetwork {
@@ -96,7 +98,7 @@ function networkOf(
     id: item.id,
     name: item.name,
     vni: item.vni,
-    mtu: asked > 0 ? asked : innerMtu(underlayMtu),
+    mtu: asked > 0 ? asked : inner,
     remotes: remotes.map(({ address, dataPathAddress }) => ({ address: bareAddress(address), dataPathAddress })),
     services: services.filter((service) => service.networkId === item.id),
   };

@@ -1,13 +1,14 @@
 import type { PortItem } from "../model/assignment.ts";
 import type { Desired } from "./desired.ts";
 import { gatewayGroup, linkNames, meshMac, replyMac } from "./link-name.ts";
+import { mssClamp } from "./mss-clamp.ts";
 import { replyMark, replyMarkMask, replyMarkRest, replyMarkTag } from "./reply-mark.ts";
 import { balance, deleteTable, elements, replaceTable } from "./rule-text.ts";
 import { joined, type Script, script, word } from "./script.ts";
 import { blockOf, blocksInUse, sliceGateway, sliceSubnet } from "./slice.ts";
-import { type Tunnels, tunnelRules } from "./tunnel-rules.ts";
+import { isOverIpv6, type Tunnels, tunnelRules, tunnelTable6 } from "./tunnel-rules.ts";
 
-const tables = { ip: script`ip skein`, netdev: script`netdev skein` } as const;
+const tables = { ip: script`ip skein`, ip6: script`ip6 skein`, netdev: script`netdev skein` } as const;
 const group = word.number(gatewayGroup);
 
 /**
@@ -24,11 +25,12 @@ export function hostRules(desired: Desired, attached: Tunnels["attached"] = []):
     ...tunnelRules({ ...desired, attached }),
     ...sets(desired),
     ...filterChains(desired),
+    ...mssClamp,
     ...ports.flatMap(portChain),
     ...translationChains(desired),
   ];
   const egress = replaceTable(tables.netdev, meshEgress(desired));
-  return joined([replaceTable(tables.ip, body), ...published, egress], "\n");
+  return joined([replaceTable(tables.ip, body), ...published, egress, ...tunnelTable6({ ...desired, attached })], "\n");
 }
 
 /** The subnets that the gateway addresses of all nodes' tasks are in. */
@@ -45,7 +47,7 @@ export const deleteHostTables = joined(Object.values(tables).flatMap(deleteTable
 
 function sets(desired: Desired): readonly Script[] {
   const { self, peers, tasks } = desired;
-  const nodes = [self, ...peers];
+  const nodes = isOverIpv6(desired) ? [] : [self, ...peers];
   const own = nodes.map((node) => {
     const slice = word.subnet(sliceSubnet(self.meshPool, node.slice));
     return script`${word.address(node.dataPathAddress)} . ${slice}`;

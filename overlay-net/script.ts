@@ -21,7 +21,7 @@ export function joined(parts: readonly Script[], separator: "\n" | ", " | " " | 
 export const word = {
   address: (text: string): Script => checked(text, isIpv4(text), "an IPv4 address"),
   /** An address that a tunnel can end at. */
-  machine: (text: string): Script => checked(text, isMachineAddress(text), "an IPv4 address that a machine can have"),
+  machine: (text: string): Script => checked(text, isMachineAddress(text), "an address that a machine can have"),
   /** One address, or a subnet. */
   subnet: (text: string): Script => checked(text, isIpv4Block(text), "an IPv4 address or subnet"),
   address6: (text: string): Script => checked(text, isIpv6(text), "an IPv6 address"),

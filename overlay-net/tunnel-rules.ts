@@ -1,5 +1,6 @@
+import { familyOf } from "../model/ip-address.ts";
 import type { Desired } from "./desired.ts";
-import { defineTable, elements } from "./rule-text.ts";
+import { defineTable, elements, replaceTable } from "./rule-text.ts";
 import { joined, type Script, script, word } from "./script.ts";
 import { meshVni } from "./vni.ts";
 
@@ -13,9 +14,35 @@ export interface Tunnels extends Pick<Desired, "self" | "peers" | "networks"> {
   readonly attached: readonly number[];
 }
 
-/** The part of the host's table that drops VXLAN packets from unknown senders. */
+/** The part of the host's IPv4 table that drops VXLAN packets from unknown senders. */
 export function tunnelRules(tunnels: Tunnels): readonly Script[] {
+  return isOverIpv6(tunnels) ? [] : guard(tunnels);
+}
+
+/** The same for nodes with IPv6 addresses, as a table of its own. A VXLAN listens only in the family of its own address. */
+export function tunnelTable6(tunnels: Tunnels): readonly Script[] {
+  if (!isOverIpv6(tunnels)) return [];
+  // Untracked as in the IPv4 table. Asking for the state makes the kernel reassemble IPv6 fragments before the guard sees them.
+  const untracked = script`udp dport ${word.port(tunnels.self.dataPathPort)} ct state != untracked notrack`;
+  return [
+    replaceTable(script`ip6 skein`, [
+      ...guard(tunnels),
+      script`chain untracked_in { type filter hook prerouting priority -300; ${untracked}; }`,
+      script`chain untracked_out { type filter hook output priority -300; ${untracked}; }`,
+    ]),
+  ];
+}
+
+export function isOverIpv6({ self }: Pick<Tunnels, "self">): boolean {
+  return familyOf(self.dataPathAddress) === 6;
+}
+
+function guard(tunnels: Tunnels): readonly Script[] {
   return [nodesOf(tunnels), script`chain strangers { ${hook} ${refusal(tunnels)}; }`];
+}
+
+function nftFamily(tunnels: Pick<Tunnels, "self">): Script {
+  return isOverIpv6(tunnels) ? script`ip6` : script`ip`;
 }
 
 /**
@@ -24,10 +51,11 @@ export function tunnelRules(tunnels: Tunnels): readonly Script[] {
  * follows.
  */
 export function earlyTunnelRules(tunnels: Tunnels): Script {
+  const table = script`${nftFamily(tunnels)} skein`;
   const lines = [
-    ...defineTable(script`ip skein`, [nodesOf(tunnels), script`chain strangers { ${hook} }`]),
-    script`flush chain ip skein strangers`,
-    script`add rule ip skein strangers ${refusal(tunnels)}`,
+    ...defineTable(table, [nodesOf(tunnels), script`chain strangers { ${hook} }`]),
+    script`flush chain ${table} strangers`,
+    script`add rule ${table} strangers ${refusal(tunnels)}`,
   ];
   return joined(lines, "\n");
 }
@@ -35,14 +63,15 @@ export function earlyTunnelRules(tunnels: Tunnels): Script {
 /** This hook sees only packets to this machine, after fragments were reassembled. */
 const hook = script`type filter hook input priority -300;`;
 
-function nodesOf({ peers }: Tunnels): Script {
-  const addresses = peers.map((peer) => word.address(peer.dataPathAddress));
-  return script`set nodes { type ipv4_addr; ${elements(addresses)} }`;
+function nodesOf({ self, peers }: Tunnels): Script {
+  const addresses = peers.map((peer) => word.machine(peer.dataPathAddress));
+  const type = isOverIpv6({ self }) ? script`ipv6_addr` : script`ipv4_addr`;
+  return script`set nodes { type ${type}; ${elements(addresses)} }`;
 }
 
 function refusal({ self, networks, attached }: Tunnels): Script {
   const vnis = new Set([meshVni, ...[...networks.values()].map(({ vni }) => vni), ...attached]);
   const own = [...vnis].sort((left, right) => left - right).map(word.vni);
   // The identifier follows the UDP header and the first word of the VXLAN header.
-  return script`udp dport ${word.port(self.dataPathPort)} @th,96,24 { ${joined(own, ", ")} } ip saddr != @nodes drop`;
+  return script`udp dport ${word.port(self.dataPathPort)} @th,96,24 { ${joined(own, ", ")} } ${nftFamily({ self })} saddr != @nodes drop`;
 }

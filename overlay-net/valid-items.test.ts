@@ -116,7 +116,7 @@ test("a node whose address is none is left out, the log says which and why, and 
   const heard: string[] = [];
   expect(textOf([...items, bad], (sentence) => heard.push(sentence))).toBe(right);
   expect(heard).toEqual([
-    'peer n4 is left out of the data path: "192.0.2.4\\nflush ruleset" is not an IPv4 address that a machine can have',
+    'peer n4 is left out of the data path: "192.0.2.4\\nflush ruleset" is not an address that a machine can have',
   ]);
 });
 

@@ -1,5 +1,6 @@
-import { messageOf } from "../base/error.ts";
+import { invalid, messageOf } from "../base/error.ts";
 import { type AssignmentItem, type Assignments, keyOf } from "../model/assignment.ts";
+import { familyOf, type IpFamily } from "../model/ip-address.ts";
 import { mtuOption } from "./container-networking.ts";
 import { parseSubnet } from "./ipv4.ts";
 import { word } from "./script.ts";
@@ -14,6 +15,8 @@ export type ReportInvalid = (sentence: string) => void;
  * host's network.
  */
 export function validItems(assignments: Assignments, reportInvalid: ReportInvalid): readonly AssignmentItem[] {
+  const self = assignments.get("self");
+  const family = familyOf(self?.kind === "self" ? self.dataPathAddress : "");
   return [...assignments.values()].flatMap((item) => {
     const isValid: IsValid = (part, check) => {
       try {
@@ -25,7 +28,9 @@ export function validItems(assignments: Assignments, reportInvalid: ReportInvali
         return false;
       }
     };
-    return hasAddress(item) && isValid("", () => checkItem(item)) ? withValidParts(item, isValid) : [];
+    return hasAddress(item) && isValid("", () => [checkItem(item), checkFamily(item, family)])
+      ? withValidParts(item, isValid)
+      : [];
   });
 }
 
@@ -34,6 +39,11 @@ type IsValid = (part: string, check: () => void) => boolean;
 function hasAddress(item: AssignmentItem): boolean {
   if (item.kind === "task") return item.gatewayAddress !== "";
   return !("dataPathAddress" in item) || item.dataPathAddress !== "";
+}
+
+function checkFamily(item: AssignmentItem, family: IpFamily): void {
+  if (!("dataPathAddress" in item) || familyOf(item.dataPathAddress) === family) return;
+  throw invalid(`this node's tunnels are IPv${family}, and cannot end at ${item.dataPathAddress}`);
 }
 
 /** Throws INVALID for an item that cannot be used at all. */

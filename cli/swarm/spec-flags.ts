@@ -65,7 +65,8 @@ export function availabilityOf(given: string | undefined): string {
 /** An address to listen on, the port added if it is missing. */
 export function listenAddress(given: string | undefined): string {
   const address = given ?? "0.0.0.0:2377";
-  return /:\d+$/.test(address) && !/^[^[]*:[^[]*:/.test(address) ? address : `${address}:2377`;
+  if (/^[^[]*:[^[]*:/.test(address)) return `[${address}]:2377`;
+  return /:\d+$/.test(address) ? address : `${address}:2377`;
 }
 
 function parseExternalCa(text: string): ExternalCa {

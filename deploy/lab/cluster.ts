@@ -1,7 +1,7 @@
 import { CommandError, run } from "../tools/command.ts";
 import { ask } from "../tools/unix-http.ts";
 import { until } from "../tools/until.ts";
-import { type HostPlan, repositoryRoot } from "./plan.ts";
+import { addressWithPort, type HostPlan, repositoryRoot } from "./plan.ts";
 
 const clusterPort = 2377;
 const electionPatienceMs = 30_000;
@@ -43,7 +43,7 @@ export async function skein(host: HostPlan, words: readonly string[]): Promise<s
 
 async function join(seed: HostPlan, hosts: readonly HostPlan[], say: (words: string) => void): Promise<void> {
   const joinAs = async (host: HostPlan, token: string): Promise<void> => {
-    await skein(host, ["swarm", "join", "--token", token, `${seed.address}:${clusterPort}`]);
+    await skein(host, ["swarm", "join", "--token", token, addressWithPort(seed, clusterPort)]);
     say(`${host.name} joined`);
   };
   if (hosts.length === 0) return;

@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { run } from "../tools/command.ts";
 import { pings } from "../tools/unix-http.ts";
 import { until } from "../tools/until.ts";
-import { type HostPlan, labPaths, repositoryRoot, router } from "./plan.ts";
+import { type HostPlan, hasIpv4, labPaths, repositoryRoot, router } from "./plan.ts";
 import { commandOnHost } from "./power.ts";
 import { hostProcesses, processorTimeOf, readProcesses } from "./processes.ts";
 
@@ -38,6 +38,7 @@ function engineCommand(host: HostPlan): readonly string[] {
 
 /** skeind's command line. No other file of the lab contains its flags. */
 function agentCommand(host: HostPlan): readonly string[] {
+  const any = hasIpv4(host) ? "0.0.0.0" : "[::]";
   return [
     process.env["SKEIN_LAB_SKEIND"] ?? `${repositoryRoot}/bin/skeind`,
     ...["--state-dir", `${host.stateDirectory}/skein`],
@@ -45,8 +46,8 @@ function agentCommand(host: HostPlan): readonly string[] {
     ...["--engine-socket", host.engineSocket],
     ...["--advertise-addr", host.address],
     ...["--plugin-dir", "/run/docker/plugins"],
-    ...["--metrics-addr", "0.0.0.0:9324"],
-    ...["--host", "tcp://0.0.0.0:2376", "--tlsverify"],
+    ...["--metrics-addr", `${any}:9324`],
+    ...["--host", `tcp://${any}:2376`, "--tlsverify"],
   ];
 }
 

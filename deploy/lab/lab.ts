@@ -22,6 +22,8 @@ export interface UpOptions {
   readonly agents: boolean;
   /** A folder with dockerd and containerd. By default the lab keeps its engine; a new lab takes the machine's. */
   readonly engine?: string | undefined;
+  /** The hosts have no IPv4 address. Only for a new lab; later it stays as it is. */
+  readonly ipv6Only?: boolean | undefined;
   /** Images that are loaded into every engine. */
   readonly images: readonly ImageFile[];
   readonly steps?: Steps;
@@ -231,7 +233,11 @@ export class Lab {
   #writeSize(wanted: Pick<UpOptions, keyof LabSize>): LabSize {
     const before: LabSize = this.#readSize() ?? { managers: 0, workers: 0, agents: false };
     const engine = wanted.engine === undefined ? before.engine : engineIn(wanted.engine);
+    if (wanted.ipv6Only === true && before.ipv6Only !== true && this.hosts.length > 0) {
+      throw new Error(`--ipv6-only: lab ${this.name} has IPv4 addresses; take it down, or choose another --name`);
+    }
     const size = {
+      ...((wanted.ipv6Only === true || before.ipv6Only === true) && { ipv6Only: true }),
       managers: Math.max(wanted.managers, before.managers),
       workers: Math.max(wanted.workers, before.workers),
       agents: wanted.agents || before.agents,

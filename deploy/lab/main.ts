@@ -32,15 +32,18 @@ function declareUpAndDown(): void {
       "--engine <folder>",
       "run the dockerd and containerd in this folder; programs that it lacks are the machine's",
     )
+    .option("--ipv6-only", "a new lab whose hosts have no IPv4 address")
     .addOption(new Option("--without-agent").hideHelp())
-    .action(async (flags: { managers: number; workers: number; engine?: string; withoutAgent?: true }) => {
-      const { managers, workers, engine } = flags;
-      const lab = chosen();
-      const steps = printedSteps(process.stdout);
-      await requireReady();
-      const images = await steps.step("demo images", demoImages);
-      await lab.up({ managers, workers, agents: flags.withoutAgent !== true, engine, images, steps });
-    });
+    .action(
+      async (flags: { managers: number; workers: number; engine?: string; ipv6Only?: true; withoutAgent?: true }) => {
+        const { managers, workers, engine, ipv6Only } = flags;
+        const lab = chosen();
+        const steps = printedSteps(process.stdout);
+        await requireReady();
+        const images = await steps.step("demo images", demoImages);
+        await lab.up({ managers, workers, agents: flags.withoutAgent !== true, engine, ipv6Only, images, steps });
+      },
+    );
   program
     .command("engine")
     .description("fetch Debian 13's engine, without installing it, and print its folder for up --engine")

@@ -7,6 +7,7 @@ export interface HostPlan {
   readonly lab: string;
   readonly name: string;
   readonly role: HostRole;
+  /** The address by which other hosts know it: `address6` in a lab with IPv6 only. */
   readonly address: string;
   readonly address6: string;
   readonly hardwareAddress: string;
@@ -32,6 +33,8 @@ export interface LabSize {
   readonly agents: boolean;
   /** The folder of the engine's programs; absent for the machine's own engine. */
   readonly engine?: string;
+  /** The hosts have no IPv4 address. */
+  readonly ipv6Only?: boolean;
 }
 
 const managersMax = 50;
@@ -67,15 +70,24 @@ export function planHosts(lab: string, size: Omit<LabSize, "agents">): readonly 
     ...numbers(size.managers).map((number) => planHost(lab, `m${number}`, "manager", 10 + number)),
     ...numbers(size.workers).map((number) => planHost(lab, `w${number}`, "worker", 100 + number)),
     planHost(lab, "client", "client", 250),
-  ];
+  ].map((host) => (size.ipv6Only === true ? { ...host, address: host.address6 } : host));
   const { engine } = size;
   return engine === undefined ? hosts : hosts.map((host) => ({ ...host, engineDirectory: engine }));
 }
 
-/** The content of every host's /etc/hosts. Plain names have IPv4 addresses only, because published ports always answer on IPv4. */
+/** The content of every host's /etc/hosts. A plain name has one address, so that tests know which family they use. */
 export function hostsFileOf(hosts: readonly HostPlan[]): string {
   const names = hosts.flatMap((host) => [`${host.address} ${host.name}`, `${host.address6} ${host.name}-ipv6`]);
   return ["127.0.0.1 localhost", "::1 localhost", ...names, ""].join("\n");
+}
+
+export function hasIpv4({ address, address6 }: HostPlan): boolean {
+  return address !== address6;
+}
+
+/** The host's address with a port, as URLs and `swarm join` take it. */
+export function addressWithPort(host: HostPlan, port: number): string {
+  return hasIpv4(host) ? `${host.address}:${port}` : `[${host.address}]:${port}`;
 }
 
 function planHost(lab: string, name: string, role: HostRole, last: number): HostPlan {

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { attempt, run } from "../tools/command.ts";
-import { type HostPlan, labPaths, router } from "./plan.ts";
+import { type HostPlan, hasIpv4, labPaths, router } from "./plan.ts";
 
 // Without the rate limit, every packet to the outside is answered with "unreachable", so that such connections fail at once instead of
 // timing out. Bridged packets must not pass the firewall, because the bridge only represents a wire.
@@ -38,8 +38,9 @@ export async function plugIn(host: HostPlan): Promise<void> {
   await ipBatch(host.netns, [
     "link set lo up",
     "link set eth0 up",
-    `address add ${host.address}/${router.prefix} dev eth0`,
-    `route add default via ${router.address}`,
+    ...(hasIpv4(host)
+      ? [`address add ${host.address}/${router.prefix} dev eth0`, `route add default via ${router.address}`]
+      : []),
     ...ipv6(
       `address add ${host.address6}/${router.prefix6} dev eth0 nodad`,
       `route add default via ${router.address6}`,

@@ -31,6 +31,13 @@ test("a machine whose own network the mesh would hide does not join, and other m
   expect(create("10.1.4.0/24")).toMatchObject({ warnings: [] });
 });
 
+test("a node with an address of the other family does not join", () => {
+  const world = new World();
+  const refusal = outcome(world, { ...joining("w1", "worker", []), dataPathAddress: "fd00::7" });
+  expect(refusal).toContain("over IPv4, and so cannot use fd00::7: join with an IPv4 address as --advertise-addr");
+  expect(world.state.node(asId("w1"))).toBeUndefined();
+});
+
 function outcome(world: World, command: Command): unknown {
   const [result] = world.turn([command]).results;
   return result instanceof SkeinError ? result.message : result;

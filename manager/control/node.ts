@@ -2,6 +2,7 @@ import type { Instant } from "../../base/clock.ts";
 import { nanosPerMs } from "../../base/clock.ts";
 import type { Cluster } from "../../model/cluster.ts";
 import type { Command, CommandResult, JoinCommand } from "../../model/command.ts";
+import { familyOf } from "../../model/ip-address.ts";
 import { newMeta } from "../../model/meta.ts";
 import type { Node } from "../../model/node.ts";
 import { compareStates } from "../../model/task.ts";
@@ -24,6 +25,7 @@ export function joinNode(draft: Draft, command: JoinCommand, context: Context): 
     draft.put("node", { ...existing, ...described, ...certified, dataPathAddress });
     return { ...done, id: nodeId };
   }
+  refuseOtherFamily(draft, dataPathAddress);
   refuseOnMesh(draft, description?.networks ?? []);
   if (role === "manager" && isAutolocked(draft)) requireAutolock({ id: nodeId, ...described });
   const slice = freeSlice(draft);
@@ -107,6 +109,20 @@ function refuseOnMesh(draft: Draft, networks: readonly string[]): void {
     const advice = "a swarm that is initialized on this machine leaves its network alone";
     throw precondition(
       `this machine is on ${network}, and the nodes of this swarm use ${block} among themselves: ${advice}`,
+    );
+  }
+}
+
+/** A VXLAN has its tunnel ends in one address family. All nodes have passed this check, so the first stands for all. */
+function refuseOtherFamily(draft: Draft, address: string): void {
+  if (address === "") return;
+  for (const { dataPathAddress } of draft.nodes()) {
+    if (dataPathAddress === "") continue;
+    const family = familyOf(dataPathAddress);
+    if (family === familyOf(address)) return;
+    const advice = `join with an IPv${family} address as --advertise-addr`;
+    throw precondition(
+      `the nodes of this swarm reach each other over IPv${family}, and so cannot use ${address}: ${advice}`,
     );
   }
 }

@@ -43,7 +43,9 @@ export function parseReport(json: Uint8Array): TaskReport {
 /** The address for a node's overlay networks and mesh; "" while the node has not reported one. Throws BAD_REQUEST. */
 export function parseDataPathAddress(address: string): string {
   if (address === "" || isMachineAddress(address)) return address;
-  throw refusal(`a node's data path address must be an IPv4 address such as 192.0.2.7, not ${quoted(address)}`);
+  throw refusal(
+    `a node's data path address must be an IPv4 address such as 192.0.2.7 or an IPv6 one such as 2001:db8::7, not ${quoted(address)}`,
+  );
 }
 
 /** A node's request for a container that a user starts there by hand, parsed from JSON. Throws BAD_REQUEST. */

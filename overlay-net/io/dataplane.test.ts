@@ -113,6 +113,6 @@ test("what cannot be applied is logged once, not at every change", async () => {
     await expect(dataplane.apply(assignments)).rejects.toThrow("ENOTDIR");
   }
   await dataplane.stop();
-  const fault = 'peer n2 is left out of the data path: "here" is not an IPv4 address that a machine can have';
+  const fault = 'peer n2 is left out of the data path: "here" is not an address that a machine can have';
   expect(logged).toEqual([fault, fault]); // The fault was corrected in between, so it is logged again.
 });

@@ -232,7 +232,7 @@ class KernelDataplane implements Dataplane {
 
   async #addEndpoint(endpointId: string, endpoint: EndpointRecord, network: NetworkRecord): Promise<void> {
     const self = this.#joined();
-    const inner = innerMtu(this.#underlay.mtuOf(self.dataPathAddress));
+    const inner = innerMtu(this.#underlay.mtuOf(self.dataPathAddress), self);
     await this.#removeLink(linkNames.container(endpointId)); // What an earlier attempt, which the engine gave up, has left.
     if (network.kind === "gateway") {
       await this.#host.change(
@@ -257,7 +257,7 @@ class KernelDataplane implements Dataplane {
           ? []
           : [[mesh, { mesh, address }]],
     );
-    const mtu = network.mtu ?? innerMtu(this.#underlay.mtuOf(self.dataPathAddress));
+    const mtu = network.mtu ?? innerMtu(this.#underlay.mtuOf(self.dataPathAddress), self);
     const uplink = { vni: network.vni, mtu, gateway: this.#gatewayOf(network) };
     await this.#overlays.get(network.network).setMappings([...new Map(mappings).values()], uplink, self);
   }
@@ -306,7 +306,7 @@ class KernelDataplane implements Dataplane {
     await this.#removeUnusedOverlays(); // First, because another network may have got the same VXLAN identifier.
     await this.#mesh.guard(desired);
     const mesh = async (): Promise<void> => {
-      await this.#mesh.apply(desired, innerMtu(mtu));
+      await this.#mesh.apply(desired, innerMtu(mtu, self));
       await this.#resolver.listen(sliceGateway(self.meshPool, self.slice));
     };
     await allOf([

@@ -4,7 +4,7 @@ import { deleteHostTables, hostRules, hostTables } from "../host-rules.ts";
 import { linkNames } from "../link-name.ts";
 import { meshLinks, meshPeers, meshRemoval, meshSetup, type ObservedMesh, observedMesh } from "../mesh-links.ts";
 import { observedTable, peerChange } from "../peer-table.ts";
-import { earlyTunnelRules, type Tunnels } from "../tunnel-rules.ts";
+import { earlyTunnelRules, isOverIpv6, type Tunnels } from "../tunnel-rules.ts";
 import { isStaleOnHost } from "../udp-flow.ts";
 import { enableForwarding } from "./ip-forward.ts";
 import type { NetworkStack } from "./kernel/network-stack.ts";
@@ -60,6 +60,7 @@ export class Mesh {
     if (this.#rules !== undefined && !(await this.#options.host.hasTables(hostTables))) return false;
     if (this.#links === undefined || this.#applied === undefined) return true;
     const { desired, mtu } = this.#applied;
+    if (isOverIpv6(desired) && !(await this.#options.host.hasTables(["ip6 skein"]))) return false;
     return meshSetup(desired, mtu, await this.#observe()).length === 0;
   }
 

@@ -1,12 +1,18 @@
 import { gatewayGroup, linkNames } from "../link-name.ts";
+import { kernelFamily } from "./address.ts";
 import { attributesIn, type Message, number32In, textIn, viewOf } from "./wire.ts";
 
-/** The groups of the kernel's news of links, IPv4 addresses, routes, routing rules and interface settings, as bits. */
-export const newsGroups = 0x1 | 0x10 | 0x40 | 0x80 | (1 << 23);
+/** The groups of the kernel's news of addresses, routes, routing rules and interface settings, as bits. */
+const ipv4Groups = 0x10 | 0x40 | 0x80 | (1 << 23);
+const ipv6Groups = 0x100 | 0x400 | (1 << 18) | (1 << 24);
+const linkGroup = 0x1;
+export const newsGroups = linkGroup | ipv4Groups | ipv6Groups;
 
 const types = {
   newLink: 16,
   deleteLink: 17,
+  newAddress: 20,
+  deleteAddress: 21,
   newRoute: 24,
   deleteRoute: 25,
   newSetting: 80,
@@ -14,6 +20,8 @@ const types = {
 } as const;
 /** The protocol of routes that the kernel keeps by itself, such as that of a bridge whose first container begins. */
 const ofKernel = 2;
+const ofAdvertisement = 9;
+const globalScope = 0;
 const linkAttribute = { name: 3, group: 27 } as const;
 const forwardingAttribute = 2;
 const isUp = 1;
@@ -34,13 +42,18 @@ export function isDisturbing(message: Message, ownPort: number | undefined): boo
       return isNeeded(body) && wasTakenDown(body);
     case types.newRoute:
     case types.deleteRoute:
-      return body[5] !== ofKernel;
+      return body[5] !== ofKernel && body[5] !== ofAdvertisement;
+    // Each router advertisement renews IPv6 addresses, and each container on the engine's bridge brings a link-local one.
+    case types.newAddress:
+      return body[0] !== kernelFamily[6];
+    case types.deleteAddress:
+      return body[0] !== kernelFamily[6] || body[3] === globalScope;
     case types.newSetting:
       return isForwardingOff(body);
     case types.deleteSetting:
       return false;
     default:
-      return true; // Addresses and routing rules.
+      return true; // Routing rules.
   }
 }
 

@@ -55,6 +55,11 @@ test.runIf(isRoot)("what other programs change is noticed once, and what Skein c
   expect(await after("ip rule add pref 99 lookup 99")).toEqual(routed);
   expect(await after("ip address add 10.9.0.1/24 dev skg1")).toEqual(routed);
   expect(await after("echo 1 >/proc/sys/net/ipv4/ip_forward; echo 0 >/proc/sys/net/ipv4/ip_forward")).toEqual(routed);
+  expect(await after("ip address add fd00:9::1/64 dev skg1 nodad")).toEqual(none);
+  expect(await after("ip address delete fd00:9::1/64 dev skg1")).toEqual(routed);
+  expect(await after("ip route add fd00:9::/64 dev skg1")).toEqual(routed);
+  expect(await after("ip -6 rule add pref 99 lookup 99")).toEqual(routed);
+  expect(await after("cd /proc/sys/net/ipv6/conf/all; echo 1 >forwarding; echo 0 >forwarding")).toEqual(routed);
   expect(await after("ip link set skg1 down")).toEqual(routed);
   expect(await after("ip link delete skg1")).toEqual(routed);
   expect(await watch.changes()).toEqual(none);

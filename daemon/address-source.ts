@@ -1,0 +1,55 @@
+import { createSocket } from "node:dgram";
+import { existsSync, readFileSync } from "node:fs";
+import { networkInterfaces } from "node:os";
+import { canonicalAddress, type IpFamily, ipv6Groups, isMachineAddress } from "../model/ip-address.ts";
+
+export interface InterfaceAddress {
+  readonly name: string;
+  readonly address: string;
+}
+
+/** This machine's addresses that other nodes could know it by. */
+export function interfaceAddresses(): readonly InterfaceAddress[] {
+  const expiring = expiringAddresses();
+  return Object.entries(networkInterfaces()).flatMap(([name, addresses = []]) =>
+    addresses
+      .filter(({ address, internal }) => !internal && isMachineAddress(address) && !expiring.has(address))
+      .map(({ address }) => ({ name, address })),
+  );
+}
+
+/** The address that this machine sends from to the host. Where that is a temporary one, a lasting one of the same subnet. */
+export async function sourceTowards(host: string, family: IpFamily): Promise<string> {
+  const source = await routedSource(host, family);
+  const name = expiringAddresses().get(source);
+  const lasting = interfaceAddresses().filter((one) => one.name === name);
+  return lasting.find(({ address }) => subnetOf(address) === subnetOf(source))?.address ?? source;
+}
+
+function subnetOf(address: string): string {
+  return ipv6Groups(address).slice(0, 4).join();
+}
+
+/** Asks the kernel's routes. Connecting a datagram socket sends nothing, so any port will do. */
+function routedSource(host: string, family: IpFamily): Promise<string> {
+  const { promise, resolve, reject } = Promise.withResolvers<string>();
+  const socket = createSocket(`udp${family}`);
+  socket.once("error", reject).once("connect", () => resolve(socket.address().address));
+  socket.connect(9, host);
+  return promise.finally(() => socket.close());
+}
+
+const [temporary, deprecated] = [0x01, 0x20];
+
+/** The IPv6 addresses that the machine will soon lose, such as those of privacy extensions, each with its interface. */
+function expiringAddresses(): ReadonlyMap<string, string> {
+  const path = "/proc/net/if_inet6";
+  const rows = existsSync(path) ? readFileSync(path, "utf8").split("\n") : [];
+  return new Map(
+    rows.flatMap((row) => {
+      const [digits = "", , , , flags = "0", name = ""] = row.split(/\s+/);
+      if ((Number.parseInt(flags, 16) & (temporary | deprecated)) === 0) return [];
+      return [[canonicalAddress(digits.replace(/.{4}(?!$)/g, "$&:")), name] as const];
+    }),
+  );
+}

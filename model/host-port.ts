@@ -1,0 +1,16 @@
+/**
+ * Splits "10.0.0.1:2377", "[fd00::1]:2377" or "name:2377"; the host has no brackets. An IPv6 address without brackets has no port, because
+ * its last group could not be told from one.
+ */
+export function splitHostPort(text: string): { readonly host: string; readonly port: number | undefined } {
+  const [, inBrackets, plain, port] = /^(?:\[([^\]:]*:[^\]]*)\]|([^:]*))(?::(\d+))?$/.exec(text) ?? [];
+  return { host: inBrackets ?? plain ?? text, port: port === undefined ? undefined : Number(port) };
+}
+
+export function joinHostPort(host: string, port: number): string {
+  return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
+}
+
+export function hostOf(address: string): string {
+  return splitHostPort(address).host;
+}
