@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import type { Socket } from "node:net";
+import type { Server, Socket } from "node:net";
 import { hostname } from "node:os";
 import type { CallerOf } from "../manager/api/http/server.ts";
 import type { NodePort } from "../manager/api/port.ts";
@@ -40,7 +40,7 @@ function nameOf(socket: Socket, node: Here): string {
 }
 
 /** Node.js has no other way to the number of a socket's file. */
-function descriptorOf(socket: Socket): number | undefined {
+export function descriptorOf(socket: Socket | Server): number | undefined {
   const { _handle: handle } = socket as { readonly _handle?: { readonly fd?: number } | null };
   return handle?.fd === undefined || handle.fd < 0 ? undefined : handle.fd;
 }

@@ -25,6 +25,7 @@ import { signingRoot, trustedRoots } from "../model/root.ts";
 import { dispatcher, managers as managersRpc } from "../proto/rpc.ts";
 import { Autolock } from "./autolock.ts";
 import { clockFault } from "./clock-fault.ts";
+import { clampControlSegments } from "./control-segments.ts";
 import { type IssuedIdentity, renew } from "./enrol.ts";
 import { type DiskLock, hasRaftLog, type Identity, type RaftIdentity, statePaths, writeIdentity } from "./identity.ts";
 import type { Logger } from "./log.ts";
@@ -143,6 +144,7 @@ export class Member {
       olderRaftKeys: (raft.olderKeys ?? []).map((key) => Buffer.from(key, "base64")),
       unlockKeys: () => this.#identity.lock?.unlockKeys ?? [],
       listenAddress,
+      onListening: (server) => clampControlSegments(server, advertiseAddress),
       address: advertiseAddress,
       directory: statePaths(stateDir).raft,
       bootstrap,

@@ -70,6 +70,8 @@ export interface TaskItem {
  */
 export interface PeerItem {
   readonly kind: "peer";
+  /** See NodeDescription. */
+  readonly pathMtu?: number;
   readonly nodeId: NodeId;
   readonly slice: number;
   readonly dataPathAddress: string;

@@ -92,6 +92,8 @@ export interface NodeDescription {
    * machine's address.
    */
   readonly networks?: readonly string[];
+  /** The smallest MTU of the node's interface and of its paths to other nodes. Former versions do not measure it. */
+  readonly pathMtu?: number;
   /** Set by versions that can lock a manager's disk. */
   readonly canLock?: boolean;
   /** From the node's certificate, for the TLS status in `node ls`. */
@@ -99,6 +101,9 @@ export interface NodeDescription {
   /** Whether the node moves to a new root certificate by itself. Former versions do not. */
   readonly followsRoot?: boolean;
 }
+
+/** The `pathMtu` of a node that knows of no limit yet. */
+export const pathMtuMax = 65_535;
 
 /** `trustRoot` are the root certificates that a node trusts (PEM); the first has issued its own certificate. */
 export interface TlsDescription {

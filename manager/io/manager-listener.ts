@@ -81,6 +81,10 @@ export class ManagerListener {
     });
   }
 
+  get server(): tls.Server {
+    return this.#server;
+  }
+
   close(): void {
     this.#stopUpdates();
     this.#server.close();

@@ -1,3 +1,4 @@
+import type { Server } from "node:net";
 import type { Duplex } from "node:stream";
 import * as grpc from "@grpc/grpc-js";
 import type { Chance, Clock } from "../../base/clock.ts";
@@ -32,6 +33,8 @@ export interface ManagerOptions {
   readonly formerRaftIds: readonly number[];
   /** The "host:port" to listen on. */
   readonly listenAddress: string;
+  /** For options of the socket that Node.js cannot set. */
+  readonly onListening?: (server: Server) => void;
   /** The "host:port" that other managers connect to. */
   readonly address: string;
   /** The folder of Raft's log. */
@@ -111,6 +114,7 @@ export class Manager {
     };
     const listener = await ManagerListener.open(options.listenAddress, options.trust, serverFor);
     try {
+      options.onListening?.(listener.server);
       const raft = await startRaft(raftOptions(options, store));
       const manager = new Manager(options, { store, raft, listener });
       current.manager = manager;

@@ -133,6 +133,7 @@ const description: Field<NodeDescription> = shape<NodeDescription>(
     ),
     listening: list(portNumber),
     networks: list(subnet),
+    pathMtu: count,
     canLock: flag,
     tls: shape<NonNullable<NodeDescription["tls"]>>(
       { trustRoot: text, issuerSubject: text, issuerPublicKey: text },

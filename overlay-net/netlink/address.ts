@@ -29,3 +29,7 @@ export function prefixOf(block: string): number {
   if (familyOf(block) === 6) return block.includes("/") ? parseInterface6(block).prefix : 128;
   return block.includes("/") ? parseInterface(block).prefix : 32;
 }
+
+export function macBytes(mac: string): Uint8Array {
+  return Uint8Array.from(mac.split(":"), (part) => Number.parseInt(part, 16));
+}

@@ -1,6 +1,6 @@
 import { familyOf, type IpFamily } from "../../model/ip-address.ts";
 import { bareAddress } from "../ipv4.ts";
-import { addressBytes, kernelFamily, prefixOf } from "./address.ts";
+import { addressBytes, kernelFamily, macBytes, prefixOf } from "./address.ts";
 import {
   type Attribute,
   bigEndian16,
@@ -382,8 +382,4 @@ function neighbour(change: OfNeighbour, numbers: Numbers): Parts {
       ...("mac" in change ? [[2, macBytes(change.mac)] as const] : []),
     ],
   };
-}
-
-function macBytes(mac: string): Uint8Array {
-  return Uint8Array.from(mac.split(":"), (part) => Number.parseInt(part, 16));
 }

@@ -10,6 +10,8 @@ export interface Link {
   readonly mtu: number;
   readonly isUp: boolean;
   readonly kind: string;
+  /** The index of a veth's other end, in the namespace of that. */
+  readonly peer?: number | undefined;
   /** Set for a VXLAN. */
   readonly vxlan?: { readonly vni: number; readonly local: string; readonly port: number };
 }
@@ -77,6 +79,7 @@ export function linkOf(body: Uint8Array): Link {
     mtu: number32In(attributes.get(4)) ?? 0,
     isUp: (view.getUint32(8, true) & 1) === 1,
     kind,
+    peer: number32In(attributes.get(5)),
     ...(kind === "vxlan" && {
       vxlan: {
         vni: number32In(data.get(1)) ?? 0,

@@ -19,6 +19,7 @@ interface Library {
 interface Koffi {
   load(path: string | null): Library;
   errno(): number;
+  struct(name: string, members: Readonly<Record<string, string>>): unknown;
 }
 
 /** What libnftables keeps of one namespace. Only libnftables looks into it. */
@@ -40,8 +41,9 @@ function once<Value>(make: () => Value): () => Value {
   };
 }
 
-const c = once(() => {
+export const c = once(() => {
   const own = library(null);
+  koffi?.struct("sock_fprog", { length: "uint16_t", code: "const uint8_t *" });
   return {
     setns: own.func<[number, number], number>("int setns(int file, int type)"),
     socket: own.func<[number, number, number], number>("int socket(int domain, int type, int protocol)"),
@@ -54,6 +56,12 @@ const c = once(() => {
     ),
     send: own.func<[number, Uint8Array, number, number], number>(
       "long send(int socket, const uint8_t *bytes, size_t size, int flags)",
+    ),
+    sendTo: own.func<[number, Uint8Array, number, number, Uint8Array, number], number>(
+      "long sendto(int socket, const uint8_t *bytes, size_t size, int flags, const uint8_t *address, uint32_t length)",
+    ),
+    setFilter: own.func<[number, number, number, { length: number; code: Uint8Array }, number], number>(
+      "int setsockopt(int socket, int level, int name, const sock_fprog *value, uint32_t size)",
     ),
     recv: own.func<[number, Uint8Array, number, number], number>(
       "long recv(int socket, _Out_ uint8_t *bytes, size_t size, int flags)",
@@ -92,7 +100,7 @@ class SystemError extends Error {
   }
 }
 
-function checked(call: string, result: number): number {
+export function checked(call: string, result: number): number {
   if (result >= 0) return result;
   throw new SystemError(call, koffi?.errno() ?? 0);
 }
@@ -202,6 +210,11 @@ export function peerOf(socket: number): { readonly pid: number; readonly uid: nu
   checked("getsockopt", c().getOption(socket, 1, 17, answer, size));
   const view = new DataView(answer.buffer);
   return { pid: view.getInt32(0, true), uid: view.getUint32(4, true) };
+}
+
+/** Sets TCP_MAXSEG. The connections of a listening socket inherit it, and announce it to their other ends. */
+export function limitSegments(socket: number, bytes: number): void {
+  checked("setsockopt", c().setOption(socket, 6, 2, Uint8Array.of(bytes & 255, bytes >>> 8, 0, 0), 4));
 }
 
 const legacyOptions = { info: 64, entries: 65 } as const;

@@ -1,0 +1,83 @@
+import { execFileSync } from "node:child_process";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { asId } from "../../base/id.ts";
+import type { PeerItem, SelfItem } from "../../model/assignment.ts";
+import type { Desired } from "../desired.ts";
+import { hostRules } from "../host-rules.ts";
+import { meshLinks, meshPeers, meshSetup, observedMesh } from "../mesh-links.ts";
+import { peerChange, tableOf } from "../peer-table.ts";
+import { NetworkStack } from "./kernel/network-stack.ts";
+import { probePathMtus } from "./mtu-probe.ts";
+
+/* Two nodes with their real mesh and packet rules, and a router between them, each a network namespace of this test. */
+
+const nameOf = (host: number): string => `skein-mtu-${process.pid}-${host}`;
+const router = 0;
+const on = (host: number, line: string): string =>
+  execFileSync("ip", ["netns", "exec", nameOf(host), "sh", "-ec", line], { encoding: "utf8" });
+
+describe.runIf(process.getuid?.() === 0).each([
+  { family: 4, at: (slice: number, last: number) => `10.99.${slice}.${last}`, prefix: 24 },
+  { family: 6, at: (slice: number, last: number) => `fd99:${slice}::${last}`, prefix: 64 },
+])("over IPv$family", ({ at, prefix }) => {
+  const peerOf = (slice: number): PeerItem => ({
+    kind: "peer",
+    nodeId: asId(`n${slice}`),
+    slice,
+    dataPathAddress: at(slice, 2),
+  });
+  function desiredAt(slice: number): Desired {
+    // The mesh reads no other fields.
+    const self = { ...peerOf(slice), kind: "self", meshPool: "10.200.0.0/16", dataPathPort: 4_789 } as SelfItem;
+    return { self, peers: [peerOf(3 - slice)], networks: new Map(), ports: [], tasks: [] };
+  }
+  async function measured(dataPathAddress = at(1, 2)): Promise<number | undefined> {
+    const { self, peers } = desiredAt(1);
+    const request = { self: { ...self, dataPathAddress }, peers, most: 9_000, namespace: `/run/netns/${nameOf(1)}` };
+    return (await probePathMtus(request, new AbortController().signal)).get(2);
+  }
+
+  beforeAll(async () => {
+    for (const host of [router, 1, 2]) {
+      execFileSync("ip", ["netns", "add", nameOf(host)]);
+      on(
+        host,
+        "ip link set lo up; cd /proc/sys/net; echo 0 >ipv6/conf/default/accept_dad; echo 1 | tee ipv4/ip_forward ipv6/conf/all/forwarding",
+      );
+    }
+    for (const slice of [1, 2]) {
+      on(router, `ip link add to${slice} up mtu 9000 type veth peer name eth0 mtu 9000 netns ${nameOf(slice)}`);
+      on(router, `ip address add ${at(slice, 1)}/${prefix} dev to${slice}`);
+      on(
+        slice,
+        `ip link set eth0 up; ip address add ${at(slice, 2)}/${prefix} dev eth0; ip route add default via ${at(slice, 1)}`,
+      );
+      const [stack, desired] = [new NetworkStack(`/run/netns/${nameOf(slice)}`), desiredAt(slice)];
+      await stack.change(meshSetup(desired, 1_300, observedMesh([], [], [])));
+      await stack.change(peerChange(tableOf([], meshLinks), meshPeers(desired), meshLinks));
+      await stack.nft(hostRules(desired));
+      await stack.close();
+    }
+  });
+  afterAll(() => {
+    for (const host of [router, 1, 2]) execFileSync("ip", ["netns", "del", nameOf(host)]);
+  });
+
+  test("a narrow link behind a router is found, and jumbo frames again once it is wide", async () => {
+    await expect.poll(() => measured(), { timeout: 20_000 }).toBe(9_000); // New links take a moment to come up.
+    on(router, "ip link set to2 mtu 1420");
+    expect(await measured()).toBe(1_420);
+    on(router, "ip link set to2 mtu 9000");
+    expect(await measured()).toBe(9_000);
+  });
+
+  test("so is one that drops packets without an ICMP error", async () => {
+    on(router, "nft 'table inet t { chain c { type filter hook forward priority 0; meta length > 1371 drop; }; }'");
+    expect(await measured()).toBe(1_371);
+  });
+
+  test("the same packets from an address that is no node's are not let in", async () => {
+    on(1, `ip address add ${at(1, 3)}/${prefix} dev eth0`);
+    expect(await measured(at(1, 3))).toBeUndefined();
+  });
+});

@@ -1,0 +1,54 @@
+import type { SelfItem } from "../model/assignment.ts";
+import { meshMac } from "./link-name.ts";
+import { addressBytes, macBytes } from "./netlink/address.ts";
+import { bigEndian16, concatenated, viewOf } from "./netlink/wire.ts";
+import { unusedAddress } from "./reachability.ts";
+import { meshVni } from "./vni.ts";
+
+/*
+ * A probe is a VXLAN packet of the mesh, made by hand so that no interface's MTU limits it. It holds a TCP SYN to an address that the peer's
+ * packet rules refuse, and padding. So it takes the way of the tasks' packets, and needs no ICMP, no further port and no program at the peer.
+ */
+
+/** What a reset repeats of its SYN. */
+export interface Probe {
+  /** The peer's. */
+  readonly slice: number;
+  /** The path MTU that is tried. */
+  readonly size: number;
+  /** Tells the probes of one search from those of others. */
+  readonly nonce: number;
+}
+
+const [tcp, syn, headerLength] = [6, 2, 20];
+
+/** The UDP payload of a probe whose inner packet is padded to `innerSize` bytes. */
+export function probePacket(
+  self: Pick<SelfItem, "meshPool" | "slice">,
+  { slice, size, nonce }: Probe,
+  innerSize: number,
+): Uint8Array {
+  const ends = concatenated([self.slice, slice].map((one) => addressBytes(unusedAddress(self.meshPool, one))));
+  const ip = Uint8Array.of(0x45, 0, 0, 2 * headerLength, 0, 0, 0, 0, 64, tcp, 0, 0, ...ends);
+  viewOf(ip).setUint16(10, checksum(ip));
+  const segment = new Uint8Array(headerLength);
+  segment.set([...bigEndian16(size), ...bigEndian16(slice)]);
+  viewOf(segment).setUint32(4, nonce);
+  segment.set([0x50, syn], 12);
+  viewOf(segment).setUint16(16, checksum(Uint8Array.of(...ends, 0, tcp, 0, headerLength, ...segment)));
+  const vxlan = Uint8Array.of(8, 0, 0, 0, 0, ...bigEndian16(meshVni), 0);
+  const ethernet = [macBytes(meshMac(slice)), macBytes(meshMac(self.slice)), bigEndian16(0x0800)];
+  return concatenated([vxlan, ...ethernet, ip, segment, new Uint8Array(innerSize - 2 * headerLength)]);
+}
+
+/** The probe that an IPv4 packet answers; undefined if it is not TCP. */
+export function answeredProbe(packet: Uint8Array): Probe | undefined {
+  if (packet.length < 2 * headerLength || packet[9] !== tcp) return undefined;
+  const segment = viewOf(packet.subarray(headerLength));
+  return { slice: segment.getUint16(0), size: segment.getUint16(2), nonce: segment.getUint32(8) - 1 };
+}
+
+function checksum(bytes: Uint8Array): number {
+  const sum = bytes.reduce((total, byte, at) => total + (at % 2 === 0 ? byte * 256 : byte), 0);
+  return (0xffff - (sum % 0xffff)) % 0xffff;
+}

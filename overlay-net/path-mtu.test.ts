@@ -1,0 +1,50 @@
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { probedPeers, searchMtu, sharedMtu } from "./path-mtu.ts";
+
+function found(arrives: (size: number) => boolean, most: number, before?: number) {
+  const search = searchMtu(most, before);
+  let [burst, packets] = [search.next(), 0];
+  for (; burst.done !== true; burst = search.next(burst.value.filter(arrives))) packets += burst.value.length;
+  return { mtu: burst.value, packets };
+}
+
+test("the path MTU is found to the byte, whatever it was before", () => {
+  const size = fc.integer({ min: 1_280, max: 9_000 });
+  fc.assert(
+    fc.property(
+      size,
+      size,
+      size,
+      (path, most, before) => found((one) => one <= path, most, before).mtu === Math.min(path, most),
+    ),
+  );
+});
+
+test("a path that has not changed costs one packet, a narrow one three", () => {
+  expect(found(() => true, 1_500)).toEqual({ mtu: 1_500, packets: 1 });
+  expect(found((size) => size <= 1_420, 1_500, 1_420)).toEqual({ mtu: 1_420, packets: 3 });
+});
+
+test("neither silence nor the loss of a third of all packets is taken for a narrow path", () => {
+  expect(found(() => false, 1_500).mtu).toBeUndefined();
+  const chances = fc.sample(fc.noBias(fc.nat(2)), { seed: 1, numRuns: 20_000 });
+  const results = Array.from({ length: 1_000 }, () => found(() => chances.pop() !== 0, 1_500).mtu);
+  expect(new Set(results)).toEqual(new Set([1_500]));
+});
+
+test("all use the smallest MTU, unless one would not follow", () => {
+  expect(sharedMtu(9_000, [{ pathMtu: 1_500 }, { pathMtu: 1_420 }])).toBe(1_420);
+  expect(sharedMtu(1_400, [{ pathMtu: 1_500 }, { pathMtu: Number.NaN }])).toBe(1_400);
+  expect(sharedMtu(1_500, [{ pathMtu: 1 }])).toBe(576);
+  expect(sharedMtu(1_500, [{ pathMtu: 1_420 }, {}])).toBeUndefined();
+});
+
+test.each([
+  [17, 16],
+  [300, 16],
+])("of %i nodes each probes %i, and each is probed", (length, count) => {
+  const nodes = Array.from({ length }, (_, at) => ({ slice: at + 1 }));
+  const probed = nodes.flatMap(({ slice }) => probedPeers(slice, nodes));
+  expect([probed.length, new Set(probed).size]).toEqual([length * count, length]);
+});
