@@ -272,6 +272,21 @@ test("a manager that was off while the key changed is unlocked with the old key,
   await lockedBy(newest, [again]);
 });
 
+test("a new key opens the disks of all running managers at the moment when it is shown", async () => {
+  const first = await world.start("m1");
+  await first.ask("POST", "/swarm/init", { AutoLockManagers: true });
+  const machines = [first, ...(await joinTwo(first))];
+  const behind: string[] = [];
+  for (let round = 0; round < 3; round += 1) {
+    await update(first, { locks: true, rotates: true });
+    const name = nameOfUnlockKey(await keyOf(first));
+    // Read without a pause, this is what a power failure would leave.
+    const others = machines.filter(({ stateDir }) => !bytesOf(statePaths(stateDir).identity).includes(name));
+    behind.push(...others.map((machine) => `${machine.name} in round ${round}`));
+  }
+  expect(behind).toEqual([]);
+});
+
 test("a node's disk is locked while it is a manager", async () => {
   const first = await world.start("m1");
   await first.ask("POST", "/swarm/init", { AutoLockManagers: true });

@@ -62,6 +62,8 @@ export class Member {
   readonly #writer = new CoalescedJob(() => writeIdentity(this.#options.stateDir, this.#identity));
   readonly #renewal: Renewal;
   #identity: Identity;
+  /** The unlock keys on disk. Those of the identity are newer while it is written. */
+  #savedUnlockKeys: readonly string[];
   #validity: (Validity & { readonly certificate: string }) | undefined;
   #manager: Manager | undefined;
   #worker: WorkerPart | undefined;
@@ -82,6 +84,7 @@ export class Member {
   /** `leader` is the address of the last known leader, if any. */
   constructor(identity: Identity, options: MemberOptions, leader?: string) {
     this.#identity = identity;
+    this.#savedUnlockKeys = identity.lock?.unlockKeys ?? [];
     this.#leader = leader;
     this.#wanted = identity.role;
     this.#options = options;
@@ -142,7 +145,7 @@ export class Member {
       formerRaftIds: raft.formerIds ?? [],
       raftKey: Buffer.from(raft.key, "base64"),
       olderRaftKeys: (raft.olderKeys ?? []).map((key) => Buffer.from(key, "base64")),
-      unlockKeys: () => this.#identity.lock?.unlockKeys ?? [],
+      unlockKeys: () => this.#savedUnlockKeys,
       listenAddress,
       onListening: (server) => clampControlSegments(server, advertiseAddress),
       address: advertiseAddress,
@@ -217,6 +220,7 @@ export class Member {
       };
       throw error;
     }
+    this.#savedUnlockKeys = lock.unlockKeys;
     await this.#useRaftKey();
     if (this.#worker !== undefined && this.#workerPlace !== this.#wantedPlace()) {
       await this.#worker.stop();

@@ -24,7 +24,7 @@ import { refuseLeave, refuseLockedLeave } from "./leave.ts";
 import { Member, newRaftIdentity } from "./member.ts";
 import { addressFieldsOf, type NodeOptions, startMember } from "./start-member.ts";
 import { explainTakenPort } from "./taken-port.ts";
-import { openIdentity } from "./unlock.ts";
+import { openIdentity, othersLockedWith } from "./unlock.ts";
 import type { KeepContainers, KeptContainers } from "./worker-part.ts";
 
 export interface SwarmNodeOptions extends NodeOptions {
@@ -223,7 +223,9 @@ export class SwarmNode implements NodePort {
 
   async lockedWith(unlockKey: string, signal: AbortSignal): Promise<void> {
     if (this.#membership.kind !== "member") throw new SkeinError("MANAGER_STARTING", {});
-    await this.#membership.member.lockedWith(unlockKey, signal);
+    const { member } = this.#membership;
+    await member.lockedWith(unlockKey, signal);
+    await othersLockedWith(member.identity, unlockKey, this.#options.log);
   }
 
   async access(signal: AbortSignal): Promise<ClusterAccess> {

@@ -1,14 +1,17 @@
 import { randomBytes } from "node:crypto";
 import { type ErrorCode, messageOf, SkeinError } from "../base/error.ts";
+import { wait } from "../base/io/wait.ts";
 import { nameOfUnlockKey, proofOf, unseal } from "../manager/ca/io/seal.ts";
 import { callOnce } from "../manager/io/rpc.ts";
 import { anonymousChannel } from "../manager/io/trust.ts";
+import type { skein } from "../proto/gen/skein.js";
 import { fromServiceError } from "../proto/grpc-error.ts";
 import { authority } from "../proto/rpc.ts";
 import { type Identity, type LockedIdentity, unlocked } from "./identity.ts";
 import type { Logger } from "./log.ts";
 
 const answerMs = 5_000;
+const retryMs = 100;
 const nonceBytes = 32;
 
 /** How managers refuse a wrong key. */
@@ -61,8 +64,7 @@ async function formerKeys(
   const credentials = anonymousChannel(identity.root);
   const { nodeId, locked, advertiseAddress } = identity;
   const ask = async (address: string): Promise<FormerKeyAnswer> => {
-    const question = { nodeId, lockedBy: locked.by, nonce: randomBytes(nonceBytes) };
-    const request = { ...question, proof: proofOf(unlockKey, question) };
+    const request = formerKeyRequest(nodeId, locked.by, unlockKey);
     const settings = { address, credentials, signal, timeoutMs: answerMs };
     try {
       const { sealed } = await callOnce(authority.formerKey, request, settings);
@@ -82,4 +84,30 @@ async function formerKeys(
     return [answer];
   });
   return await Promise.any(told).catch(() => Promise.all(answers));
+}
+
+/**
+ * Gives the other managers a few seconds to lock their disks with a new key. Otherwise a power failure would leave some that do not open
+ * with the key which the user has just been shown. A manager accepts a key's proof once its disk is locked with that key.
+ */
+export async function othersLockedWith(identity: Identity, unlockKey: string, log: Logger): Promise<void> {
+  const { nodeId, root, managers, advertiseAddress } = identity;
+  const settings = { credentials: anonymousChannel(root), signal: AbortSignal.timeout(answerMs), timeoutMs: answerMs };
+  const request = formerKeyRequest(nodeId, nameOfUnlockKey(unlockKey), unlockKey);
+  const confirm = async (address: string): Promise<void> => {
+    try {
+      await wait(retryMs, settings.signal); // Also before the first try, because a refusal takes a second.
+      await callOnce(authority.formerKey, request, { ...settings, address });
+    } catch (cause) {
+      const error = fromServiceError(cause);
+      if (error instanceof SkeinError && ["FORBIDDEN", "BUSY"].includes(error.code)) return await confirm(address);
+      log.warn("a manager's disk may still be locked with the former key", { address, error: messageOf(error) });
+    }
+  };
+  await Promise.all(managers.filter((address) => address !== advertiseAddress).map(confirm));
+}
+
+function formerKeyRequest(nodeId: string, lockedBy: string, unlockKey: string): skein.v1.FormerKeyRequest.$Properties {
+  const question = { nodeId, lockedBy, nonce: randomBytes(nonceBytes) };
+  return { ...question, proof: proofOf(unlockKey, question) };
 }

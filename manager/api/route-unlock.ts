@@ -30,7 +30,7 @@ async function unlock({ node }: Here, call: Call): Promise<Answer> {
   return empty(200);
 }
 
-/** A user who is told a key may lose all other managers right afterwards, so this manager's disk is locked with it first. */
+/** A user who is told a key may lose any manager right afterwards, so their disks are locked with it first. */
 async function tellUnlockKey(here: Here, call: Call): Promise<Answer> {
   const told = await whole(here.cluster(call));
   const key = told.status === 200 ? memberOf(JSON.parse(told.body.toString("utf8")), "UnlockKey") : "";
