@@ -40,6 +40,7 @@ function engineCommand(host: HostPlan): readonly string[] {
 function agentCommand(host: HostPlan): readonly string[] {
   const any = hasIpv4(host) ? "0.0.0.0" : "[::]";
   return [
+    ...["env", ...(host.agentEnvironment ?? [])],
     process.env["SKEIN_LAB_SKEIND"] ?? `${repositoryRoot}/bin/skeind`,
     ...["--state-dir", `${host.stateDirectory}/skein`],
     ...["--socket", host.skeinSocket],

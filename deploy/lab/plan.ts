@@ -20,6 +20,8 @@ export interface HostPlan {
   readonly skeinSocket: string;
   readonly engineSocket: string;
   readonly skeinLog: string;
+  /** Variables for skeind alone, as NAME=VALUE. */
+  readonly agentEnvironment?: readonly string[];
   readonly engineLog: string;
   /** The folder of the engine's programs; absent for the machine's own engine. */
   readonly engineDirectory?: string;

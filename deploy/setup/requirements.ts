@@ -29,6 +29,13 @@ export const requirements = {
     ...need("docker-py", "the tests of access", ["python3-docker", "python3-docker", "python-docker", "py3-docker-py"]),
     probe: ["/usr/bin/python3", "-c", "import docker"],
   },
+  cfssl: need("cfssl", "the tests of external CAs", [
+    "golang-cfssl",
+    "golang-github-cloudflare-cfssl",
+    "cfssl",
+    "cfssl",
+  ]),
+  faketime: need("faketime", "the tests of wrong clocks", ["faketime", "libfaketime", "libfaketime", "libfaketime"]),
   redis: need("redis-server", "the redis image", ["redis-server", "redis", "redis", "redis"]),
 } as const satisfies Record<string, Requirement>;
 

@@ -20,6 +20,9 @@ interface SignQuestion {
 
 const answerMs = 10_000;
 
+/** Nodes are both ends of TLS connections. The names are cfssl's. */
+const nodeUsages = Object.entries({ "server auth": "1.3.6.1.5.5.7.3.1", "client auth": "1.3.6.1.5.5.7.3.2" });
+
 /** Has certificates signed by a service that speaks cfssl's protocol. The first that signs is enough. */
 export class ExternalSigner implements Signer {
   readonly #services: readonly ExternalCa[];
@@ -48,6 +51,9 @@ export class ExternalSigner implements Signer {
     const subject = { CN: nodeId, names: [{ O: clusterId, OU }] };
     const question = { certificate_request: request, hosts: [commonServerName, nodeId, OU], subject };
     return await this.#signed(question, (leaf) => {
+      // A certificate that names no usages is good for all.
+      const [lacking] = nodeUsages.find(([, id]) => leaf.keyUsage?.includes(id) === false) ?? [];
+      if (lacking !== undefined) return `add "${lacking}" to the usages of the CA's signing profile`;
       const found = identityOf(leaf.toLegacyObject().subject);
       const isMeant = found?.nodeId === nodeId && found.clusterId === clusterId && found.role === role;
       return isMeant ? undefined : `its subject is not CN=${nodeId}, OU=${OU}, O=${clusterId}`;

@@ -1,5 +1,6 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { invalid, messageOf, SkeinError } from "../../../base/error.ts";
+import { asId } from "../../../base/id.ts";
 import type { CaConfig, Cluster, NextRoot, RootCa } from "../../../model/cluster.ts";
 import { externalCasOf, isSamePem, type PreparedCa } from "../../../model/root.ts";
 import { dayMs, nodeValidity } from "../renewal.ts";
@@ -115,10 +116,11 @@ async function requireSigner(root: RootCa, { ExternalCAs }: CaConfig, options: S
     const remedy = "give its key with --ca-key, or an external CA that signs for it with --external-ca";
     throw invalid(`nobody can sign with this root certificate: ${remedy}`);
   }
-  const trial = { names: ["skein"], addresses: [], request: createRequest(newKey()), validity: nodeValidity(0, 0) };
+  const nobody = { nodeId: asId<"node">("trial"), clusterId: asId<"cluster">("trial"), role: "worker" } as const;
+  const trial = { ...nobody, request: createRequest(newKey()), validity: nodeValidity(0, 0) };
   // Each of them, because later only one may be left.
   for (const service of services) {
-    await new ExternalSigner([service], root.certificate, options).signServer(trial).catch(refuse);
+    await new ExternalSigner([service], root.certificate, options).sign(trial).catch(refuse);
   }
 }
 

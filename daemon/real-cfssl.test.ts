@@ -1,0 +1,99 @@
+import { execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { skein } from "../cli/test/session.ts";
+import { postJson } from "../manager/ca/io/post-json.ts";
+import { inNewWorlds } from "./test/new-worlds.ts";
+import { isOn, joined, swarmOf, trustRoot } from "./test/rotation.ts";
+import { freePort, type Machine, until, type World } from "./test/world.ts";
+
+/* The external CA is cfssl itself, with a root of its own making. */
+
+let world: World;
+inNewWorlds((fresh) => {
+  world = fresh;
+});
+
+const nodeUsages = ["signing", "key encipherment", "server auth", "client auth"];
+/** Releases after 1.2 read `ca_constraint`, the ones before `is_ca`. */
+const CA = {
+  usages: ["cert sign", "crl sign"],
+  expiry: "87600h",
+  is_ca: true,
+  ca_constraint: { is_ca: true },
+  allowed_extensions: ["2.5.29.19"],
+};
+
+async function serveCfssl(algo: "ecdsa" | "rsa", usages = nodeUsages) {
+  const cwd = world.directory;
+  const made = (words: readonly string[], request: object): { cert: string; key: string } => {
+    const input = JSON.stringify({ ...request, key: { algo, size: algo === "rsa" ? 2048 : 256 } });
+    return JSON.parse(String(execFileSync("cfssl", ["gencert", ...words, "-"], { cwd, input, stdio: "pipe" })));
+  };
+  const keep = (name: string, { cert, key }: ReturnType<typeof made>): string => {
+    writeFileSync(join(cwd, `${name}.pem`), cert);
+    writeFileSync(join(cwd, `${name}.key`), key);
+    return cert;
+  };
+  const signer = ["-ca=ca.pem", "-ca-key=ca.key"];
+  const root = keep("ca", made(["-initca"], { CN: "Example CA", names: [{ C: "DE", O: "Example" }] }));
+  keep("tls", made(signer, { CN: "cfssl", hosts: ["127.0.0.1"] }));
+  const signing = { default: { usages, expiry: "2160h" }, profiles: { CA } };
+  writeFileSync(join(cwd, "config.json"), JSON.stringify({ signing }));
+  const port = await freePort();
+  const flags = ["-address=127.0.0.1", `-port=${port}`, "-config=config.json", "-tls-cert=tls.pem", "-tls-key=tls.key"];
+  const server = spawn("cfssl", ["serve", ...signer, ...flags], { cwd, stdio: "ignore" });
+  const ended = once(server, "exit");
+  onTestFinished(async () => {
+    server.kill();
+    await ended;
+  });
+  const api = `https://127.0.0.1:${port}/api/v1/cfssl`;
+  await until("cfssl", () => postJson(`${api}/info`, {}, { root, timeoutMs: 5_000 }).catch(() => false));
+  return { root, file: join(cwd, "ca.pem"), external: `protocol=cfssl,url=${api}/sign` };
+}
+
+const swarm = ({ socket }: Machine, ...words: string[]) => skein(["swarm", ...words], { host: `unix://${socket}` });
+const succeeded = { exitCode: 0, stderr: "" };
+
+test.each(["ecdsa", "rsa"] as const)(
+  "cfssl with an %s root takes over from the managers, and they from it",
+  async (algo) => {
+    const { root, file, external } = await serveCfssl(algo);
+    const machines = await swarmOf(world, 2, 1);
+    const [via] = machines as [Machine];
+    expect(await swarm(via, "ca", "-q", "--rotate", "--ca-cert", file, "--external-ca", external)).toMatchObject(
+      succeeded,
+    );
+    for (const machine of machines) await until(`${machine.name} to trust cfssl`, () => isOn(machine, root));
+    expect(await swarm(via, "ca", "-q", "--rotate")).toMatchObject(succeeded);
+    const own = await trustRoot(via);
+    expect(own).not.toBe(root);
+    for (const machine of machines) await until(`${machine.name} to trust the managers`, () => isOn(machine, own));
+  },
+);
+
+test("a swarm begins with cfssl, and a manager joins", async () => {
+  const { root, file, external } = await serveCfssl("ecdsa");
+  const [first, second] = [await world.start("m1"), await world.start("m2")];
+  const flags = ["--listen-addr", first.address, "--external-ca", `${external},cacert=${file}`];
+  expect(await swarm(first, "init", ...flags)).toMatchObject(succeeded);
+  await joined(second, first, (await first.ask("GET", "/swarm")).body.JoinTokens.Manager);
+  expect(await isOn(second, root)).toBe(true);
+  expect((await second.ask("GET", "/nodes")).body).toHaveLength(2);
+});
+
+test.each(["client auth", "server auth"])(
+  "a profile without %s is refused before any node gets such a certificate",
+  async (usage) => {
+    const { file, external } = await serveCfssl(
+      "ecdsa",
+      nodeUsages.filter((one) => one !== usage),
+    );
+    const [via] = (await swarmOf(world, 1, 0)) as [Machine];
+    const { stderr } = await swarm(via, "ca", "-d", "--rotate", "--ca-cert", file, "--external-ca", external);
+    expect(stderr).toContain(`add "${usage}" to the usages`);
+  },
+);
