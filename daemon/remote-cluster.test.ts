@@ -7,8 +7,9 @@ import { type Api, createApi } from "../manager/api/api.ts";
 import { createLogger } from "./log.ts";
 import { serveRemotely } from "./remote-api.ts";
 import { inNewWorlds } from "./test/new-worlds.ts";
-import { sha256 } from "./test/remote-endpoint.ts";
-import type { Machine, World } from "./test/world.ts";
+import { openSecurely, sha256 } from "./test/remote-endpoint.ts";
+import { swarmOf, trustRoot } from "./test/rotation.ts";
+import { type Machine, until, type World } from "./test/world.ts";
 
 let world: World;
 inNewWorlds((fresh) => {
@@ -68,4 +69,24 @@ test("a grant counts on every manager at once, and so does its end", async () =>
   await Promise.all(before.map(({ closed }) => closed));
   expect(await heads("skein_1")).toEqual(ports.map(() => "HTTP/1.1 401"));
   expect(await heads("skein_2")).toEqual(ports.map(() => "HTTP/1.1 200"));
+});
+
+test("what a follower refuses for the role is in the audit list, into which no client can write", async () => {
+  const [leader, follower] = (await swarmOf(world, 2, 0)) as [Machine, Machine];
+  await grant(leader, "skein_1");
+  const to = {
+    port: await served(follower),
+    ca: await trustRoot(leader),
+    headers: { authorization: "Bearer skein_1" },
+  };
+  for (const path of ["/v1.44/services/web", "/services/web", "/images/redis?force=1"]) {
+    expect((await openSecurely({ ...to, method: "DELETE", path })).resume().statusCode).toBe(403);
+  }
+  const listed = async () => (await leader.ask("GET", "/skein/v1/audit?by=ci")).body;
+  await until("both lines", async () => (await listed()).length === 2);
+  expect(await listed()).toMatchObject([
+    { Asked: "DELETE /services/web", From: "127.0.0.1", Count: 2, Error: expect.stringContaining("role deploy") },
+    { Asked: "DELETE /images/redis", Count: 1, Error: expect.stringContaining("role admin") },
+  ]);
+  expect((await leader.ask("POST", "/skein/v1/audit/refusals", [])).status).toBe(404);
 });

@@ -23,3 +23,9 @@ export interface AuditedChange {
   /** Absent if the change was made. Refusals that are alike count as one: this is the last one's reason, and their number. */
   readonly refused?: { readonly reason: string; readonly count: number };
 }
+
+/** Requests that the caller's role does not allow, and that never became commands. `asked` is their method and path. */
+export interface RefusedRequest extends Pick<AuditedChange, "by" | "from" | "asked"> {
+  readonly reason: string;
+  readonly count: number;
+}

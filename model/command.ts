@@ -1,6 +1,7 @@
 import type { AlertId, ClusterId, ConfigId, GrantId, NetworkId, NodeId, SecretId, ServiceId } from "../base/id.ts";
 import type { Grant } from "./access.ts";
 import type { Alert } from "./alert.ts";
+import type { RefusedRequest } from "./audit.ts";
 import type { Cluster, SwarmSpec } from "./cluster.ts";
 import type { ChangeKey } from "./keyed-change.ts";
 import type { Labels } from "./meta.ts";
@@ -112,6 +113,7 @@ type CommandKind =
   | ({ readonly kind: "noteTold"; readonly id: AlertId } & Pick<Alert, "told" | "isGreeted" | "failure">)
   /** Only notes that the change was asked for, and why it was refused. */
   | { readonly kind: "noteRefusal"; readonly refused: Command; readonly reason: string }
+  | { readonly kind: "noteRefusedRequests"; readonly requests: readonly RefusedRequest[] }
   | JoinCommand
   | SeedCommand
   | {

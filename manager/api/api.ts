@@ -19,6 +19,7 @@ import { createMatcher, type RouteMatcher } from "./http/match-route.ts";
 import { type ApiSocket, type CallerOf, createEdge } from "./http/server.ts";
 import type { ClusterAccess, HandedRequest, HandedResponse, NodePort } from "./port.ts";
 import { changeAtPresumedLeader } from "./presumed-leader.ts";
+import { RefusedRequests, refusalsRoute } from "./refused-requests.ts";
 import { accessRoutes, whoamiRoutes } from "./route-access.ts";
 import { alertRoutes } from "./route-alert.ts";
 import { auditRoutes } from "./route-audit.ts";
@@ -77,7 +78,8 @@ export function createApi(options: ApiOptions): Api {
   const { node, log, clock, chance = realChance } = options;
   const clusterRoutes = clusterRoutesWith({ clock, chance });
   const localRoutes = localRoutesWith({ clock, log });
-  const [ofCluster, ofHere] = [createMatcher<ClusterRoute>(clusterRoutes), createMatcher<LocalRoute>(localRoutes)];
+  const ofCluster = createMatcher<ClusterRoute>([...clusterRoutes, refusalsRoute]);
+  const ofHere = createMatcher<LocalRoute>(localRoutes);
   const alone = {
     node,
     engine: createEngine(() => connect(options.engineSocket)),
@@ -96,7 +98,8 @@ export function createApi(options: ApiOptions): Api {
     const answer = await unless(missing, () => local.route.handle(limited, { ...call, params: local.params }));
     return answer ?? here.cluster(call);
   };
-  const edge = createEdge({ serve, engines: here.engines, log, routes: [...localRoutes, ...clusterRoutes] });
+  const refused = new RefusedRequests(here.cluster, log);
+  const edge = createEdge({ serve, refused, engines: here.engines, log, routes: [...localRoutes, ...clusterRoutes] });
   return {
     listen: (socket, callerOf = localRoot) => edge.listen(socket, callerOf),
     close: () => edge.close(),

@@ -2,6 +2,7 @@ import { SkeinError } from "../../base/error.ts";
 import { withTimeout } from "../../base/io/with-timeout.ts";
 import { times } from "../../base/limit.ts";
 import { attachmentLabel, managedLabel } from "../../model/attachment-label.ts";
+import { MissingRight } from "../rights/route-right.ts";
 import { type Answer, type Call, type Here, type LocalRoute, whole } from "./call.ts";
 import {
   attachmentOf,
@@ -43,7 +44,7 @@ function withoutPrivileges(call: Call): Call {
   const wanted = Object.entries(body).some(([name, value]) => name.toLowerCase() === "privileged" && value === true);
   if (!wanted) return withBody(call, body);
   const reason = `${call.caller.name} has the role ${call.caller.role}: Privileged needs the role admin`;
-  throw new SkeinError("FORBIDDEN", { reason });
+  throw new MissingRight(reason);
 }
 
 async function createContainer(here: Here, call: Call): Promise<Answer> {

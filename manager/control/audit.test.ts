@@ -154,3 +154,16 @@ test("revisions keep who made them, also when a rollback returns to them", () =>
     [3, undefined],
   ]);
 });
+
+test("refused requests push out neither changes nor the refusals of others", () => {
+  const world = new World();
+  world.must(create);
+  const refused = (by: string, count: number): Command => ({
+    kind: "noteRefusedRequests",
+    requests: Array.from({ length: count }, (_, at) => ({ by, asked: `DELETE /nodes/${at}`, reason: "no", count: 1 })),
+  });
+  world.must(refused("bob", 1));
+  world.must(refused("carol", 2_000));
+  const lines = (name: string): number => audited(world).filter(({ by }) => by === name).length;
+  expect(["alice", "bob", "carol"].map(lines)).toEqual([1, 1, 199]);
+});

@@ -1,6 +1,6 @@
 import type { Instant } from "../../base/clock.ts";
 import { limits } from "../../base/limit.ts";
-import type { AuditedChange, AuditedTurn } from "../../model/audit.ts";
+import type { AuditedChange, AuditedTurn, RefusedRequest } from "../../model/audit.ts";
 import type { Command, CommandResult } from "../../model/command.ts";
 import { newMeta } from "../../model/meta.ts";
 import type { Rows, TableName } from "../../model/view.ts";
@@ -48,13 +48,24 @@ export function noteRefusal(
   if (command.by === undefined || !isAsked(refused)) return done;
   const author = authorOf(command);
   const words = wordsOf(draft, refused, { before: objectOf(draft, refused), after: undefined });
-  const id = `${author.by}: ${words.asked}`;
-  const former = draft.get("audit", id);
-  const count = (former?.changes[0]?.refused?.count ?? 0) + 1;
-  const meta = { ...newMeta(now), createdAt: former?.meta.createdAt ?? now };
-  const change = { ...author, ...words, objects: [], refused: { reason: cut(reason), count } };
-  draft.put("audit", { id, meta, changes: [change] });
+  countRefusal(draft, { ...author, ...words, reason, count: 1 }, now);
   return done;
+}
+
+/** The same for requests that were refused before they became commands. */
+export function noteRefusedRequests(draft: Draft, requests: readonly RefusedRequest[], now: Instant): CommandResult {
+  for (const request of requests) countRefusal(draft, { ...request, details: "" }, now);
+  forgetRefusals(draft, [...draft.auditedTurns()].filter(isRefusal));
+  return done;
+}
+
+function countRefusal(draft: Draft, refusal: RefusedRequest & Pick<AuditedChange, "details">, now: Instant): void {
+  const { reason, count, ...words } = refusal;
+  const id = `${words.by}: ${words.asked}`;
+  const former = draft.get("audit", id);
+  const refused = { reason: cut(reason), count: (former?.changes[0]?.refused?.count ?? 0) + count };
+  const meta = { ...newMeta(now), createdAt: former?.meta.createdAt ?? now };
+  draft.put("audit", { id, meta, changes: [{ ...words, objects: [], refused }] });
 }
 
 /** A new grant replaces the one of the same name, whose removal is an event of its own. */

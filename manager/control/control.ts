@@ -3,7 +3,7 @@ import type { Command, CommandResult } from "../../model/command.ts";
 import type { Draft } from "../store/draft.ts";
 import { addAlert, noteTold, removeAlert } from "./alert.ts";
 import { attach } from "./attachment.ts";
-import { noteChange, noteRefusal } from "./audit.ts";
+import { noteChange, noteRefusal, noteRefusedRequests } from "./audit.ts";
 import { autoscaleService } from "./autoscale.ts";
 import { seedCluster, updateCluster } from "./cluster.ts";
 import type { Context } from "./context.ts";
@@ -24,6 +24,7 @@ export function execute(draft: Draft, command: Command, context: Context): Comma
   const { key } = command;
   // A refusal is no answer to keep for the key: the same request may succeed later.
   if (command.kind === "noteRefusal") return noteRefusal(draft, command, context);
+  if (command.kind === "noteRefusedRequests") return noteRefusedRequests(draft, command.requests, context.now);
   if (key === undefined) return noted(draft, command, context);
   return changeOnce(draft, key, context.now, () => noted(draft, command, context));
 }
@@ -34,7 +35,7 @@ function noted(draft: Draft, command: Changing, context: Context): CommandResult
   return result;
 }
 
-type Changing = Exclude<Command, { readonly kind: "noteRefusal" }>;
+type Changing = Exclude<Command, { readonly kind: "noteRefusal" | "noteRefusedRequests" }>;
 
 function change(draft: Draft, command: Changing, context: Context): CommandResult {
   switch (command.kind) {

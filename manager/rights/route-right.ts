@@ -96,6 +96,13 @@ const engineRoles = limited.flatMap((role) =>
   }),
 );
 
+/** The refusal of a request that never becomes a command, so that the leader does not know of it. */
+export class MissingRight extends SkeinError<"FORBIDDEN"> {
+  constructor(reason: string) {
+    super("FORBIDDEN", { reason });
+  }
+}
+
 interface Route {
   readonly method: string;
   readonly path: string;
@@ -136,5 +143,5 @@ function decoded(path: string): string {
 function requireAtLeast(wanted: AccessRole, caller: Caller, asked: Route): void {
   if (isAtLeast(caller.role, wanted)) return;
   const reason = `${caller.name} has the role ${caller.role}: ${asked.method} ${asked.path} needs the role ${wanted}`;
-  throw new SkeinError("FORBIDDEN", { reason });
+  throw new MissingRight(reason);
 }

@@ -1,4 +1,5 @@
-import { SkeinError } from "../../../base/error.ts";
+import type { SkeinError } from "../../../base/error.ts";
+import { MissingRight } from "../../rights/route-right.ts";
 import { type Answer, bytesOf, type Call, json } from "../call.ts";
 import { parseFilters } from "../filters.ts";
 import { splitUrl, splitVersion } from "../http/api-version.ts";
@@ -97,7 +98,7 @@ const routes: readonly Route[] = [
 
 function refusal({ caller: { name, role } }: VisibleObjects, method: string, path: string): SkeinError {
   const reason = `${name} has the role ${role}: ${method} ${path} on a node's own engine needs the role admin`;
-  return new SkeinError("FORBIDDEN", { reason });
+  return new MissingRight(reason);
 }
 
 /** The engine must not compress what is read here. */
@@ -138,7 +139,7 @@ async function listContainers(
   const { before, since, ...filters } = Object.fromEntries(parseFilters(asked.get("filters") ?? ""));
   if (before !== undefined || since !== undefined) {
     const reason = "the filters before and since need rights for all stacks";
-    throw new SkeinError("FORBIDDEN", { reason });
+    throw new MissingRight(reason);
   }
   if (asked.has("filters")) asked.set("filters", JSON.stringify(filters));
   const answer = await engine.relay(call, `${path}?${asked}`);

@@ -1,6 +1,7 @@
 import { SkeinError } from "../../../base/error.ts";
 import type { Labels } from "../../../model/meta.ts";
 import { privilegesOfNetworks, privilegesOfTask } from "../../rights/privileges.ts";
+import { MissingRight } from "../../rights/route-right.ts";
 import { memberOf, objectOf, textOf } from "../json.ts";
 import type { Engine } from "./engine.ts";
 import { limitedEngine } from "./limited-engine.ts";
@@ -37,7 +38,7 @@ function requireUse(container: unknown, objects: VisibleObjects): void {
   const task = objects.taskOf(labelsOf(container));
   if (task === undefined) {
     const reason = `${caller.name} has the role ${caller.role}: a container that is no service's needs the role admin`;
-    throw new SkeinError("FORBIDDEN", { reason });
+    throw new MissingRight(reason);
   }
   if (caller.privileged === true) return;
   const rows = task.attachments.flatMap(({ networkId }) => objects.networkOf(networkId) ?? []);
@@ -47,7 +48,7 @@ function requireUse(container: unknown, objects: VisibleObjects): void {
   const reason =
     `${caller.name} (role ${caller.role}) lacks the right to use ${privilege}, which this container has ` +
     "(`skein access grant --privileged`)";
-  throw new SkeinError("FORBIDDEN", { reason });
+  throw new MissingRight(reason);
 }
 
 /** `ps` shows the environment of processes if it is asked to. */
@@ -56,12 +57,12 @@ function requireHarmlessTop(rest: string, { caller }: VisibleObjects): void {
   const words = new URLSearchParams(query).get("ps_args") ?? "";
   if (["", "-ef", "-aux", "aux"].includes(words)) return;
   const reason = `${caller.name} has the role ${caller.role}: ps_args other than -ef and aux need the role deploy`;
-  throw new SkeinError("FORBIDDEN", { reason });
+  throw new MissingRight(reason);
 }
 
 function lacksPrivileges({ caller }: VisibleObjects): SkeinError {
   const reason = `${caller.name} has the role ${caller.role}: a privileged exec session needs the role admin`;
-  return new SkeinError("FORBIDDEN", { reason });
+  return new MissingRight(reason);
 }
 
 async function containerOf(engine: Engine, key: string, signal: AbortSignal): Promise<unknown> {

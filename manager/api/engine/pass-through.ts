@@ -4,10 +4,8 @@ import { type Duplex, pipeline } from "node:stream";
 import { SkeinError } from "../../../base/error.ts";
 import { times } from "../../../base/limit.ts";
 import type { Caller } from "../../../model/access.ts";
-import type { ApiLog } from "../api-log.ts";
 import type { Answer } from "../call.ts";
 import { checkVersion, splitUrl, splitVersion } from "../http/api-version.ts";
-import { failureAnswer } from "../http/failure.ts";
 import { commonHeaders, isCommon, writeAnswer } from "../http/write-answer.ts";
 import { closedByUs, type Engine, endToEnd, isHopByHop, unreachableEngine } from "./engine.ts";
 import type { Engines } from "./engines.ts";
@@ -25,11 +23,10 @@ export interface PassThrough {
 
 export function createPassThrough(
   engines: Engines,
-  log: ApiLog,
+  refuse: (request: IncomingMessage, error: unknown) => Answer,
   callerOf: (request: IncomingMessage) => Caller,
 ): PassThrough {
   const open = new Set<Duplex>();
-  const refuse = (error: unknown): Answer => failureAnswer(error, log);
   return {
     pass(request, response) {
       const asked = { engines, request, caller: callerOf(request) };
@@ -38,12 +35,12 @@ export function createPassThrough(
       const task = isHijack(request) ? takeOver(asked, open) : answer(asked, response);
       task.catch((error: unknown) => {
         if (response.headersSent || response.destroyed) response.destroy();
-        else writeAnswer(response, refuse(error), request.method ?? "GET");
+        else writeAnswer(response, refuse(request, error), request.method ?? "GET");
       });
     },
     upgrade(request, socket, head) {
       tunnel({ engines, request, caller: callerOf(request) }, { socket, head, open }).catch((error: unknown) =>
-        refuseRaw(socket, refuse(error)),
+        refuseRaw(socket, refuse(request, error)),
       );
     },
     close() {

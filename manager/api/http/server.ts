@@ -15,6 +15,7 @@ import { endToEnd } from "../engine/engine.ts";
 import type { Engines } from "../engine/engines.ts";
 import { createPassThrough, refuseRaw } from "../engine/pass-through.ts";
 import { callerHeader } from "../handed-call.ts";
+import type { RefusedRequests } from "../refused-requests.ts";
 import { checkVersion, splitUrl, splitVersion } from "./api-version.ts";
 import { failureAnswer, pageNotFound } from "./failure.ts";
 import { createMatcher } from "./match-route.ts";
@@ -25,6 +26,7 @@ import { writeAnswer } from "./write-answer.ts";
 interface EdgeOptions {
   readonly serve: (call: Call) => Promise<Answer>;
   readonly engines: Engines;
+  readonly refused: RefusedRequests;
   readonly log: ApiLog;
   readonly routes: readonly RoutePattern[];
 }
@@ -54,10 +56,14 @@ export interface Edge {
 
 /** The HTTP servers. Fastify serves Skein's routes, and the engine all others; this is decided before a body is read. */
 export function createEdge(options: EdgeOptions): Edge {
-  const { routes, engines, log } = options;
+  const { routes, engines, refused, log } = options;
   const callers = new WeakMap<IncomingMessage, Caller>();
   const callerIn = (request: IncomingMessage): Caller => present(callers.get(request), "the caller of a request");
-  const passThrough = createPassThrough(engines, log, callerIn);
+  const failed = (request: IncomingMessage, error: unknown): Answer => {
+    refused.note(callerIn(request), request, error);
+    return failureAnswer(error, log);
+  };
+  const passThrough = createPassThrough(engines, failed, callerIn);
   const matchRoute = createMatcher(routes);
   const isOurs = (request: IncomingMessage): boolean => {
     const { path } = splitVersion(splitUrl(request.url ?? "/").path);
@@ -88,7 +94,7 @@ export function createEdge(options: EdgeOptions): Edge {
       try {
         admit(request, caller);
       } catch (error) {
-        refuse(failureAnswer(error, log));
+        refuse(failed(request, error));
         return;
       }
       go();
@@ -135,6 +141,7 @@ export function createEdge(options: EdgeOptions): Edge {
     },
     async close() {
       passThrough.close();
+      refused.close();
       // Fastify does not close them, because it did not make them listen.
       const closed = [...servers.keys()].map((server) => new Promise((resolve) => server.close(resolve)));
       for (const [server, { strangers }] of servers) {
@@ -214,7 +221,7 @@ const forStrangers = {
 
 function registerRoutes(
   app: FastifyInstance,
-  { routes, serve, log }: EdgeOptions,
+  { routes, serve, refused, log }: EdgeOptions,
   callerOf: (request: IncomingMessage) => Caller,
 ): void {
   app.removeAllContentTypeParsers();
@@ -228,9 +235,10 @@ function registerRoutes(
     const abort = (): void => gone.abort(clientGone);
     reply.raw.once("close", abort);
     const asked = { request, caller: callerOf(request.raw), signal: gone.signal };
-    const answer = await answerOf(asked, serve).catch((error: unknown) =>
-      failureAnswer(error, log, { isRepeatable: isRepeatable(request) }),
-    );
+    const answer = await answerOf(asked, serve).catch((error: unknown) => {
+      refused.note(asked.caller, request, error);
+      return failureAnswer(error, log, { isRepeatable: isRepeatable(request) });
+    });
     // The answer is complete, so nothing is left to abort when the client leaves.
     if (answer.body instanceof Uint8Array) reply.raw.removeListener("close", abort);
     write(request, reply, answer);

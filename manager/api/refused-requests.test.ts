@@ -1,0 +1,36 @@
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import type { RefusedRequest } from "../../model/audit.ts";
+import { MissingRight } from "../rights/route-right.ts";
+import { empty } from "./call.ts";
+import { readJson } from "./http/body.ts";
+import { RefusedRequests } from "./refused-requests.ts";
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+function withLeader(status: number) {
+  const batches: RefusedRequest[][] = [];
+  const log = { warn: vi.fn(), error: vi.fn() };
+  const refused = new RefusedRequests(async (call) => {
+    batches.push(readJson(call) as RefusedRequest[]);
+    return empty(status);
+  }, log);
+  const error = new MissingRight("no");
+  const refuse = (name: string, url: string) => refused.note({ name, role: "view" }, { method: "POST", url }, error);
+  return { batches, log, refuse };
+}
+
+test("ten thousand refusals are two small batches, which count them all, and no timer stays", async () => {
+  const { batches, refuse } = withLeader(204);
+  for (let at = 0; at < 10_000; at += 1) refuse(`user${at % 100}`, `/containers/${at}/kill`);
+  await vi.runAllTimersAsync();
+  expect(batches.map(({ length }) => length)).toEqual([1, 21 * 6]);
+  expect(batches.flat().reduce((sum, { count }) => sum + count, 0)).toBe(10_000);
+});
+
+test("what a leader of a former version does not take is logged", async () => {
+  const { log, refuse } = withLeader(404);
+  refuse("bob", "/v1.44/build?secret=1");
+  await vi.runAllTimersAsync();
+  expect(log.warn.mock.calls).toMatchObject([[expect.any(String), { by: "bob", asked: "POST /build" }]]);
+});

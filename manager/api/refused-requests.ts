@@ -1,0 +1,93 @@
+import { messageOf } from "../../base/error.ts";
+import { limits } from "../../base/limit.ts";
+import type { Caller } from "../../model/access.ts";
+import type { RefusedRequest } from "../../model/audit.ts";
+import { MissingRight } from "../rights/route-right.ts";
+import type { ApiLog } from "./api-log.ts";
+import { type Answer, type ClusterRoute, empty, type Here, whole } from "./call.ts";
+import { handedCall } from "./handed-call.ts";
+import { splitUrl, splitVersion } from "./http/api-version.ts";
+import { readJson } from "./http/body.ts";
+
+/** For managers only. It is not served on any socket, so that no client can write into the audit list. */
+export const refusalsRoute: ClusterRoute = {
+  method: "POST",
+  path: "/skein/v1/audit/refusals",
+  handle: async (manager, call): Promise<Answer> => {
+    const requests = readJson(call) as readonly RefusedRequest[]; // A manager has written it.
+    await manager.submit({ kind: "noteRefusedRequests", requests }, call.signal);
+    return empty(204);
+  },
+};
+
+const pauseMs = 5_000;
+/** Limits of one batch. A caller's further requests are counted in one line. */
+const callersMax = 20;
+const kindsMax = 5;
+
+interface Request {
+  readonly method?: string | undefined;
+  readonly url?: string | undefined;
+}
+
+/**
+ * Brings requests that a role does not allow into the audit list. They are sent in batches with a pause between them, so
+ * that callers who may change nothing cannot keep Raft busy.
+ */
+export class RefusedRequests {
+  readonly #cluster: Here["cluster"];
+  readonly #log: ApiLog;
+  readonly #closed = new AbortController();
+  readonly #waiting = new Map<string, Map<string, RefusedRequest>>();
+  #isPaused = false;
+
+  constructor(cluster: Here["cluster"], log: ApiLog) {
+    this.#cluster = cluster;
+    this.#log = log;
+  }
+
+  /** Notes the request if it has failed for lack of a right. */
+  note({ name, from }: Caller, { method, url = "/" }: Request, error: unknown): void {
+    if (!(error instanceof MissingRight)) return;
+    const by = this.#waiting.has(name) || this.#waiting.size < callersMax ? name : "other callers";
+    const kinds = this.#waiting.get(by) ?? new Map<string, RefusedRequest>();
+    // The query is left out, because some clients put a request's whole content there.
+    const route = `${method} ${splitVersion(splitUrl(url).path).path}`.slice(0, limits.auditedTextMax);
+    const asked = kinds.has(route) || kinds.size < kindsMax ? route : "other requests";
+    const count = (kinds.get(asked)?.count ?? 0) + 1;
+    const reason = error.message.slice(0, limits.auditedTextMax);
+    this.#waiting.set(by, kinds.set(asked, { by, ...(from !== undefined && { from }), asked, reason, count }));
+    if (!this.#isPaused) void this.#flush();
+  }
+
+  close(): void {
+    this.#closed.abort();
+    this.#toLog(this.#take(), "skeind stops");
+  }
+
+  async #flush(): Promise<void> {
+    const requests = this.#take();
+    this.#isPaused = requests.length > 0;
+    if (!this.#isPaused) return;
+    await this.#send(requests).catch((error: unknown) => this.#toLog(requests, messageOf(error)));
+    setTimeout(() => void this.#flush(), pauseMs).unref();
+  }
+
+  #take(): readonly RefusedRequest[] {
+    const requests = [...this.#waiting.values()].flatMap((kinds) => [...kinds.values()]);
+    this.#waiting.clear();
+    return requests;
+  }
+
+  async #send(requests: readonly RefusedRequest[]): Promise<void> {
+    const { method, path } = refusalsRoute;
+    const [headers, body] = [{ "content-type": "application/json" }, Buffer.from(JSON.stringify(requests))];
+    const { status } = await whole(this.#cluster(handedCall({ method, path, headers, body }, this.#closed.signal)));
+    if (status !== 204) throw new Error(`the leader answered with status ${status}`);
+  }
+
+  /** Workers, and managers without a leader, cannot write the list. */
+  #toLog(requests: readonly RefusedRequest[], why: string): void {
+    for (const request of requests) this.#log.warn("a refused request is not in the audit list", { ...request, why });
+  }
+}
