@@ -1,5 +1,6 @@
 import { until } from "../../deploy/tools/until.ts";
 import { askLeader, type Cluster } from "./cluster.ts";
+import { EngineStarts } from "./engine-starts.ts";
 import { benchImage, Rest } from "./rest.ts";
 
 interface ServiceOptions {
@@ -21,6 +22,7 @@ export class Deployment {
   readonly #name: string;
   readonly #rest: Rest;
   readonly #image: string;
+  readonly #starts = new EngineStarts();
   #network: string | undefined;
 
   private constructor(cluster: Cluster, { name, rest, image }: { name: string; rest: Rest; image: string }) {
@@ -32,7 +34,9 @@ export class Deployment {
 
   static async on(cluster: Cluster, name: string): Promise<Deployment> {
     const rest = await askLeader(cluster);
-    return new Deployment(cluster, { name, rest, image: await imageIdOn(cluster) });
+    const deployment = new Deployment(cluster, { name, rest, image: await imageIdOn(cluster) });
+    await deployment.#starts.watch(cluster.lab);
+    return deployment;
   }
 
   /** Creates the overlay network that later services are on. */
@@ -52,7 +56,9 @@ export class Deployment {
 
   /** Waits until that many tasks of all services together run. */
   async running(count: number): Promise<void> {
-    await until({ what: `${count} running tasks`, timeoutMs: 180_000, everyMs: 50 }, async () => {
+    await until({ what: `${count} running tasks`, timeoutMs: 180_000, everyMs: 20 }, async () => {
+      // Questions take processor time from the engines, which engines alone would not have to share.
+      if (this.#starts.count < count) return false;
       const services = (await this.#rest.must("GET", `/services?status=true&filters=${this.#filter}`)) as {
         ServiceStatus: { RunningTasks: number };
       }[];
@@ -82,6 +88,7 @@ export class Deployment {
 
   /** Removes everything, and waits until no engine has anything left of it. */
   async remove(): Promise<void> {
+    this.#starts.close();
     const services = (await this.#rest.must("GET", `/services?filters=${this.#filter}`)) as { ID: string }[];
     for (const { ID } of services) await this.#rest.must("DELETE", `/services/${ID}`);
     const about = { timeoutMs: 180_000, everyMs: 200 };
