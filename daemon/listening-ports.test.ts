@@ -8,6 +8,7 @@ test.each(["0.0.0.0", "::"])("a process that listens on all addresses, as %s, is
   const port = await listenFrom(server, address, 21_000);
   try {
     expect(await listeningPorts()).toContain(port);
+    expect(await listeningPorts(() => undefined), "on a kernel without tcp_diag").toContain(port);
   } finally {
     server.close();
   }
@@ -19,7 +20,7 @@ test("one that listens on some address only is not, and neither are connections"
   const client = connect({ port, host: "127.0.0.1", localPort: port + 1_000 });
   try {
     await once(client, "connect");
-    const found = await listeningPorts();
+    const found = [...(await listeningPorts()), ...(await listeningPorts(() => undefined))];
     expect(found).not.toContain(port);
     expect(found).not.toContain(port + 1_000);
   } finally {

@@ -1,13 +1,16 @@
 import { createReadStream } from "node:fs";
 import { createInterface } from "node:readline";
+import { tcpListeners } from "../overlay-net/io/kernel/listeners.ts";
 
 /**
  * TCP ports below 30000 on which processes of this machine listen on all addresses, sorted. Higher ports are left out, because they change
  * often, and the cluster itself chooses published ports there.
  */
-export async function listeningPorts(): Promise<readonly number[]> {
-  const found = await Promise.all(["/proc/net/tcp", "/proc/net/tcp6"].map(portsIn));
-  return [...new Set(found.flat())].filter((port) => port < 30_000).sort((left, right) => left - right);
+export async function listeningPorts(listeners: typeof tcpListeners = tcpListeners): Promise<readonly number[]> {
+  const found =
+    listeners()?.flatMap(({ port, on }) => (on === "all" ? [port] : [])) ??
+    (await Promise.all(["/proc/net/tcp", "/proc/net/tcp6"].map(portsIn))).flat();
+  return [...new Set(found)].filter((port) => port < 30_000).sort((left, right) => left - right);
 }
 
 const listening = "0A";

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import type { Chance, Clock } from "../base/clock.ts";
 import { version } from "../base/version.ts";
 import { type NodeDescription, versionLabel } from "../model/node.ts";
+import { tcpListeners } from "../overlay-net/io/kernel/listeners.ts";
 import type { Dataplane } from "../worker/dataplane.ts";
 import { descriptionOf } from "../worker/engine/description.ts";
 import type { Engine } from "../worker/engine/engine.ts";
@@ -45,6 +46,7 @@ export function workerStarter(options: WorkerStartOptions): StartWorker {
       socket,
       dataplane,
       dataPathAddress,
+      openPorts: (namespace) => tcpListeners(namespace)?.flatMap(({ port, on }) => (on === "loopback" ? [] : [port])),
       folders: { secrets: memoryFolder(stateDir, "secrets"), configs: join(statePaths(stateDir).worker, "configs") },
       clock,
       chance,

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { TaskItem } from "../model/assignment.ts";
 import type { PortConfig } from "../model/service-spec.ts";
-import { awaitedPorts, isListening } from "./awaited-ports.ts";
+import { awaitedPorts, isListening, listeningPorts } from "./awaited-ports.ts";
 import { aContainer, aTask } from "./sample.ts";
 
 const port = (TargetPort: number, more: Partial<PortConfig> = {}): PortConfig => {
@@ -48,13 +48,12 @@ describe("whether a program listens", () => {
     ["nothing", title, false],
   ];
   test.each(cases)("%s", (_, table, expected) => {
-    expect(isListening({ ports: [80], all: true }, ["", table])).toBe(expected);
+    expect(isListening({ ports: [80], all: true }, listeningPorts(table))).toBe(expected);
   });
 
   test("one of several ports, or all", () => {
-    const tables = [row("00000000:0050")];
-    expect(isListening({ ports: [80, 443], all: false }, tables)).toBe(true);
-    expect(isListening({ ports: [80, 443], all: true }, tables)).toBe(false);
-    expect(isListening({ ports: [80, 443], all: true }, [...tables, row("00000000:01BB")])).toBe(true);
+    expect(isListening({ ports: [80, 443], all: false }, [80])).toBe(true);
+    expect(isListening({ ports: [80, 443], all: true }, [80])).toBe(false);
+    expect(isListening({ ports: [80, 443], all: true }, [80, 443])).toBe(true);
   });
 });

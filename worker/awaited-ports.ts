@@ -23,13 +23,12 @@ export function awaitedPorts(task: TaskItem, { exposedPorts = [] }: ContainerSta
   return isCalled ? { ports: exposedPorts, all: false } : undefined;
 }
 
-/** Whether the sockets in `tables` satisfy `awaited`. Each table is the text of /proc/PID/net/tcp or tcp6. */
-export function isListening({ ports, all }: AwaitedPorts, tables: readonly string[]): boolean {
-  const open = new Set(tables.flatMap(listeningPorts));
-  return all ? ports.every((port) => open.has(port)) : ports.some((port) => open.has(port));
+export function isListening({ ports, all }: AwaitedPorts, open: readonly number[]): boolean {
+  return all ? ports.every((port) => open.includes(port)) : ports.some((port) => open.includes(port));
 }
 
-function listeningPorts(table: string): readonly number[] {
+/** The ports that others can connect to, by the text of /proc/PID/net/tcp or tcp6. */
+export function listeningPorts(table: string): readonly number[] {
   const rows = table.matchAll(/^ *\d+: ([0-9A-F]+):([0-9A-F]{4}) [0-9A-F]+:0000 0A /gm);
   return [...rows]
     .filter(([, address = ""]) => !isLoopback(address))

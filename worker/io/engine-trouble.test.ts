@@ -147,3 +147,16 @@ test("trouble with tidying up is said once, however often it is tried", async ()
     "tidying up failed: database is locked",
   ]);
 });
+
+test("a task is reported as running although the starts of others never end", async () => {
+  engine.startsHang = true;
+  const start = vi.spyOn(engine, "start");
+  world.leader.assign(aTask("t1"), aTask("t2", { slot: 2 }));
+  await world.start();
+  await until("both starts hang", () => start.mock.calls.length === 2);
+  await world.untilState("t2", "starting");
+  engine.startsHang = false;
+  world.leader.change([aTask("t3", { slot: 3 })]);
+  await world.untilState("t3", "running");
+  expect(world.leader.statesOf("t1")).not.toContain("running");
+});

@@ -9,7 +9,7 @@ import { failure, type NewReport, pathPatienceMs, resisted, type Step, step, typ
 import type { Actions } from "./actions.ts";
 import { answers } from "./answers.ts";
 import type { DataPath } from "./data-path.ts";
-import { untilListening } from "./listening.ts";
+import { type OpenPorts, untilListening } from "./listening.ts";
 import type { Log } from "./log.ts";
 import { Slots } from "./slots.ts";
 import { TaskRecord } from "./task-record.ts";
@@ -25,6 +25,7 @@ export interface ExecutorOptions {
   readonly signal: AbortSignal;
   /** Where the kernel describes processes: "/proc". */
   readonly processes: string;
+  readonly openPorts: OpenPorts | undefined;
   onReport(report: TaskReport): void;
   /** Nothing of the task is left on this node. */
   onForget(id: TaskId): void;
@@ -69,6 +70,11 @@ export class Executor {
 
   get isOpen(): boolean {
     return this.#open;
+  }
+
+  /** Whether several containers are being created or started, so that more reports are about to come. */
+  get isStartingMany(): boolean {
+    return this.#slots.starting.taken > 1;
   }
 
   /** The engine's containers are known now, so tasks can be driven. */
@@ -186,10 +192,11 @@ export class Executor {
   }
 
   async #listen(record: TaskRecord, ports: AwaitedPorts, signal: AbortSignal): Promise<void> {
-    const { processes, clock } = this.#options;
+    const { processes, openPorts, clock } = this.#options;
+    const folder = `${processes}/${record.facts.container?.pid}`;
     const runs = (): boolean => record.facts.container?.state === "running";
     try {
-      await untilListening({ folder: `${processes}/${record.facts.container?.pid}`, ports, runs, clock, signal });
+      await untilListening({ folder, ports, openPorts, runs, clock, signal });
       record.learn({ listens: true });
     } catch (error) {
       if (!signal.aborted) throw error;

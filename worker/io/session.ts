@@ -55,9 +55,10 @@ const describeRetryMs = 500;
 const sleepMsMax = 60_000;
 /**
  * How long reports are collected before they are sent. Managers wait for the `awaited` ones. An intermediate state is
- * reported only if the task stays in it, because each report costs every manager a row.
+ * reported only if the task stays in it, because each report costs every manager a row. Tasks that run while
+ * others still start are reported `together`, because each message costs every manager an entry.
  */
-const flushMs = { awaited: 10, all: 2_000 } as const;
+const flushMs = { awaited: 10, together: 1_000, all: 2_000 } as const;
 type Flush = keyof typeof flushMs;
 
 /**
@@ -138,10 +139,11 @@ export class Session {
   }
 
   /** Sends the report to the leader, now or with the next session. */
-  report(report: TaskReport): void {
+  report(report: TaskReport, { moreFollow = false }: { readonly moreFollow?: boolean } = {}): void {
     if (this.#current === undefined) return; // A session begins with the current report of every task.
     this.#outbox.add(report);
-    this.#flushSoon(isAwaited(report) ? "awaited" : "all");
+    if (moreFollow && report.state === "running") this.#flushSoon("together");
+    else this.#flushSoon(isAwaited(report) ? "awaited" : "all");
   }
 
   /** Keeps the session until the signal. */

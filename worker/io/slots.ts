@@ -3,11 +3,17 @@
  * gives its slot to the next.
  */
 export class Slots {
+  readonly #count: number;
   #free: number;
   readonly #waiting: (() => void)[] = [];
 
   constructor(count: number) {
+    this.#count = count;
     this.#free = count;
+  }
+
+  get taken(): number {
+    return this.#count - this.#free;
   }
 
   async run<Result>(job: () => Promise<Result>): Promise<Result> {

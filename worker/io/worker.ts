@@ -16,6 +16,7 @@ import { Disk, type Remembered } from "./disk.ts";
 import { Executor } from "./executor.ts";
 import { Fitness } from "./fitness.ts";
 import { ImageCleaner } from "./image-cleaner.ts";
+import type { OpenPorts } from "./listening.ts";
 import type { Log } from "./log.ts";
 import { LogDesk } from "./log-desk.ts";
 import type { PayloadFolders } from "./payloads.ts";
@@ -40,6 +41,7 @@ export interface WorkerOptions {
   readonly folders: PayloadFolders;
   /** Where the kernel describes processes; "/proc" if absent. */
   readonly processes?: string;
+  readonly openPorts?: OpenPorts;
   readonly clock: Clock;
   readonly chance: Chance;
   readonly log: Log;
@@ -146,6 +148,7 @@ class Running implements Worker {
       actions: this.#actions,
       dataPath: this.#dataPath,
       processes: options.processes ?? "/proc",
+      openPorts: options.openPorts,
       onReport: (report) => this.#reported(report),
       onForget: () => this.#save(),
     });
@@ -360,7 +363,7 @@ class Running implements Worker {
   }
 
   #reported(report: TaskReport): void {
-    this.#session.report(report);
+    this.#session.report(report, { moreFollow: this.#executor.isStartingMany });
     this.#news.resolve();
     this.#news = Promise.withResolvers();
     this.#save();

@@ -169,8 +169,8 @@ function setOption(socket: number, [level, name]: readonly [number, number]): vo
   checked("setsockopt", c().setOption(socket, level, name, Uint8Array.of(1, 0, 0, 0), 4));
 }
 
-/** A netlink socket of the current namespace; 0 is for links and routes, 12 for packet rules and connections. */
-export function netlinkSocket(protocol: 0 | 12): number {
+/** A netlink socket of the current namespace; 0 is for links and routes, 4 for sockets, 12 for packet rules and connections. */
+export function netlinkSocket(protocol: 0 | 4 | 12): number {
   const socket = checked("socket", c().socket(families.netlink, kinds.raw | closeOnExec, protocol));
   setOption(socket, options.explainErrors);
   return socket;

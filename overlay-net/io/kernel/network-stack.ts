@@ -27,6 +27,7 @@ import { concatenated, errorIn, type Message, messagesIn } from "../../netlink/w
 import type { ObservedPeers } from "../../peer-table.ts";
 import type { Script } from "../../script.ts";
 import { SerialQueue } from "../serial-queue.ts";
+import { askAtOnce } from "./ask-at-once.ts";
 import {
   closeLater,
   createNft,
@@ -143,7 +144,8 @@ export class NetworkStack {
   async ruleChanges(): Promise<{ readonly all: number; readonly foreign: number }> {
     const socket = this.#rulesSocket();
     return ruleQueue.run(async () => {
-      const [body = new Uint8Array()] = await this.#answersTo(socket, generationRequest);
+      this.#sequence += 1;
+      const [body = new Uint8Array()] = askAtOnce(socket, generationRequest(this.#sequence));
       const all = generationOf(body);
       return { all, foreign: all - this.#ownRuleChanges };
     });

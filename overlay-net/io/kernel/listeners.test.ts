@@ -1,0 +1,36 @@
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer } from "node:net";
+import { expect, onTestFinished, test } from "vitest";
+import { tcpListeners } from "./listeners.ts";
+
+async function listen(address: string): Promise<number> {
+  const server = createServer().listen(0, address);
+  onTestFinished(() => void server.close());
+  await once(server, "listening");
+  return (server.address() as AddressInfo).port;
+}
+
+test.each([
+  ["0.0.0.0", "all"],
+  ["::", "all"],
+  ["127.0.0.1", "loopback"],
+  ["::1", "loopback"],
+  ["::ffff:127.0.0.1", "loopback"],
+])("a socket on %s listens on %s", async (address, on) => {
+  const port = await listen(address);
+  expect(tcpListeners()).toContainEqual({ port, on });
+});
+
+test("a list of several packets is whole, and has no connections", async () => {
+  const ports = await Promise.all(Array.from({ length: 400 }, () => listen("127.0.0.1")));
+  const client = connect(ports[0], "127.0.0.1");
+  onTestFinished(() => void client.destroy());
+  await once(client, "connect");
+  const found = tcpListeners()?.map(({ port }) => port);
+  expect(found).toEqual(expect.arrayContaining(ports));
+  expect(found).not.toContain(client.localPort);
+});
+
+test("nothing is known of a namespace that is gone", () => {
+  expect(tcpListeners("/proc/0/ns/net")).toBeUndefined();
+});

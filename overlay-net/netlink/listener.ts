@@ -1,0 +1,32 @@
+import { messageOf, viewOf } from "./wire.ts";
+
+/** A TCP socket that listens, and on which of its namespace's addresses. */
+export interface Listener {
+  readonly port: number;
+  readonly on: "all" | "loopback" | "one";
+}
+
+const [diagByFamily, dumpRequest] = [20, 0x301];
+const [inet, inet6, tcp, listening] = [2, 10, 6, 10];
+
+/** The requests for the listening TCP sockets of both families: see sock_diag(7). */
+export const listenerRequests: readonly Uint8Array[] = [inet, inet6].map((family) => {
+  const request = new Uint8Array(56);
+  request.set([family, tcp]);
+  viewOf(request).setUint32(4, 1 << listening, true);
+  return messageOf({ type: diagByFamily, flags: dumpRequest, sequence: family }, request, []);
+});
+
+export function listenerOf(body: Uint8Array): Listener {
+  const view = viewOf(body);
+  const port = view.getUint16(4);
+  const [first = 0, second, third, last = 0] = [8, 12, 16, 20].map((at) => view.getUint32(at));
+  if (body[0] === inet) return { port, on: scopeOf(first) };
+  if (first !== 0 || second !== 0) return { port, on: "one" };
+  if (third === 0xffff) return { port, on: scopeOf(last) }; // An IPv4 address, as IPv6 writes it.
+  return { port, on: third !== 0 || last > 1 ? "one" : last === 1 ? "loopback" : "all" };
+}
+
+function scopeOf(ipv4: number): Listener["on"] {
+  return ipv4 === 0 ? "all" : ipv4 >>> 24 === 127 ? "loopback" : "one";
+}
