@@ -21,7 +21,12 @@ export async function clearMachine({ stateDir, pluginDir, engineSocket }: Settin
   const tell = (message: string, error?: unknown): void => {
     log.warn(message, error === undefined ? {} : { error: messageOf(error) });
   };
-  const options = { stateDir: statePaths(stateDir).network, pluginDir, log: tell };
+  const options = {
+    stateDir: statePaths(stateDir).network,
+    keyDir: memoryFolder(stateDir, "wireguard"),
+    pluginDir,
+    log: tell,
+  };
   const dataplane = createDataplane({ ...options, engineSocket });
   // The network driver must run first: a starting engine calls it, and also calls it for each network that it removes.
   await dataplane.start();

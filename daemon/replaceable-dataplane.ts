@@ -1,5 +1,6 @@
 import type { Assignments, TaskItem } from "../model/assignment.ts";
 import type { ContainerNetworking } from "../model/dataplane.ts";
+import type { NodeEncryption } from "../model/encryption.ts";
 import { createDataplane, type Dataplane, type DataplaneOptions } from "../overlay-net/io/dataplane.ts";
 
 /**
@@ -20,8 +21,13 @@ export class ReplaceableDataplane {
     apply: (assignments: Assignments): Promise<void> => this.#dataplane.apply(assignments),
     networkingOf: (task: TaskItem, assignments: Assignments): ContainerNetworking =>
       this.#dataplane.networkingOf(task, assignments),
+    onEncryption: (listener: (state: NodeEncryption) => void): void => this.#dataplane.encryption.onState(listener),
     onCutOff: (listener: (reason: string | undefined) => void): void => this.#dataplane.onCutOff(listener),
   };
+
+  encryption(): NodeEncryption {
+    return this.#dataplane.encryption.state();
+  }
 
   async start(): Promise<void> {
     await this.#dataplane.start();

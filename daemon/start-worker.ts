@@ -56,7 +56,8 @@ export function workerStarter(options: WorkerStartOptions): StartWorker {
       credentials: context.credentials,
       describe: async () => {
         const identity = context.identity();
-        return { ...(await describe(identity)), tls: await tlsOf(identity.root) };
+        const tls = await tlsOf(identity.root); // First, because the node's key may change meanwhile.
+        return { ...(await describe(identity)), tls };
       },
       onAssignments: (assignments) => {
         const self = assignments.get("self");

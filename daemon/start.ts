@@ -16,6 +16,7 @@ import { listeningPorts } from "./listening-ports.ts";
 import { localCallers } from "./local-callers.ts";
 import type { Logger } from "./log.ts";
 import { machineNetworks } from "./machine-networks.ts";
+import { memoryFolder } from "./memory-folder.ts";
 import { serveMetrics } from "./metrics-server.ts";
 import { SwarmNode } from "./node.ts";
 import { remoteLabel } from "./remote-label.ts";
@@ -48,6 +49,7 @@ export async function startDaemon({ settings, activatedSocket, log, onFatal }: D
   if (!isInSwarm) await checked;
   const dataplane = new ReplaceableDataplane({
     stateDir: statePaths(stateDir).network,
+    keyDir: memoryFolder(stateDir, "wireguard"),
     pluginDir,
     engineSocket,
     log: tell,
@@ -58,7 +60,7 @@ export async function startDaemon({ settings, activatedSocket, log, onFatal }: D
   const describeMachine = async (identity?: Identity): Promise<NodeDescription> => {
     const [description, listening] = await Promise.all([describe(engine), listeningPorts()]);
     const engineLabels = { ...description.engineLabels, ...remoteLabel(settings, identity) };
-    return { ...description, engineLabels, listening, networks: machineNetworks() };
+    return { ...description, engineLabels, listening, networks: machineNetworks(), encryption: dataplane.encryption() };
   };
   const basis = { stateDir, engineSocket, log, clock: realClock, chance: realChance, onFatal };
   const parts: { api?: Api } = {};

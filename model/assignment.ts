@@ -1,4 +1,5 @@
 import type { NetworkId, NodeId, ServiceId, TaskId } from "../base/id.ts";
+import type { ClusterEncryption, PeerEncryption } from "./encryption.ts";
 import type { Labels } from "./meta.ts";
 import type { GenericResource, PortConfig, TaskSpec } from "./service-spec.ts";
 import type { DesiredState, NetworkAttachment, TaskState } from "./task.ts";
@@ -32,6 +33,8 @@ export interface SelfItem {
   /** The share of the engine's disk above which unneeded images are removed, if the node has a label for it. */
   readonly imageLimit?: number;
   readonly trust?: TrustItem;
+  /** Absent if the swarm has never encrypted anything, or if a former version leads. */
+  readonly encryption?: ClusterEncryption & Pick<PeerEncryption, "translatedTo">;
 }
 
 /** The root certificates (PEM) that the node is to trust. The first is to have issued its own certificate. */
@@ -75,6 +78,7 @@ export interface PeerItem {
   readonly nodeId: NodeId;
   readonly slice: number;
   readonly dataPathAddress: string;
+  readonly wireguard?: PeerEncryption;
 }
 
 /** A network on which this node has a task. Key "network/<id>". */
@@ -82,6 +86,7 @@ export interface NetworkItem {
   readonly kind: "network";
   readonly id: NetworkId;
   readonly name: string;
+  /** Negated if the network is encrypted: see `vniOf`. */
   readonly vni: number;
   readonly subnet: string;
   readonly gateway: string;

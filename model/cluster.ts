@@ -1,5 +1,6 @@
 import type { Instant } from "../base/clock.ts";
 import type { ClusterId, NodeId } from "../base/id.ts";
+import type { ClusterEncryption } from "./encryption.ts";
 import type { Labels, Meta } from "./meta.ts";
 
 /** The one row that holds what belongs to the cluster as a whole. */
@@ -23,6 +24,7 @@ export interface Cluster {
   readonly dataPathPort: number;
   /** Every node gets a /24 of this /16 for its gateway network. When the /16 is full, the next ones are used. */
   readonly meshPool: string;
+  readonly encryption?: ClusterEncryption;
   /** When the last certificates expire that were issued before the expiry was shortened. Absent if it never was. */
   readonly olderCertificatesUntil?: Instant;
   /** Unlock keys, the newest first. Former ones stay, even without autolock, for managers that were away when the key changed. */

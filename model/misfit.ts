@@ -68,6 +68,7 @@ const nodeShape = object({
       memoryBytes: optional(number),
       genericResources: optional(list(resource)),
       engineLabels: optional(labels),
+      encryption: optional(object({ problem: text })),
       plugins: optional(list(object({ type: text, name: text }))),
     }),
   ),

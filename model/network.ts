@@ -9,7 +9,7 @@ export interface Network {
   readonly spec: NetworkSpec;
   /** "local": each node makes it with one of its engine's drivers, such as macvlan. */
   readonly kind: "overlay" | "ingress" | "predefined" | "local";
-  /** VXLAN network identifier; 0 for predefined and local networks. */
+  /** VXLAN network identifier; 0 for predefined and local networks. Negated if the network is encrypted: see `vniOf`. */
   readonly vni: number;
   /** "10.0.1.0/24"; "" where each engine gives out addresses by itself. */
   readonly subnet: string;

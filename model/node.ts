@@ -1,5 +1,6 @@
 import type { Instant } from "../base/clock.ts";
 import type { NodeId } from "../base/id.ts";
+import type { NodeEncryption } from "./encryption.ts";
 import type { Labels, Meta } from "./meta.ts";
 import type { GenericResource } from "./service-spec.ts";
 
@@ -96,6 +97,8 @@ export interface NodeDescription {
   readonly pathMtu?: number;
   /** Set by versions that can lock a manager's disk. */
   readonly canLock?: boolean;
+  /** Absent in versions without encrypted networks. */
+  readonly encryption?: NodeEncryption;
   /** From the node's certificate, for the TLS status in `node ls`. */
   readonly tls?: TlsDescription;
   /** Whether the node moves to a new root certificate by itself. Former versions do not. */

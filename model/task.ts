@@ -123,6 +123,7 @@ export type FilterName =
   | "hostPort"
   | "maxReplicas"
   | "address"
+  | "networks"
   | "together"
   | "apart";
 

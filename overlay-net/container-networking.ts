@@ -2,6 +2,7 @@ import { SkeinError } from "../base/error.ts";
 import type { Assignments, NetworkItem, SelfItem, TaskItem } from "../model/assignment.ts";
 import { attachmentLabel, defaultRouteOption } from "../model/attachment-label.ts";
 import type { ContainerNetworking, EngineAttachment, EngineNetwork } from "../model/dataplane.ts";
+import { vniOf } from "../model/encryption.ts";
 import type { NetworkAttachment } from "../model/task.ts";
 import { bareAddress, contains, parseAddress, parseSubnet } from "./ipv4.ts";
 import { sliceGateway, sliceSubnet } from "./slice.ts";
@@ -118,7 +119,7 @@ interface AttachedNetwork {
 
 /** An overlay network as the engine of this node must create it. */
 function overlayNetwork(network: NetworkItem): EngineNetwork {
-  const own = { [networkOption.network]: network.id, [networkOption.vni]: `${network.vni}` };
+  const own = { [networkOption.network]: network.id, [networkOption.vni]: `${vniOf(network)}` };
   return {
     name: engineName(network),
     driver: driverName,

@@ -10,10 +10,12 @@ import type {
   ServiceItem,
   TaskItem,
 } from "../model/assignment.ts";
+import { isEncrypted, vniOf } from "../model/encryption.ts";
 import { familyOf } from "../model/ip-address.ts";
 import { mtuOption } from "./container-networking.ts";
 import { bareAddress } from "./ipv4.ts";
 import { type ReportInvalid, validItems } from "./valid-items.ts";
+import { overlayMtu, tunnelAddress } from "./wireguard.ts";
 
 /** What this node's kernel and resolver should hold, computed from the assignments alone. */
 export interface Desired {
@@ -28,6 +30,7 @@ export interface DesiredNetwork {
   readonly id: NetworkId;
   readonly name: string;
   readonly vni: number;
+  readonly isEncrypted?: boolean;
   readonly mtu: number;
   readonly remotes: readonly RemoteEndpoint[];
   readonly services: readonly ServiceItem[];
@@ -68,7 +71,7 @@ export function desiredOf(
   const self = items.find((item) => item.kind === "self");
   if (self === undefined) return undefined;
   const networkItems = ofKind(items, "network").filter((item) => item.vni !== 0);
-  const endpoints = ofKind(items, "endpoint").filter((item) => item.nodeId !== self.nodeId);
+  const endpoints = endpointsOf(items).filter((item) => item.nodeId !== self.nodeId);
   const services = ofKind(items, "service");
   const inner = innerMtu(underlayMtu, self);
   const networks = networkItems.map((item) => [item.id, networkOf(item, inner, endpoints, services)] as const);
@@ -86,6 +89,17 @@ export function innerMtu(underlayMtu: number, self: Pick<SelfItem, "dataPathAddr
   return underlayMtu - vxlanOverhead[familyOf(self.dataPathAddress)];
 }
 
+/** The endpoints, those on encrypted networks with their node's address inside WireGuard. */
+function endpointsOf(items: readonly AssignmentItem[]): readonly EndpointItem[] {
+  const encrypted = new Set(ofKind(items, "network").flatMap((item) => (isEncrypted(item) ? item.id : [])));
+  if (encrypted.size === 0) return ofKind(items, "endpoint");
+  const ends = new Map(ofKind(items, "peer").map(({ nodeId, slice }) => [nodeId, tunnelAddress(slice)]));
+  return ofKind(items, "endpoint").flatMap((item) => {
+    const dataPathAddress = encrypted.has(item.networkId) ? ends.get(item.nodeId) : item.dataPathAddress;
+    return dataPathAddress === undefined ? [] : { ...item, dataPathAddress };
+  });
+}
+
 function networkOf(
   item: NetworkItem,
   inner: number,
@@ -97,8 +111,9 @@ function networkOf(
   return {
     id: item.id,
     name: item.name,
-    vni: item.vni,
-    mtu: asked > 0 ? asked : inner,
+    vni: vniOf(item),
+    ...(isEncrypted(item) && { isEncrypted: true }),
+    mtu: asked > 0 ? asked : overlayMtu(inner, isEncrypted(item)),
     remotes: remotes.map(({ address, dataPathAddress }) => ({ address: bareAddress(address), dataPathAddress })),
     services: services.filter((service) => service.networkId === item.id),
   };

@@ -1,3 +1,4 @@
+import { isMeshEncrypted } from "../model/encryption.ts";
 import type { Desired } from "./desired.ts";
 import { formatAddress, parseSubnet } from "./ipv4.ts";
 import { linkNames, meshMac, replyMac } from "./link-name.ts";
@@ -8,6 +9,7 @@ import { replyRule } from "./reply-mark.ts";
 import { isSlice, sliceGateway, sliceSubnet } from "./slice.ts";
 import { meshVni } from "./vni.ts";
 import { isVxlan, type Vxlan } from "./vxlan.ts";
+import { vxlanEnd } from "./wireguard.ts";
 
 export const meshLinks: PeerLinks = { vxlan: linkNames.mesh };
 
@@ -48,7 +50,7 @@ export function observedMesh(
  */
 export function meshSetup({ self, peers }: Desired, mtu: number, observed: ObservedMesh): readonly KernelChange[] {
   const link = linkNames.mesh;
-  const wanted: Vxlan = { vni: meshVni, mtu, local: self.dataPathAddress, port: self.dataPathPort };
+  const wanted: Vxlan = { vni: meshVni, mtu, local: vxlanEnd(self, isMeshEncrypted(self)), port: self.dataPathPort };
   const isRight = isVxlan(observed.link, wanted) && observed.link?.mac === meshMac(self.slice);
   const routes = isRight ? observed.routes : [];
   const slices = peers.map((peer) => ({
@@ -85,7 +87,7 @@ export function meshPeers({ self, peers }: Desired): readonly Peer[] {
   const nodes = peers.map((peer) => ({
     address: sliceGateway(self.meshPool, peer.slice),
     mac: meshMac(peer.slice),
-    tunnel: peer.dataPathAddress,
+    tunnel: vxlanEnd(peer, isMeshEncrypted(self)),
   }));
   return [{ address: replyHop(self.meshPool), mac: replyMac }, ...nodes];
 }

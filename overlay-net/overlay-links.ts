@@ -6,6 +6,7 @@ import type { KernelChange } from "./netlink/change.ts";
 import type { Link } from "./netlink/observed.ts";
 import type { Peer, PeerLinks } from "./peer-table.ts";
 import { isVxlan, type Vxlan } from "./vxlan.ts";
+import { vxlanEnd } from "./wireguard.ts";
 
 export const overlayLinks: PeerLinks = { vxlan: linkNames.vxlan, bridge: linkNames.bridge };
 
@@ -15,7 +16,7 @@ export interface OverlaySetup {
   readonly before: readonly KernelChange[];
   /**
    * In the host's namespace, because a VXLAN keeps its UDP socket in the namespace that it is created in, and only the host has the
-   * underlay.
+   * underlay. For an encrypted network, in WireGuard's namespace.
    */
   readonly host: readonly KernelChange[];
   /** In the overlay's namespace. */
@@ -24,7 +25,7 @@ export interface OverlaySetup {
 
 /** The changes that repair an overlay's namespace, given its current links; three empty lists if nothing is wrong. */
 export function overlaySetup(
-  network: Pick<DesiredNetwork, "vni" | "mtu">,
+  network: Pick<DesiredNetwork, "vni" | "mtu" | "isEncrypted">,
   self: SelfItem,
   { namespace, links }: { readonly namespace: string; readonly links: readonly Link[] },
 ): OverlaySetup {
@@ -32,7 +33,7 @@ export function overlaySetup(
   const wanted: Vxlan = {
     vni: network.vni,
     mtu: network.mtu,
-    local: self.dataPathAddress,
+    local: vxlanEnd(self, network.isEncrypted),
     port: self.dataPathPort,
   };
   const current = links.find((link) => link.name === vxlan);

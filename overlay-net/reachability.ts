@@ -2,6 +2,7 @@ import type { SteadyTime } from "../base/clock.ts";
 import type { Desired, DesiredNetwork } from "./desired.ts";
 import { formatAddress, parseAddress, parseSubnet } from "./ipv4.ts";
 import { sliceGateway } from "./slice.ts";
+import { tunnelAddress } from "./wireguard.ts";
 
 /** How often nodes are asked for a sign of life. */
 const times = {
@@ -134,6 +135,7 @@ function nodesOf({ self, peers }: Desired): {
 } {
   const { base } = parseSubnet(self.meshPool);
   const slices = new Map(peers.map(({ dataPathAddress, slice }) => [dataPathAddress, slice]));
+  if (self.encryption !== undefined) for (const { slice } of peers) slices.set(tunnelAddress(slice), slice);
   const known = new Set(slices.values());
   return {
     onMesh: (address) => {

@@ -1,5 +1,6 @@
 import { invalid, messageOf } from "../base/error.ts";
 import { type AssignmentItem, type Assignments, keyOf } from "../model/assignment.ts";
+import { isWireguardKey, vniOf } from "../model/encryption.ts";
 import { familyOf, type IpFamily } from "../model/ip-address.ts";
 import { mtuOption } from "./container-networking.ts";
 import { parseSubnet } from "./ipv4.ts";
@@ -52,17 +53,20 @@ function checkItem(item: AssignmentItem): void {
     case "self":
       parseSubnet(item.meshPool);
       word.port(item.dataPathPort);
+      if (item.encryption !== undefined) word.port(item.encryption.port);
       checkSlice(item.slice);
       word.machine(item.dataPathAddress);
       return;
     case "peer":
+      if (item.wireguard && !isWireguardKey(item.wireguard.publicKey)) throw invalid("its public key is none");
+      if (item.wireguard?.translatedTo !== undefined) word.machine(item.wireguard.translatedTo);
       checkSlice(item.slice);
       word.machine(item.dataPathAddress);
       return;
     case "network":
       if (item.vni === 0) return; // A network of the engine's own, such as "host".
       word.id(item.id);
-      word.vni(item.vni);
+      word.vni(vniOf(item));
       return;
     case "endpoint":
       word.subnet(item.address);

@@ -1,4 +1,5 @@
 import type { NodeId } from "../base/id.ts";
+import { type NetworkNeed, unmetNeeds } from "../model/network-needs.ts";
 import type { Node } from "../model/node.ts";
 import type { TaskSpec } from "../model/service-spec.ts";
 import type { FilterName } from "../model/task.ts";
@@ -15,6 +16,7 @@ export interface Ask {
   readonly spec: TaskSpec;
   readonly demand: Demand;
   readonly constraints: readonly Constraint[];
+  readonly networkNeeds?: readonly NetworkNeed[];
   /** What is asked of other services' tasks, if anything. */
   readonly neighbours?: Neighbours;
   /** What the task's predecessor, if it waits for the end of one, gives up where it is. */
@@ -146,6 +148,15 @@ const address: Filter = {
 };
 export const addressesPerNode = 253;
 
+const networks = byRow({
+  name: "networks",
+  asked: ({ networkNeeds = [] }) => networkNeeds,
+  concerns: (needs) => needs.length > 0,
+  admits: (needs, node) => unmetNeeds(needs, node).length === 0,
+  explain: (nodes) => `network features not available on ${count(nodes)}`,
+  reasons: unmetNeeds,
+});
+
 const together: Filter = {
   name: "together",
   dependsOnLoad: false,
@@ -179,6 +190,7 @@ export const filters: readonly Filter[] = [
   hostPort,
   maxReplicas,
   address,
+  networks,
   together,
   apart,
 ];

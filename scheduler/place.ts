@@ -1,5 +1,6 @@
 import type { Instant } from "../base/clock.ts";
 import type { NodeId } from "../base/id.ts";
+import type { NetworkNeed } from "../model/network-needs.ts";
 import type { PortConfig, TaskSpec } from "../model/service-spec.ts";
 import { isLive, type Task } from "../model/task.ts";
 import { constraintsOf } from "./constraint.ts";
@@ -18,6 +19,7 @@ export interface Group {
   readonly spec: TaskSpec;
   readonly specVersion: number;
   readonly ports: readonly PortConfig[];
+  readonly networkNeeds?: readonly NetworkNeed[];
   readonly neighbours?: Neighbours;
   /** The task whose end the group's only task waits for: what it holds on its node counts as free there. */
   readonly predecessor?: Task;
@@ -89,6 +91,7 @@ export function askOf(group: Group, serviceLoad: Pick<ServiceLoad, "liveOn">): A
     spec,
     demand: demandOf(spec, ports),
     constraints: constraintsOf(spec),
+    networkNeeds: group.networkNeeds ?? [],
     ...(neighbours === undefined ? {} : { neighbours }),
     ...(predecessor === undefined || node === undefined ? {} : { released: releasedBy(predecessor, node) }),
     ofService: (id) => serviceLoad.liveOn(id) - Number(id === node && predecessor !== undefined && isLive(predecessor)),

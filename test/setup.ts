@@ -3,6 +3,6 @@ import { setUp } from "../deploy/setup/setup.ts";
 import { printedSteps } from "../deploy/tools/steps.ts";
 
 /* Installs what `npm test` needs: what the lab needs, and the programs that tests use Skein with. */
-const { openssl, chromium, prometheus, dockerPy, cfssl, faketime } = requirements;
-await setUp(printedSteps(process.stdout), [openssl, chromium, prometheus, dockerPy, cfssl, faketime]);
+const { openssl, chromium, prometheus, dockerPy, cfssl, faketime, wg, wireguard, tcpdump } = requirements;
+await setUp(printedSteps(process.stdout), [openssl, chromium, prometheus, dockerPy, cfssl, faketime, wg, wireguard, tcpdump]);
 console.log("everything is there");

@@ -1,5 +1,6 @@
 import type { Assignments, TaskItem } from "../model/assignment.ts";
 import type { ContainerNetworking } from "../model/dataplane.ts";
+import type { NodeEncryption } from "../model/encryption.ts";
 
 /** The node's network as the worker uses it; overlay-net/io implements it. */
 export interface Dataplane {
@@ -18,6 +19,8 @@ export interface Dataplane {
    * right, and with undefined when it is connected again.
    */
   onCutOff?(listener: (reason: string | undefined) => void): void;
+  /** Calls the listener when this node's public key, or its ability to encrypt, may have changed. */
+  onEncryption?(listener: (state: NodeEncryption) => void): void;
 }
 
 /** Does nothing: for tests and simulations that need no network. */

@@ -1,5 +1,6 @@
 import { command } from "../command.ts";
 import { list, present, text, whole } from "../flag.ts";
+import { changedLabels, encryptionFlags } from "./encryption-flags.ts";
 import { joinLine } from "./join-line.ts";
 import { availabilityOf, changedSwarmSpec, emptySwarmSpec, listenAddress, specFlags } from "./spec-flags.ts";
 import { unlockLine } from "./unlock-line.ts";
@@ -21,6 +22,7 @@ export const init = command({
   next: "run the printed line on the other machines; skein node ls shows them",
   flags: {
     ...specFlags,
+    ...encryptionFlags,
     "advertise-addr": text("Address that other nodes use: IP or interface, with :PORT if wanted"),
     "listen-addr": text("Address to listen on (default 0.0.0.0:2377)"),
     "data-path-addr": text("Address or interface for traffic between containers"),
@@ -35,7 +37,7 @@ export const init = command({
   run: async ({ api, terminal }, values) => {
     const pools = values["default-addr-pool"].flatMap((pool) => pool.split(","));
     const autolock = values.autolock === true;
-    const spec = changedSwarmSpec(emptySwarmSpec, values);
+    const spec = { ...changedSwarmSpec(emptySwarmSpec, values), Labels: changedLabels(null, values) };
     const nodeId = await api.post<string>("/swarm/init", {
       body: {
         ListenAddr: listenAddress(values["listen-addr"]),

@@ -1,6 +1,7 @@
 import type { Swarm } from "../../model/answer.ts";
 import { command } from "../command.ts";
 import { present } from "../flag.ts";
+import { changedLabels, encryptionFlags } from "./encryption-flags.ts";
 import { changedSwarmSpec, specFlags } from "./spec-flags.ts";
 import { unlockLine } from "./unlock-line.ts";
 
@@ -13,11 +14,16 @@ export const update = command({
     ["skein swarm update --autolock", "encrypt what managers keep on their disks, and show the key"],
   ],
   next: "skein info shows the swarm's state",
-  flags: { ...specFlags, autolock: present("Encrypt the managers' keys, or with =false stop it") },
+  flags: {
+    ...specFlags,
+    ...encryptionFlags,
+    "rotate-encryption-keys": present("Replace the keys of encrypted traffic, node by node"),
+    autolock: present("Encrypt the managers' keys, or with =false stop it"),
+  },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }, values) => {
     const swarm = await api.get<Swarm>("/swarm");
-    const spec = changedSwarmSpec(swarm.Spec, values);
+    const spec = { ...changedSwarmSpec(swarm.Spec, values), Labels: changedLabels(swarm.Spec.Labels, values) };
     const locks = values.autolock ?? swarm.Spec.EncryptionConfig?.AutoLockManagers ?? false;
     const query = {
       version: String(swarm.Version.Index),

@@ -17,6 +17,8 @@ export function controlFile({ version, processor, installedKb, maintainer }: Pac
     `Installed-Size: ${installedKb}`,
     // Node.js needs the first three.
     "Depends: libc6 (>= 2.28), libgcc-s1, libstdc++6, iproute2, nftables, iptables, libnftables1, docker.io (>= 20.10) | docker-ce (>= 5:20.10)",
+    // For encrypted networks; the second only where the kernel has no WireGuard.
+    "Suggests: wireguard-tools, wireguard-go",
     "Section: admin",
     "Priority: optional",
     "Description: Docker Swarm mode, rebuilt",

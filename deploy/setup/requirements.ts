@@ -17,6 +17,12 @@ export const requirements = {
   iptables: need("iptables", "the engine's own packet rules", ["iptables", "iptables-nft", "iptables-nft", "iptables"]),
   nsenter: need("nsenter", "entering namespaces", ["util-linux", "util-linux", "util-linux", "util-linux"]),
   busybox: need("a static busybox", "the demo images", ["busybox-static", "busybox", "busybox", "busybox-static"]),
+  wg: need("wg", "encrypted networks", ["wireguard-tools", "wireguard-tools", "wireguard-tools", "wireguard-tools"]),
+  wireguard: {
+    ...need("WireGuard", "encrypted networks", ["wireguard-go", "kernel-modules", "linux", "wireguard-go"]),
+    probe: ["sh", "-c", "command -v wireguard-go || unshare --net ip link add probe type wireguard"],
+  },
+  tcpdump: need("tcpdump", "the tests of encryption", ["tcpdump", "tcpdump", "tcpdump", "tcpdump"]),
   openssl: need("openssl", "the tests' second opinion on certificates", ["openssl", "openssl", "openssl", "openssl"]),
   chromium: need("chromium", "the tests of the dashboard", ["chromium", "chromium", "chromium", "chromium"]),
   prometheus: need("prometheus", "the tests of the monitoring example", [

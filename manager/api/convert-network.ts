@@ -1,4 +1,5 @@
 import type * as answer from "../../model/answer.ts";
+import { vniOf } from "../../model/encryption.ts";
 import type { Network } from "../../model/network.ts";
 import { rfc3339, vniOption } from "./convert-meta.ts";
 
@@ -24,7 +25,7 @@ export function convertNetwork(network: Network, containers: unknown = {}): answ
     ConfigFrom: spec.ConfigFrom ?? { Network: "" },
     ConfigOnly: false,
     Containers: containers,
-    Options: { ...spec.Options, ...(network.vni > 0 && { [vniOption]: String(network.vni) }) },
+    Options: { ...spec.Options, ...(network.vni !== 0 && { [vniOption]: String(vniOf(network)) }) },
     Labels: spec.Labels,
   };
 }

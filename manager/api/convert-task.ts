@@ -2,6 +2,7 @@ import type { Instant } from "../../base/clock.ts";
 import { waitText } from "../../base/duration.ts";
 import type { NetworkId } from "../../base/id.ts";
 import type * as answer from "../../model/answer.ts";
+import { vniOf } from "../../model/encryption.ts";
 import { isIpAddress } from "../../model/ip-address.ts";
 import type { Network } from "../../model/network.ts";
 import { onLostOf } from "../../model/service-label.ts";
@@ -116,7 +117,7 @@ function convertAttached(network: Network): answer.AttachedNetwork {
     },
     DriverState: {
       Name: spec.Driver,
-      ...(network.vni > 0 && { Options: { [vniOption]: String(network.vni) } }),
+      ...(network.vni !== 0 && { Options: { [vniOption]: String(vniOf(network)) } }),
     },
     IPAMOptions: { Driver: { Name: "default" }, ...(configs.length > 0 && { Configs: configs }) },
   };

@@ -1,4 +1,5 @@
 import { SkeinError } from "../../base/error.ts";
+import { encryptionLabels } from "../../model/encryption.ts";
 import { isSubnet } from "../../model/parse/network-spec.ts";
 import { parseAvailability } from "../../model/parse/node-spec.ts";
 import { count, type Field, flag, kept, list, readDocument, shape, text } from "../../model/parse/schema.ts";
@@ -14,6 +15,9 @@ export function parseInitRequest(json: unknown): InitRequest {
     throw refuse(
       `invalid DataPathPort ${body.DataPathPort}: Datapath port number is not in valid range (1024 - 49151)`,
     );
+  }
+  if (body.ForceNewCluster && Object.values(encryptionLabels).some((name) => name in spec.Labels)) {
+    throw refuse("ForceNewCluster keeps the swarm's encryption as it is: change it afterwards with skein swarm update");
   }
   if (body.SubnetSize < 8 || body.SubnetSize > 29) {
     throw refuse(`invalid SubnetSize ${body.SubnetSize}: must be between 8 and 29`);

@@ -1,5 +1,6 @@
 import type { NetworkId, NodeId, ServiceId, TaskId } from "../../base/id.ts";
 import { type AssignmentItem, type Assignments, keyOf, type PortItem } from "../../model/assignment.ts";
+import { isMeshEncrypted } from "../../model/encryption.ts";
 import type { Service } from "../../model/service.ts";
 import { isTerminal } from "../../model/task.ts";
 import type { IndexedView } from "../store/reads.ts";
@@ -77,7 +78,10 @@ export class Assigner {
     const own = this.#ownOf(nodeId);
     if (own === undefined) return undefined;
     const networks = own.networks.flatMap((id) => this.#networks.get(id)?.part ?? []);
-    return { own: own.items, shared: [this.#peers, this.#ingress, ...networks] };
+    const view = this.#view();
+    // A node that went back to a version without encryption would send requests into the mesh in clear.
+    const isLeftOut = isMeshEncrypted(view.cluster()) && view.node(nodeId)?.description?.encryption === undefined;
+    return { own: own.items, shared: [this.#peers, ...(isLeftOut ? [] : [this.#ingress]), ...networks] };
   }
 
   /** To be called after every applied entry. Returns whose assignments may have changed. */
@@ -93,7 +97,7 @@ export class Assigner {
     const readers = this.#refreshNetworks(view, affected);
     for (const id of readers.urgent) nodes.add(id);
     const patient = new Set([...readers.patient].filter((id) => !nodes.has(id)));
-    const isUrgent = affected.isForAll || this.#ingress.version !== ingress;
+    const isUrgent = affected.isForAll || affected.hasNewKey || this.#ingress.version !== ingress;
     return {
       nodes: new Set([...nodes, ...patient]),
       patient,

@@ -2,6 +2,7 @@ import { asId, type NetworkId, type NodeId, type ServiceId, type TaskId } from "
 import type { Cluster } from "../../model/cluster.ts";
 import type { Node } from "../../model/node.ts";
 import { trustedRoots } from "../../model/root.ts";
+import { isSame } from "../../model/same.ts";
 import type { Service } from "../../model/service.ts";
 import { isTerminal, type Task } from "../../model/task.ts";
 import type { Change } from "../../model/view.ts";
@@ -10,12 +11,15 @@ import type { IndexedView } from "../store/reads.ts";
 import type { AppliedChange } from "../store/state.ts";
 import type { FaultGuard } from "./fault-guard.ts";
 import { isAssignedAlike } from "./own-items.ts";
+import { peerEncryption } from "./peer-encryption.ts";
 import { ingressPorts, isBackend, waysTo } from "./shared-items.ts";
 
 /** Finds out from committed changes which items of the nodes' assignments have to be made again. */
 export class AssignmentChanges {
   /** A setting of the cluster that every node holds has changed. */
   isForAll = false;
+  /** A node has replaced its key, and holds its packets back until the others know. */
+  hasNewKey = false;
   /** Nodes whose own items may have changed. */
   readonly own = new Set<NodeId>();
   /** Nodes that were added or removed, or that other nodes now reach at another address. */
@@ -45,10 +49,12 @@ export class AssignmentChanges {
         if (pair.row?.meshPool !== pair.before?.meshPool) this.isForAll = true;
         if (pair.row?.dataPathPort !== pair.before?.dataPathPort) this.isForAll = true;
         if (rootsOf(pair.row) !== rootsOf(pair.before)) this.isForAll = true;
+        if (!isSame(pair.row?.encryption, pair.before?.encryption)) this.isForAll = true;
         return;
       case "node":
         this.own.add(asId(pair.id));
         if (faceOfNode(pair.row) !== faceOfNode(pair.before)) this.#moved(asId(pair.id));
+        this.#keys(pair.row, pair.before);
         return;
       case "service":
         this.#service(pair.row, pair.before);
@@ -62,6 +68,12 @@ export class AssignmentChanges {
       default:
         return; // What nodes get of secrets and configs never changes while a task uses them.
     }
+  }
+
+  #keys(row: Node | undefined, before: Node | undefined): void {
+    const [now, former] = [row && peerEncryption(row), before && peerEncryption(before)];
+    if (row !== undefined && !isSame(now, former)) this.peers.add(row.id);
+    if (now && former && now.publicKey !== former.publicKey) this.hasNewKey = true;
   }
 
   /** What neighbours are told of a task includes its node's address. */

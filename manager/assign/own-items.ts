@@ -14,6 +14,7 @@ import type { PayloadSpec } from "../../model/secret.ts";
 import { isAssigned, isTerminal, type Task } from "../../model/task.ts";
 import type { IndexedView } from "../store/reads.ts";
 import type { FaultGuard } from "./fault-guard.ts";
+import { peerEncryption } from "./peer-encryption.ts";
 import { backendOf, isBackend, waysTo } from "./shared-items.ts";
 
 /** Remembers which item was made from which row: as long as the row is unchanged, callers get the same object. */
@@ -82,11 +83,12 @@ function isStatusAlone(row: Task, before: Task): boolean {
 
 function selfItem(view: IndexedView, node: Node, guard: FaultGuard): SelfItem {
   const cluster = present(view.cluster(), "the cluster's row");
-  const { meshPool, dataPathPort, rootMoveMs } = cluster;
+  const { meshPool, dataPathPort, rootMoveMs, encryption } = cluster;
   const { id, slice, dataPathAddress, role } = node;
   const hostname = hostnameOf(node);
   const wantedRole = guard.make(node, () => node.spec.Role) ?? role;
   const imageLimit = guard.make(node, () => shareOf(node.spec.Labels[imageLimitLabel] ?? ""));
+  const translatedTo = guard.make(node, () => peerEncryption(node)?.translatedTo);
   return {
     kind: "self",
     nodeId: id,
@@ -96,6 +98,7 @@ function selfItem(view: IndexedView, node: Node, guard: FaultGuard): SelfItem {
     meshPool,
     dataPathPort,
     wantedRole,
+    ...(encryption && { encryption: { ...encryption, ...(translatedTo !== undefined && { translatedTo }) } }),
     ...(imageLimit !== undefined && { imageLimit }),
     ...(rootMoveMs !== undefined && { trust: { roots: trustedRoots(cluster), spreadMs: rootMoveMs } }),
   };

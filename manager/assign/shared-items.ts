@@ -9,6 +9,7 @@ import { isAssigned, isTerminal, isWanted, type Task } from "../../model/task.ts
 import type { View } from "../../model/view.ts";
 import { bareAddress } from "../../overlay-net/ipv4.ts";
 import { networksOf } from "../store/index.ts";
+import { peerEncryption } from "./peer-encryption.ts";
 
 /**
  * Whether requests are sent to a task, which may also be one of a job. Tasks on a node that is down get none: in the
@@ -21,7 +22,14 @@ export function isBackend(task: Task): boolean {
 /** What other nodes need to know of a node: where it is. */
 export function peerItem(peer: Node): PeerItem | undefined {
   if (peer.dataPathAddress === "") return undefined;
-  return { kind: "peer", nodeId: peer.id, slice: peer.slice, dataPathAddress: peer.dataPathAddress };
+  const wireguard = peerEncryption(peer);
+  return {
+    kind: "peer",
+    nodeId: peer.id,
+    slice: peer.slice,
+    dataPathAddress: peer.dataPathAddress,
+    ...(wireguard && { wireguard }),
+  };
 }
 
 /** A network for the nodes that have a task on it. */

@@ -9,6 +9,7 @@ import { ingressVni } from "../../overlay-net/vni.ts";
 import type { Draft } from "../store/draft.ts";
 import { clusterOf, done, requireInSequence } from "./check.ts";
 import type { Context } from "./context.ts";
+import { updateEncryption, withEncryptionLabels } from "./encryption.ts";
 import { joinNode, lastExpiryOf, setManager } from "./node.ts";
 import { withRoot } from "./root.ts";
 import { unlockKeysAfter } from "./unlock-keys.ts";
@@ -38,6 +39,7 @@ export function seedCluster(draft: Draft, command: SeedCommand, context: Context
   for (const [name, driver] of Object.entries(predefined)) seedPredefined(draft, context, name, driver);
   joinNode(draft, node, context);
   setManager(draft, { kind: "setManager", nodeId: node.nodeId, manager: node.manager });
+  updateEncryption(draft, context);
   return { ...done, id: node.nodeId };
 }
 
@@ -54,8 +56,10 @@ export function updateCluster(
   const joinTokens = { ...cluster.joinTokens, ...command.newTokens };
   const isShorter = command.spec.CAConfig.NodeCertExpiry < cluster.spec.CAConfig.NodeCertExpiry;
   const older = isShorter ? { olderCertificatesUntil: lastExpiryOf(cluster, context.now) } : {};
-  const changed = { ...cluster, ...older, ...unlockKeysAfter(draft, command), spec: command.spec, joinTokens };
+  const spec = withEncryptionLabels(command.spec, cluster.spec);
+  const changed = { ...cluster, ...older, ...unlockKeysAfter(draft, command), spec, joinTokens };
   draft.put("cluster", command.root === undefined ? changed : withRoot(draft, changed, command.root));
+  updateEncryption(draft, context);
   return done;
 }
 

@@ -38,7 +38,6 @@ test("a cluster comes with its networks and its first node", () => {
 });
 
 test.each<[string, Partial<NetworkSpec>, string]>([
-  ["encryption", { Options: { encrypted: "" } }, "501 encrypted overlay networks are not supported by this version"],
   ["IPv6", { EnableIPv6: true }, "501 IPv6 on overlay networks is not supported by this version"],
   ["another driver", { Driver: "weave" }, "400 rpc error: code = InvalidArgument desc = network driver weave has no"],
   ["a foreign IPAM", { IPAM: { Driver: "dhcp", Config: [] } }, "501 IPAM driver dhcp is not supported by this version"],

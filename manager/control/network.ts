@@ -2,6 +2,7 @@ import { invalid, SkeinError } from "../../base/error.ts";
 import type { NetworkId } from "../../base/id.ts";
 import type { CommandResult } from "../../model/command.ts";
 import { hostnameOf, networksOfMachine } from "../../model/description.ts";
+import { asksEncryption, vniOf } from "../../model/encryption.ts";
 import { localDrivers } from "../../model/local-network.ts";
 import { newMeta } from "../../model/meta.ts";
 import type { NetworkSpec } from "../../model/network.ts";
@@ -17,13 +18,15 @@ import type { Draft } from "../store/draft.ts";
 import { nameKey } from "../store/index.ts";
 import { clusterOf, done, machineNetworksOf, notImplemented, precondition, requireRow, subnetsOf } from "./check.ts";
 import type { Context } from "./context.ts";
+import { updateEncryption, withSwarmEncryption } from "./encryption.ts";
 import { isSameStackObject } from "./stack.ts";
 
 /**
  * Creates an overlay network with its subnet and VNI. They are allocated at once, so that an overlap is reported as an error instead of
  * causing a network that never works.
  */
-export function createNetwork(draft: Draft, spec: NetworkSpec, context: Context): CommandResult {
+export function createNetwork(draft: Draft, asked: NetworkSpec, context: Context): CommandResult {
+  const spec = withSwarmEncryption(draft, asked);
   refuseWhatWeCannot(spec);
   const [existing] = draft.find("network", "name", nameKey(spec.Name));
   if (existing !== undefined && isSameStackObject(existing.spec, spec)) {
@@ -45,11 +48,13 @@ export function createNetwork(draft: Draft, spec: NetworkSpec, context: Context)
   });
   if (subnet === config.Subnet) refuseMachineNetwork(draft, subnet);
   const id = context.mint<"network">();
-  const vni = vniFor(spec, new Set([...draft.networks()].map((network) => network.vni)));
+  const free = vniFor(spec, new Set([...draft.networks()].map(vniOf)));
+  const vni = asksEncryption(spec.Options) ? -free : free;
   const kind = spec.Ingress ? "ingress" : "overlay";
   const gateway = gatewayOf(subnet, config.Gateway);
   refuseForeignRange(subnet, config.IPRange ?? "");
   draft.put("network", { id, meta: newMeta(context.now), spec, kind, vni, subnet, gateway, nextHost: 2 });
+  updateEncryption(draft, context);
   return { id, warnings: unusedOptions(spec) };
 }
 
@@ -71,6 +76,7 @@ export function removeNetwork(draft: Draft, id: NetworkId, context: Context): Co
   const task = draft.find("task", "network", id).find(usesNetwork);
   if (task !== undefined) throw precondition(`network ${id} is in use by task ${task.id}`);
   draft.put("network", { ...network, removedAt: context.now });
+  updateEncryption(draft, context);
   return done;
 }
 
@@ -81,13 +87,11 @@ function containerOf({ spec }: Service, id: NetworkId): string {
 }
 
 function refuseWhatWeCannot(spec: NetworkSpec): void {
-  const { Driver, Options, IPAM } = spec;
+  const { Driver, IPAM } = spec;
   if (Driver !== "" && Driver !== "overlay" && (spec.Ingress || !localDrivers.includes(Driver))) {
     const code = spec.Ingress ? "NOT_IMPLEMENTED" : "INVALID";
     throw new SkeinError(code, { reason: `network driver ${Driver} has no cluster scope: use overlay` });
   }
-  if ((Options["encrypted"] ?? "false") !== "false")
-    throw notImplemented("encrypted overlay networks are not supported by this version");
   if (spec.EnableIPv6) throw notImplemented("IPv6 on overlay networks is not supported by this version");
   if (IPAM.Config.length > 1)
     throw notImplemented("more than one IPAM config per network is not supported by this version");

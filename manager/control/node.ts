@@ -11,6 +11,7 @@ import { allocateSlice, blockOf, blocksInUse, foreignBlocks } from "../../overla
 import type { Draft } from "../store/draft.ts";
 import { clusterOf, done, machineNetworksOf, precondition, requireInSequence, requireRow, subnetsOf } from "./check.ts";
 import type { Context } from "./context.ts";
+import { requireEncryption } from "./encryption.ts";
 import { keepsQuorum } from "./quorum.ts";
 import { onRoot } from "./root.ts";
 import { isAutolocked, requireAutolock } from "./unlock-keys.ts";
@@ -28,6 +29,7 @@ export function joinNode(draft: Draft, command: JoinCommand, context: Context): 
   refuseOtherFamily(draft, dataPathAddress);
   refuseOnMesh(draft, description?.networks ?? []);
   if (role === "manager" && isAutolocked(draft)) requireAutolock({ id: nodeId, ...described });
+  requireEncryption(draft, { id: nodeId, ...described }, role);
   const slice = freeSlice(draft);
   draft.put("node", {
     id: nodeId,
@@ -48,6 +50,7 @@ export function updateNode(draft: Draft, command: Command & { kind: "updateNode"
   requireInSequence(draft, "node", node, command.version);
   if (node.spec.Role === "manager" && command.spec.Role === "worker") refuseDemotion(draft, node, context);
   if (node.spec.Role === "worker" && command.spec.Role === "manager" && isAutolocked(draft)) requireAutolock(node);
+  if (node.spec.Role === "worker" && command.spec.Role === "manager") requireEncryption(draft, node, "manager");
   draft.put("node", { ...node, spec: command.spec });
   return done;
 }

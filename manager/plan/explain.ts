@@ -3,6 +3,7 @@ import { hostnameOf } from "../../model/description.ts";
 import { minAvailableLabel } from "../../model/min-available.ts";
 import { misfitOf } from "../../model/misfit.ts";
 import { movesFirst } from "../../model/move-first.ts";
+import { networkNeedsOf } from "../../model/network-needs.ts";
 import { isDrainedAtOnce, type Node } from "../../model/node.ts";
 import type { NodeVerdict } from "../../model/node-verdict.ts";
 import { modeOf, type Service } from "../../model/service.ts";
@@ -52,6 +53,7 @@ function judgeOf(view: View, service: Service): (node: Node) => NodeVerdict {
       spec: taskSpecOf(service),
       specVersion: service.specVersion,
       ports: service.endpoint.ports,
+      networkNeeds: networkNeedsOf(taskSpecOf(service), view),
       ...(neighbours === undefined ? {} : { neighbours }),
       ...(predecessor === undefined ? {} : { predecessor }),
     },

@@ -19,6 +19,7 @@ export const withoutKeys = once(({ unlockKeys: _, ...cluster }: Cluster): Cluste
     ...cluster,
     spec: { ...cluster.spec, TaskDefaults },
     rootCa: { certificate, key: "" },
+    ...(cluster.encryption && { encryption: { ...cluster.encryption, secret: "" } }),
     joinTokens: { worker: "", manager: "" },
   };
 });

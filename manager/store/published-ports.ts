@@ -1,5 +1,7 @@
 import { invalid, SkeinError } from "../../base/error.ts";
+import type { Cluster } from "../../model/cluster.ts";
 import { hostnameOf, isListening } from "../../model/description.ts";
+import { encryptionOf } from "../../model/encryption.ts";
 import type { Node } from "../../model/node.ts";
 import type { Service } from "../../model/service.ts";
 import { takePortsLabel } from "../../model/service-label.ts";
@@ -22,7 +24,7 @@ export function refuseTakenPorts(view: IndexedView, spec: ServiceSpec, own: Serv
   const fresh = published.filter((port) => own === undefined || !publishes(own, port));
   const nodes = fresh.length === 0 ? [] : [...view.nodes()];
   for (const port of fresh) {
-    refuseClusterPort(port, nodes, view.cluster()?.dataPathPort);
+    refuseClusterPort(port, nodes, view.cluster());
     if (spec.Labels[takePortsLabel] !== "true") refuseListeners(port, nodes);
   }
   for (const port of published) {
@@ -43,12 +45,12 @@ function hasIngress(view: IndexedView): boolean {
 function refuseClusterPort(
   { Protocol, PublishedPort }: PortConfig,
   nodes: readonly Node[],
-  dataPathPort: number | undefined,
+  cluster: Cluster | undefined,
 ): void {
   const isOwn =
     Protocol === "tcp"
       ? nodes.some(({ manager }) => manager?.address.endsWith(`:${PublishedPort}`))
-      : Protocol === "udp" && PublishedPort === dataPathPort;
+      : Protocol === "udp" && [cluster?.dataPathPort, encryptionOf(cluster)?.port].includes(PublishedPort);
   if (isOwn) throw invalid(`port '${PublishedPort}' is the cluster's own: publish another one`);
 }
 

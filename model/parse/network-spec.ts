@@ -34,11 +34,6 @@ export function validateNetworkSpec(spec: NetworkSpec): void {
 }
 
 function validateOptions(spec: NetworkSpec): void {
-  if (Object.hasOwn(spec.Options, "encrypted") && spec.Options["encrypted"] !== "false") {
-    throw invalid(
-      "Options.encrypted: encrypted overlay networks are not supported by this version; they are never run in clear",
-    );
-  }
   const { "com.docker.network.driver.mtu": mtu = "0" } = spec.Options; // 0 is the driver's own choice.
   if (mtu !== "0" && !(/^\d{3,5}$/.test(mtu) && Number(mtu) <= mtuMax))
     throw invalid(`Options.com.docker.network.driver.mtu: "${mtu}" is not a number of bytes from 100 to ${mtuMax}`);

@@ -2,6 +2,7 @@ import { messageOf, SkeinError } from "../../base/error.ts";
 import { limits } from "../../base/limit.ts";
 import { printable } from "../../base/printable.ts";
 import type { TaskReport } from "../assignment.ts";
+import { isWireguardKey, type NodeEncryption } from "../encryption.ts";
 import { isIpv4Block, isMachineAddress } from "../ip-address.ts";
 import type { Labels } from "../meta.ts";
 import type { NodeDescription } from "../node.ts";
@@ -116,6 +117,15 @@ const subnet: Field<string> = {
   },
 };
 
+const publicKey: Field<string> = {
+  ...text,
+  read(value, path) {
+    const key = text.read(value, path) ?? "";
+    if (isWireguardKey(key)) return key;
+    throw refusal(`invalid JSON: ${path} must be 32 bytes in base64, not ${quoted(key)}`);
+  },
+};
+
 const description: Field<NodeDescription> = shape<NodeDescription>(
   {
     hostname: words,
@@ -135,6 +145,9 @@ const description: Field<NodeDescription> = shape<NodeDescription>(
     networks: list(subnet),
     pathMtu: count,
     canLock: flag,
+    encryption: kept(
+      shape<NodeEncryption>({ problem: words, publicKey, generation: count }, { defaults: { problem: "" } }),
+    ),
     tls: shape<NonNullable<NodeDescription["tls"]>>(
       { trustRoot: text, issuerSubject: text, issuerPublicKey: text },
       { defaults: { trustRoot: "", issuerSubject: "", issuerPublicKey: "" } },

@@ -54,7 +54,6 @@ describe("networks", () => {
     [{ Driver: "macvlan", Options: { encrypted: "" } }, 400, "Options.encrypted is for overlays"],
     [{ Driver: "macvlan", EnableIPv6: true }, 400, "--config-only"],
     [{ Driver: "ipvlan", ConfigFrom: { Network: "c" }, Options: { parent: "eth0" } }, 400, "come from network c"],
-    [{ Options: { encrypted: "" } }, 400, "encrypted overlay networks are not supported"],
     [{ Options: { "com.docker.network.driver.mtu": "65536" } }, 400, "is not a number of bytes from 100 to 65535"],
     [{ EnableIPv6: true }, 501, "EnableIPv6"],
     [{ EnableIPv4: false }, 400, "IPv4 cannot be disabled in a Swarm scoped network"],

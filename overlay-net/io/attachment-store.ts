@@ -13,6 +13,7 @@ export interface OverlayRecord {
   readonly kind: "overlay";
   readonly network: NetworkId;
   readonly vni: number;
+  readonly isEncrypted?: boolean;
   readonly mtu?: number;
   /** The gateway's address with its prefix length. Former versions did not store it. */
   readonly gateway?: string;
@@ -78,6 +79,12 @@ export class AttachmentStore {
 
   get endpoints(): ReadonlyMap<string, EndpointRecord> {
     return this.#endpoints;
+  }
+
+  /** Whether a container is on an encrypted network. */
+  get hasEncrypted(): boolean {
+    const networks = [...this.#endpoints.values()].map(({ network }) => this.network(network));
+    return networks.some((network) => network?.kind === "overlay" && network.isEncrypted === true);
   }
 
   network(id: string): NetworkRecord | undefined {

@@ -17,7 +17,9 @@ import { dockerFallback } from "../resolv-conf.ts";
 import { sliceGateway } from "../slice.ts";
 import type { AddressMapping } from "../uplink.ts";
 import { type VirtualService, virtualServices } from "../vip-rules.ts";
+import { meshMtu, overlayMtu, withKnownEncryption } from "../wireguard.ts";
 import { AttachmentStore, type EndpointRecord, type NetworkRecord, type OverlayRecord } from "./attachment-store.ts";
+import { Encryption } from "./encryption.ts";
 import { removeEngineNetworks } from "./engine-networks.ts";
 import { disallowForwarding } from "./forward-rules.ts";
 import { Forwarding } from "./forwarding.ts";
@@ -40,6 +42,8 @@ import { setSysctls, taskLinkSettings } from "./sysctl.ts";
 export interface DataplaneOptions {
   /** The folder for the engine's networks and endpoints, and for the mounts of network namespaces. */
   readonly stateDir: string;
+  /** The folder for WireGuard's private key, which should be in memory; one in `stateDir` if absent. */
+  readonly keyDir?: string;
   /** Where the engine looks for plugins: "/run/docker/plugins". */
   readonly pluginDir: string;
   /** The socket of the engine that Skein's networks are removed from by teardown(). */
@@ -51,6 +55,7 @@ export interface DataplaneOptions {
 
 /** The data path of this node: VXLANs, packet rules, the resolver and the Docker network driver. */
 export interface Dataplane {
+  readonly encryption: Pick<Encryption, "state" | "onState">;
   /** Starts to serve the engine as network and IPAM driver `skein`. Must be called before the engine starts any container. */
   start(): Promise<void>;
   /**
@@ -87,6 +92,7 @@ export function createDataplane(options: DataplaneOptions): Dataplane {
 }
 
 class KernelDataplane implements Dataplane {
+  readonly encryption: Encryption;
   readonly #options: DataplaneOptions;
   readonly #store: AttachmentStore;
   readonly #host = new NetworkStack();
@@ -122,11 +128,20 @@ class KernelDataplane implements Dataplane {
   constructor(options: DataplaneOptions) {
     this.#options = options;
     this.#store = new AttachmentStore(options.stateDir);
+    this.encryption = new Encryption({
+      host: this.#host,
+      folder: `${options.stateDir}/wireguard`,
+      keyDir: options.keyDir ?? `${options.stateDir}/keys`,
+      log: options.log,
+      isAttached: () => this.#store.hasEncrypted,
+    });
+    const wireguard = (): Promise<NetworkStack> => this.encryption.namespace();
     this.#overlays = new Overlays(`${options.stateDir}/netns`, {
+      wireguard,
       host: this.#host,
       listen: (namespace, meshOf) => this.#resolver.listenIn(namespace, meshOf),
     });
-    this.#mesh = new Mesh({ host: this.#host, attached: () => this.#attached() });
+    this.#mesh = new Mesh({ host: this.#host, wireguard, attached: () => this.#attached() });
     this.#sandboxes = new Sandboxes({
       log: options.log,
       servicesFor: (sandbox) => this.#servicesFor(sandbox),
@@ -162,7 +177,7 @@ class KernelDataplane implements Dataplane {
   }
 
   apply(assignments: Assignments): Promise<void> {
-    this.#assignments = assignments;
+    this.#assignments = withKnownEncryption(assignments, this.#store.self);
     return this.#reconciler.request();
   }
 
@@ -182,6 +197,7 @@ class KernelDataplane implements Dataplane {
     this.#prober.stop();
     await this.#sandboxes.stop();
     await this.#overlays.close();
+    await this.encryption.close();
     await this.#resolver.close();
     await this.#host.close();
     this.#store.close();
@@ -198,6 +214,7 @@ class KernelDataplane implements Dataplane {
     await removeEndpointLinks(this.#host);
     await this.#overlays.removeAll();
     await this.#mesh.remove((this.#desired?.self ?? this.#store.self)?.meshPool);
+    await this.encryption.remove();
     await disallowForwarding();
     await this.#host.close();
     rmSync(stateDir, { recursive: true, force: true });
@@ -236,15 +253,15 @@ class KernelDataplane implements Dataplane {
     await this.#removeLink(linkNames.container(endpointId)); // What an earlier attempt, which the engine gave up, has left.
     if (network.kind === "gateway") {
       await this.#host.change(
-        gatewayEndpointLinks({ endpointId, address: endpoint.address, mtu: inner }, network.slice),
+        gatewayEndpointLinks({ endpointId, address: endpoint.address, mtu: meshMtu(self, inner) }, network.slice),
       );
       setSysctls(taskLinkSettings(linkNames.gateway(endpointId)));
       return;
     }
-    const mtu = network.mtu ?? inner;
+    const mtu = network.mtu ?? overlayMtu(inner, network.isEncrypted);
     await this.#mesh.guard(this.#desired ?? { self, peers: [], networks: new Map() });
     const overlay = this.#overlays.get(network.network);
-    await overlay.ensure({ vni: network.vni, mtu }, self);
+    await overlay.ensure({ ...network, mtu }, self);
     await overlay.addEndpoint({ endpointId, address: endpoint.address, mtu });
   }
 
@@ -257,7 +274,8 @@ class KernelDataplane implements Dataplane {
           ? []
           : [[mesh, { mesh, address }]],
     );
-    const mtu = network.mtu ?? innerMtu(this.#underlay.mtuOf(self.dataPathAddress), self);
+    const mtu =
+      network.mtu ?? overlayMtu(innerMtu(this.#underlay.mtuOf(self.dataPathAddress), self), network.isEncrypted);
     const uplink = { vni: network.vni, mtu, gateway: this.#gatewayOf(network) };
     await this.#overlays.get(network.network).setMappings([...new Map(mappings).values()], uplink, self);
   }
@@ -306,15 +324,17 @@ class KernelDataplane implements Dataplane {
     await this.#removeUnusedOverlays(); // First, because another network may have got the same VXLAN identifier.
     await this.#mesh.guard(desired);
     const mesh = async (): Promise<void> => {
-      await this.#mesh.apply(desired, innerMtu(mtu, self));
+      await this.#mesh.apply(desired, meshMtu(self, innerMtu(mtu, self)));
       await this.#resolver.listen(sliceGateway(self.meshPool, self.slice));
     };
     await allOf([
+      this.encryption.apply(desired),
       mesh(),
       this.#applyOverlays(desired),
       this.#sandboxes.apply(this.#sandboxPaths()),
       this.#forwarding.ensure(),
     ]);
+    await this.encryption.removeIfUnused();
     this.#failed = false;
     this.#succeeded = assignments;
     if (this.#brokenAt !== undefined) this.#onCutOff(undefined);
@@ -373,6 +393,7 @@ class KernelDataplane implements Dataplane {
   async #reassert(watch: ChangeWatch): Promise<void> {
     if (this.#desired === undefined) return;
     await this.#recoverEndpoints();
+    if (this.encryption.isDue()) await this.#reconciler.request();
     const changes = await watch.changes();
     this.#forwarding.note(changes);
     const { network, rules } = changes;

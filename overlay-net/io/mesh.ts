@@ -1,4 +1,5 @@
 import { networkInterfaces } from "node:os";
+import { isMeshEncrypted } from "../../model/encryption.ts";
 import type { Desired } from "../desired.ts";
 import { deleteHostTables, hostRules, hostTables } from "../host-rules.ts";
 import { linkNames } from "../link-name.ts";
@@ -14,6 +15,8 @@ import { forgetFlows } from "./udp-flows.ts";
 
 export interface MeshOptions {
   readonly host: NetworkStack;
+  /** Returns WireGuard's namespace. */
+  readonly wireguard: () => Promise<NetworkStack>;
   /** Returns the current value that is described at Tunnels. */
   readonly attached: () => Tunnels["attached"];
 }
@@ -83,12 +86,24 @@ export class Mesh {
     if (this.#links === wanted) return;
     this.#links = undefined;
     const { host } = this.#options;
-    await host.change(meshSetup(desired, mtu, await this.#observe()));
+    await this.#setUp(desired, mtu);
     enableForwarding();
     setSysctls(settings);
     await host.change(peerChange(observedTable(await host.peers(), meshLinks), meshPeers(desired), meshLinks));
     this.#links = wanted;
     this.#applied = { desired, mtu };
+  }
+
+  async #setUp(desired: Desired, mtu: number): Promise<void> {
+    const { host, wireguard } = this.#options;
+    const changes = meshSetup(desired, mtu, await this.#observe());
+    const vxlan = changes.find((change) => change.do === "addVxlan");
+    if (vxlan !== undefined) this.#rules = undefined; // The egress chain ends with its interface.
+    if (vxlan === undefined || !isMeshEncrypted(desired.self)) return await host.change(changes);
+    const at = changes.indexOf(vxlan);
+    await host.change(changes.slice(0, at));
+    await (await wireguard()).change([{ ...vxlan, namespace: "/proc/self/ns/net" }]);
+    await host.change(changes.slice(at + 1));
   }
 
   async #applyRules(desired: Desired): Promise<void> {

@@ -2,6 +2,7 @@ import { SkeinError } from "../../base/error.ts";
 import { asId } from "../../base/id.ts";
 import { defaultRouteOption } from "../../model/attachment-label.ts";
 import type { EngineNetwork } from "../../model/dataplane.ts";
+import { asksEncryption } from "../../model/encryption.ts";
 import { isIpv4 } from "../../model/ip-address.ts";
 import { endpointOption, mtuOption, networkOption } from "../container-networking.ts";
 import { bareAddress, macOf, parseInterface } from "../ipv4.ts";
@@ -97,6 +98,7 @@ export function networkRecord({ options, subnet, gateway }: Announced): NetworkR
     kind: "overlay",
     network: asId(network),
     vni,
+    ...(asksEncryption(options) && { isEncrypted: true }),
     ...(isMtu(mtu) && { mtu }),
     ...(hop !== "" && { gateway: hop }),
   };

@@ -12,10 +12,14 @@ import { Uplink, type UplinkOptions } from "./uplink.ts";
 export interface OverlayShape {
   readonly vni: number;
   readonly mtu: number;
+  readonly isEncrypted?: boolean;
 }
 
 /** What all overlays of a node share. */
-export type OverlayContext = Pick<UplinkOptions, "host" | "listen">;
+export interface OverlayContext extends Pick<UplinkOptions, "host" | "listen"> {
+  /** Returns WireGuard's namespace. */
+  readonly wireguard: () => Promise<NetworkStack>;
+}
 
 /** One overlay network on this node: a network namespace with a bridge and a VXLAN. Each local task has a port on the bridge. */
 export class Overlay {
@@ -117,7 +121,8 @@ export class Overlay {
     const stack = this.#open();
     const setup = overlaySetup(shape, self, { namespace, links: await stack.links() });
     await stack.change(setup.before);
-    await this.#outside.host.change(setup.host);
+    const underlay = shape.isEncrypted === true ? await this.#outside.wireguard() : this.#outside.host;
+    await underlay.change(setup.host);
     await stack.change(setup.after);
     this.#shape = wanted;
   }

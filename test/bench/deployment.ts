@@ -40,8 +40,8 @@ export class Deployment {
   }
 
   /** Creates the overlay network that later services are on. */
-  async createNetwork(): Promise<void> {
-    const made = await this.#rest.must("POST", "/networks/create", { Name: this.#name, Driver: "overlay" });
+  async createNetwork(Options: Readonly<Record<string, string>> = {}): Promise<void> {
+    const made = await this.#rest.must("POST", "/networks/create", { Name: this.#name, Driver: "overlay", Options });
     this.#network = (made as { Id: string }).Id;
   }
 

@@ -1,5 +1,6 @@
 import { messageOf } from "../../base/error.ts";
 import { demoImages } from "../../deploy/images/build.ts";
+import { requirements } from "../../deploy/setup/requirements.ts";
 import { setUp } from "../../deploy/setup/setup.ts";
 import { run } from "../../deploy/tools/command.ts";
 import { printedSteps } from "../../deploy/tools/steps.ts";
@@ -12,6 +13,7 @@ import { leaderLoss, workerLoss } from "./loss.ts";
 import { programs } from "./programs.ts";
 import { readsPerSecond } from "./reads.ts";
 import { timeToRunning } from "./running.ts";
+import { throughput } from "./throughput.ts";
 
 /*
  * `npm run bench`: the figures of docs/BENCHMARKS.md, measured in one run on a lab of three managers and two workers.
@@ -43,13 +45,13 @@ const own: Measures = [
   ["worker loss", workerLoss],
   ["programs", programs],
 ];
-const besides = besideSwarm(rounds);
+const besides: Measures = [...besideSwarm(rounds), ["swarm: throughput", throughput(rounds)]];
 if (!Number.isInteger(rounds) || rounds < 1) refuse("rounds: a whole number from 1, as in rounds=3");
 for (const word of wanted) {
   const names = [...own, ...besides].map(([name]) => name);
   if (!names.some((name) => name.includes(word))) refuse(`no measure has "${word}" in its name: ${names.join("; ")}`);
 }
-await setUp(steps);
+await setUp(steps, [requirements.wg, requirements.wireguard]);
 const images = await steps.step("demo images", demoImages);
 // What is measured is the program that machines install, not its sources.
 await steps.step("build", () => run(["sh", `${root}/deploy/run`, "build"]));

@@ -77,6 +77,8 @@ export class Session {
   readonly #spare = new Map<string, grpc.Client>();
   #current: Attempt | undefined;
   #described: { readonly description: NodeDescription; readonly at: number } | undefined;
+  /** The description that the leader has, as JSON. */
+  #said = "";
   /** The flushes that are scheduled. */
   readonly #flushes = new Set<Flush>();
   /** The `spreadMs` of the session that was lost. */
@@ -136,6 +138,13 @@ export class Session {
     this.#unable = undefined;
     this.#hangUp([...this.#attempts.values()], "this node can work again");
     this.#wake();
+  }
+
+  /** Changes a part of the node's description that cannot wait for the next one. */
+  amend(part: Partial<NodeDescription>): void {
+    if (this.#described === undefined) return;
+    this.#described = { ...this.#described, description: { ...this.#described.description, ...part } };
+    this.#sendDescription();
   }
 
   /** Sends the report to the leader, now or with the next session. */
@@ -258,7 +267,7 @@ export class Session {
     log("info", "session with the leader", { manager: address });
     this.#outbox.restart(currentReports());
     this.#flush("all");
-    void this.#keepDescribed(attempt, description, over.signal);
+    void this.#keepDescribed(description, over.signal);
     this.#wake();
   }
 
@@ -294,26 +303,33 @@ export class Session {
   }
 
   /** Tells the leader when the node's description changes: an engine was upgraded, a label added. */
-  async #keepDescribed(attempt: Attempt, before: NodeDescription, signal: AbortSignal): Promise<void> {
-    for (let said = JSON.stringify(before); !signal.aborted; ) {
+  async #keepDescribed(before: NodeDescription, signal: AbortSignal): Promise<void> {
+    this.#said = JSON.stringify(before);
+    while (!signal.aborted) {
+      this.#sendDescription();
       const age = performance.now() - (this.#described?.at ?? 0);
       await wait(Math.max(0, describeMs - age), signal).catch(() => undefined); // Rejects when the session ends.
       if (signal.aborted) return;
-      const description = (await this.#describe()) ?? before;
-      const text = JSON.stringify(description);
-      if (text !== said) attempt.stream.describe(description);
-      said = text;
+      await this.#describe();
     }
+  }
+
+  #sendDescription(): void {
+    if (this.#current === undefined || this.#described === undefined) return;
+    const text = JSON.stringify(this.#described.description);
+    if (text !== this.#said) this.#current.stream.describe(this.#described.description);
+    this.#said = text;
   }
 
   /**
    * Describes the node. While the engine does not answer, the last description counts; undefined if there is none yet.
    */
   async #describe(): Promise<NodeDescription | undefined> {
-    let description = this.#described?.description;
+    let description: NodeDescription | undefined;
     try {
       description = await this.#options.describe();
     } catch (error) {
+      description = this.#described?.description;
       this.#options.log("debug", "the node cannot be described now", { reason: messageOf(error) });
     }
     // The time is updated after a failure, too, so that the next try waits as long.

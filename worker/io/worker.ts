@@ -175,6 +175,7 @@ class Running implements Worker {
       tunnels: new TunnelDesk(options.engineSocket, signal),
     });
     this.#fitness = new Fitness(this.#session);
+    dataplane.onEncryption?.((encryption) => this.#session.amend({ encryption }));
     dataplane.onCutOff?.((reason) => {
       if (reason === undefined) this.#fitness.found("network");
       else this.#fitness.lost("network", reason);

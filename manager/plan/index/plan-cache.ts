@@ -1,5 +1,6 @@
 import type { Instant } from "../../../base/clock.ts";
 import { asId } from "../../../base/id.ts";
+import { isMeshEncrypted } from "../../../model/encryption.ts";
 import type { Draft, Write } from "../../store/draft.ts";
 import type { IndexedView } from "../../store/reads.ts";
 import { Mistakes } from "../fault/mistakes.ts";
@@ -101,6 +102,9 @@ function follow(clusterIndex: ClusterIndex, write: Write): void {
       return;
     case "service":
       clusterIndex.changeService(write.before, write.after);
+      return;
+    case "cluster":
+      if (isMeshEncrypted(write.before) !== isMeshEncrypted(write.after)) clusterIndex.queue.wake("all");
       return;
     default:
       return;

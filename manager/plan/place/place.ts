@@ -1,5 +1,6 @@
 import { present } from "../../../base/assert.ts";
 import type { ServiceId } from "../../../base/id.ts";
+import { networkNeedsOf } from "../../../model/network-needs.ts";
 import type { GenericResource, PortConfig } from "../../../model/service-spec.ts";
 import type { Task } from "../../../model/task.ts";
 import { allocatePort } from "../../../overlay-net/published-port.ts";
@@ -218,7 +219,9 @@ class Placer {
   }
 
   /** What all tasks of the group ask of a node. */
-  #like(first: Task): Group {
+  #like(task: Task): Group {
+    const networkNeeds = networkNeedsOf(task.spec, this.#draft);
+    const first = networkNeeds.length > 0 ? { ...task, networkNeeds } : task;
     if (!this.#turn.clusterIndex.affinities.concern(first)) return first;
     const service = present(this.#draft.service(first.serviceId), "a waiting task's service");
     const neighbours = neighboursOf(service, this.#turn.clusterIndex.around(this.#draft));

@@ -1,4 +1,5 @@
 import { type Instant, never } from "../../../base/clock.ts";
+import { isOnEncryptedNetwork, whyCannotEncrypt } from "../../../model/encryption.ts";
 import { isDrainedAtOnce, type Node } from "../../../model/node.ts";
 import type { Service } from "../../../model/service.ts";
 import { isAssigned, isTerminal, type Task } from "../../../model/task.ts";
@@ -59,11 +60,18 @@ function lossOf(task: Task, node: Node | undefined, slot: Slot, { service, view,
   if (task.spec.RestartPolicy?.Condition !== "none" && isBarred(task, view)) return "down";
   if (node.spec.Availability === "drain") return isDrainedAtOnce(node) ? "evicted" : "drained";
   if (task.crowded === true) return "crowded";
+  if (lacksEncryption(task, node, view)) return "unfit";
   const constraints = constraintsOf(task.spec);
   if (constraints.length === 0 || node.spec.Availability === "pause") return undefined;
   if (meets(constraints, node)) return undefined;
   // If an update took away nothing but the constraint, the task was not replaced, and may stay where it is.
   return task.specVersion === service.specVersion || isOutdated(task, service, view) ? "unfit" : undefined;
+}
+
+/** Whether the task reaches nobody on one of its networks, because its node cannot encrypt any more. */
+function lacksEncryption(task: Task, node: Node, view: View): boolean {
+  if (whyCannotEncrypt(node) === undefined || !isAssigned(task)) return false;
+  return node.status.state === "ready" && isOnEncryptedNetwork(task.spec, view);
 }
 
 /** Whether the task has to leave its node, but can go on running there until another runs in its place. */

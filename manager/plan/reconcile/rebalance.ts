@@ -2,6 +2,7 @@ import { type Instant, nanosPerMs, never } from "../../../base/clock.ts";
 import { least } from "../../../base/extremes.ts";
 import type { ServiceId, TaskId } from "../../../base/id.ts";
 import { times } from "../../../base/limit.ts";
+import { networkNeedsOf } from "../../../model/network-needs.ts";
 import { type Move, type RebalanceStatus, reasonAgainstMoving } from "../../../model/rebalance.ts";
 import type { Service } from "../../../model/service.ts";
 import { settingsOf } from "../../../model/service-settings.ts";
@@ -148,7 +149,12 @@ function isUneven(service: Service, scene: Scene): boolean {
 }
 
 function groupOf(service: Service, { view, clusterIndex }: Scene): Group {
-  const group = { spec: taskSpecOf(service), specVersion: service.specVersion, ports: service.endpoint.ports };
+  const group = {
+    spec: taskSpecOf(service),
+    specVersion: service.specVersion,
+    ports: service.endpoint.ports,
+    networkNeeds: networkNeedsOf(taskSpecOf(service), view),
+  };
   const neighbours = neighboursOf(service, clusterIndex.around(view));
   return neighbours === undefined ? group : { ...group, neighbours };
 }

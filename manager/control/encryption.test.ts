@@ -1,0 +1,179 @@
+import { expect, test } from "vitest";
+import { present } from "../../base/assert.ts";
+import { asId } from "../../base/id.ts";
+import { type NodeEncryption, vniOf } from "../../model/encryption.ts";
+import type { Labels } from "../../model/meta.ts";
+import type { Network } from "../../model/network.ts";
+import { parseDescription } from "../../model/parse/node-message.ts";
+import { isWanted } from "../../model/task.ts";
+import { word } from "../../overlay-net/script.ts";
+import { Assigner } from "../assign/assigner.ts";
+import { networkSpec, serviceSpec } from "../plan/scenario/spec.ts";
+import { joining, World } from "../plan/scenario/world.ts";
+
+const able = { problem: "" };
+const unable = { problem: "install it" };
+const keyOf = (byte: number): string => Buffer.alloc(32, byte).toString("base64");
+
+class Swarm extends World {
+  /** Without `encryption`, the node has a former version. */
+  node(name: string, encryption?: NodeEncryption, address = "192.168.1.1"): this {
+    const join = joining(name, name.startsWith("m") ? "manager" : "worker", ["192.168.0.0/16"]);
+    const description = { ...present(join.description, "a description"), ...(encryption && { encryption }) };
+    if (this.state.node(join.nodeId) === undefined) this.must({ ...join, description });
+    this.observe({ kind: "nodeStatus", nodeId: join.nodeId, state: "ready", message: "", address, description });
+    return this;
+  }
+
+  network(name: string, Options: Labels = { encrypted: "" }, Ingress = false): Network {
+    this.must({ kind: "createNetwork", spec: { ...networkSpec(name, []), Options, Ingress } });
+    return present(this.state.find("network", "name", name)[0], "the network");
+  }
+
+  set(Labels: Labels): this {
+    const { spec, meta } = present(this.state.cluster(), "the cluster");
+    this.must({ kind: "updateCluster", version: meta.version, spec: { ...spec, Labels } });
+    return this;
+  }
+
+  service(...words: string[]): this {
+    this.must({ kind: "createService", spec: serviceSpec("web", words) });
+    return this;
+  }
+
+  publishUdp(PublishedPort: number): this {
+    const Ports = [{ Protocol: "udp", TargetPort: 53, PublishedPort, PublishMode: "ingress" }] as const;
+    this.must({ kind: "createService", spec: { ...serviceSpec("dns", []), EndpointSpec: { Mode: "vip", Ports } } });
+    return this;
+  }
+
+  get placed(): unknown[] {
+    return [...new Set([...this.state.tasks()].filter(isWanted).map((task) => task.nodeId ?? task.status.error))];
+  }
+
+  get encryption() {
+    return this.state.cluster()?.encryption;
+  }
+}
+
+const swarm = (): Swarm => new Swarm().node("m1", able);
+
+test("nodes encrypt from the first encrypted network to the last", () => {
+  const world = swarm();
+  world.network("plain", { encrypted: "false" });
+  expect(world.encryption).toBeUndefined();
+  const { id } = world.network("secret");
+  expect(world.encryption).toMatchObject({ covers: "networks", port: 4790 });
+  world.must({ kind: "removeNetwork", id });
+  expect(world.encryption?.covers).toBe("nothing");
+});
+
+test("an encrypted network has an identifier of its own, stored in a form that former versions refuse", () => {
+  const world = swarm();
+  const [secret, plain] = [world.network("secret"), world.network("plain", {})];
+  expect([vniOf(secret), vniOf(plain)]).toEqual([4097, 4098]);
+  expect(() => word.vni(secret.vni)).toThrow("is not a VXLAN identifier");
+});
+
+test("an encrypted ingress network encrypts the mesh, and no other network", () => {
+  const world = swarm();
+  world.must({ kind: "removeNetwork", id: present(world.state.find("network", "name", "ingress")[0], "ingress").id });
+  world.network("ingress", { encrypted: "" }, true);
+  expect([world.encryption?.covers, world.network("plain", {}).spec.Options]).toEqual(["mesh", {}]);
+});
+
+test("an encrypted swarm encrypts new networks, also after an update without labels", () => {
+  const world = swarm().set({ "skein.encrypt": "true" }).set({});
+  expect(world.network("new", {}).spec.Options).toEqual({ encrypted: "" });
+  expect(() => world.network("plain", { encrypted: "false" })).toThrow("this swarm encrypts all new networks");
+  expect(world.set({ "skein.encrypt": "false" }).encryption?.covers).toBe("networks");
+});
+
+test("a new generation of keys has a new secret, and nothing else changes it", () => {
+  const world = swarm().set({ "skein.encrypt": "true" });
+  const secret = world.encryption?.secret;
+  expect(world.set({ "skein.encryption-port": "5000" }).encryption).toMatchObject({ secret, port: 5000 });
+  expect(world.set({ "skein.encryption-generation": "1" }).encryption?.secret).not.toBe(secret);
+});
+
+test.each([
+  ["skein.encrypt", "yes"],
+  ["skein.encryption-port", "4789"],
+  ["skein.encryption-port", "65536"],
+  ["skein.encryption-generation", "-1"],
+])("%s=%s is refused", (name, value) => {
+  const world = swarm();
+  expect(() => world.set({ [name]: value })).toThrow(`Labels.${name}: "${value}" is n`);
+  expect(world.state.cluster()?.spec.Labels).toEqual({});
+});
+
+test("WireGuard's port and a published one exclude each other", () => {
+  expect(() => swarm().publishUdp(4790).network("secret")).toThrow("--encryption-port");
+  expect(() => swarm().set({ "skein.encrypt": "true" }).publishUdp(4790)).toThrow("the cluster's own");
+});
+
+test("encrypted networks and managers of a former version exclude each other", () => {
+  const refusal = /node [mw]2 cannot: .* upgrade it/;
+  expect(() => swarm().node("m2").network("secret")).toThrow(refusal);
+  const world = swarm().node("w2");
+  world.network("secret");
+  expect(() => world.node("m2")).toThrow(refusal);
+  const { id, meta, spec } = present(world.state.node(asId("w2")), "w2");
+  const promotion = { kind: "updateNode", id, version: meta.version, spec: { ...spec, Role: "manager" } } as const;
+  expect(() => world.must(promotion)).toThrow(refusal);
+});
+
+test.each([unable, undefined])("an encrypted mesh and a node that says %o exclude each other", (said) => {
+  expect(() => swarm().node("w1", said).set({ "skein.encrypt": "true" })).toThrow("node w1 cannot");
+  expect(() => swarm().set({ "skein.encrypt": "true" }).node("w1", said)).toThrow("node w1 cannot");
+});
+
+test("tasks wait for a node that can encrypt, and leave one that no longer can", () => {
+  const world = swarm().node("m1", unable).node("w1");
+  world.network("secret");
+  world.service("replicas=3", "network=secret");
+  expect(world.placed).toEqual(["no suitable node (network features not available on 2 nodes)"]);
+  expect(world.node("w1", able).placed).toEqual(["w1"]);
+  expect(world.node("m1", able).node("w1").placed).toEqual(["m1"]);
+});
+
+test("with an encrypted mesh every task needs such a node, until that ends", () => {
+  const world = swarm().set({ "skein.encrypt": "true" }).node("m1", unable).service("replicas=1");
+  expect(world.placed).toEqual([expect.stringContaining("no suitable node")]);
+  expect(world.set({ "skein.encrypt": "false" }).placed).toEqual(["m1"]);
+});
+
+function follow(world: Swarm) {
+  const assigner = new Assigner(() => world.state);
+  const urgent: boolean[] = [];
+  world.onApplied = (changes) => urgent.push(!assigner.committed(changes).canWait);
+  const told = (node: string, key: string) =>
+    assigner.wantedOf(asId(node))?.shared.flatMap((part) => part.get(key)?.item ?? [])[0];
+  return { told, urgent };
+}
+
+test("managers hand out a new key at once, with the address that they see a translated node at", () => {
+  const world = swarm().node("w1", { ...able, publicKey: keyOf(1) }, "192.168.7.7");
+  const { told, urgent } = follow(world);
+  expect(told("m1", "peer/w1")).toHaveProperty("wireguard", { publicKey: keyOf(1), generation: 0 });
+  const next = { publicKey: keyOf(2), generation: 1 };
+  world.node("w1", { ...able, ...next }, "203.0.113.9");
+  expect(told("m1", "peer/w1")).toHaveProperty("wireguard", { ...next, translatedTo: "203.0.113.9" });
+  expect(urgent).toEqual([true]);
+  world.observe({ kind: "nodeStatus", nodeId: asId("w1"), state: "down", message: "" });
+  expect(told("m1", "peer/w1")).not.toHaveProperty("wireguard.generation");
+});
+
+test("a node that goes back to a former version gets no ports of an encrypted mesh", () => {
+  const world = swarm().node("w1", able).set({ "skein.encrypt": "true" }).service("port=8080:80");
+  const { told } = follow(world);
+  expect(told("w1", "port/tcp/8080")).toBeDefined();
+  world.node("w1");
+  expect(told("w1", "port/tcp/8080")).toBeUndefined();
+});
+
+test("what a node says of its key is checked", () => {
+  const parsed = (encryption?: unknown) => parseDescription(Buffer.from(JSON.stringify({ encryption }))).encryption;
+  expect([parsed(), parsed(able)]).toEqual([undefined, able]);
+  expect(() => parsed({ publicKey: `${keyOf(1)}\n[Peer]` })).toThrow("32 bytes in base64");
+});

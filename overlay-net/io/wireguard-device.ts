@@ -1,0 +1,124 @@
+import { createSocket } from "node:dgram";
+import { once } from "node:events";
+import { rmSync, writeFileSync } from "node:fs";
+import { newsGroups } from "../netlink/host-news.ts";
+import { wireguardLink as link, tunnelAddress } from "../wireguard.ts";
+import { configChange, parseDump, type WireguardConfig } from "../wireguard-config.ts";
+import { run } from "./command.ts";
+import { closeSocket, inside, netlinkSocket, receive, subscribe } from "./kernel/foreign.ts";
+import { NetworkStack } from "./kernel/network-stack.ts";
+import { ensureNamespace, isNamespace, removeNamespace } from "./namespace.ts";
+import { addWireguardLink } from "./wireguard-programs.ts";
+
+export interface DeviceOptions {
+  readonly host: NetworkStack;
+  /** Where the namespace is mounted. */
+  readonly folder: string;
+  /** The folder for files with keys. */
+  readonly keyDir: string;
+}
+
+/** The VXLANs limit the size of packets. So the device needs no change when the MTU between the nodes changes. */
+const deviceMtu = 65_000;
+const newsBytes = 4_096;
+
+/** WireGuard's device and its network namespace. One call at a time. */
+export class WireguardDevice {
+  readonly #options: DeviceOptions;
+  readonly #path: string;
+  #open: { readonly stack: NetworkStack; readonly news: number; readonly buffer: Uint8Array } | undefined;
+  #configured: WireguardConfig | undefined;
+
+  constructor(options: DeviceOptions) {
+    this.#options = options;
+    this.#path = `${options.folder}/tunnel`;
+  }
+
+  /** The connection to the namespace, which is created if it is missing. */
+  async namespace(): Promise<NetworkStack> {
+    if (!isNamespace(this.#path)) await this.close();
+    if (this.#open === undefined) {
+      await ensureNamespace(this.#options.folder, "tunnel");
+      const news = inside(this.#path, () => netlinkSocket(0));
+      subscribe(news, newsGroups);
+      this.#open = { stack: new NetworkStack(this.#path), news, buffer: new Uint8Array(newsBytes) };
+    }
+    return this.#open.stack;
+  }
+
+  /** Whether links, addresses or routes of the namespace have changed since the last question. */
+  hasChanged(): boolean {
+    let found = false;
+    while (this.#open !== undefined && receive(this.#open.news, this.#open.buffer) !== undefined) found = true;
+    return found;
+  }
+
+  /** Creates or repairs the device, and gives it these settings. */
+  async ensure(wanted: WireguardConfig, slice: number): Promise<void> {
+    const stack = await this.namespace();
+    if (!(await stack.links()).some(({ name }) => name === link)) await this.#create();
+    await this.#configure(wanted);
+    // The kernel keeps this route exactly while the device is up and has its address.
+    if ((await stack.routes()).some(({ to }) => to === `${tunnelAddress(0)}/16`)) return;
+    await stack.change([
+      { do: "addAddress", link, address: `${tunnelAddress(slice)}/16` },
+      { do: "up", link },
+    ]);
+  }
+
+  async remove(): Promise<void> {
+    // The device goes first, because wireguard-go keeps the namespace alive.
+    if (isNamespace(this.#path)) await (await this.namespace()).forgo([{ do: "deleteLink", link }]);
+    await this.close();
+    await removeNamespace(this.#path);
+  }
+
+  /** Ends this process's part. The device stays. */
+  async close(): Promise<void> {
+    const open = this.#open;
+    this.#open = undefined;
+    if (open === undefined) return;
+    closeSocket(open.news);
+    await open.stack.close();
+  }
+
+  /** A device keeps its UDP socket in the namespace that it was created in. */
+  async #create(): Promise<void> {
+    const { host } = this.#options;
+    // An earlier process may have ended between the two steps.
+    if (!(await host.links()).some(({ name }) => name === link)) await addWireguardLink(link);
+    await this.#wg(undefined, "show", link, "listen-port"); // Waits for wireguard-go, which looks for its device on the host as it starts.
+    await run(["ip", "link", "set", link, "netns", this.#path, "mtu", `${deviceMtu}`]);
+  }
+
+  async #configure(wanted: WireguardConfig): Promise<void> {
+    const observed = parseDump(await this.#wg(this.#path, "show", link, "dump"));
+    if (observed.port !== wanted.port) await requireFreePort(wanted.port);
+    const { text, gone } = configChange(observed, wanted, this.#configured);
+    if (text !== "") {
+      // By a file, because every user can read a program's arguments.
+      const file = `${this.#options.keyDir}/change.conf`;
+      writeFileSync(file, text, { mode: 0o600 });
+      await this.#wg(this.#path, "addconf", link, file).finally(() => rmSync(file, { force: true }));
+    }
+    if (gone.length > 0) await this.#wg(this.#path, "set", link, ...gone.flatMap((key) => ["peer", key, "remove"]));
+    this.#configured = wanted;
+  }
+
+  #wg(namespace: string | undefined, ...words: readonly string[]): Promise<string> {
+    return inside(namespace, () => run(["timeout", "20", "wg", ...words])); // It would wait for ever for a wireguard-go that hangs.
+  }
+}
+
+/** wireguard-go says nothing if it cannot have its port. */
+async function requireFreePort(port: number): Promise<void> {
+  const socket = createSocket("udp4").bind(port);
+  try {
+    await once(socket, "listening");
+  } catch (cause) {
+    const remedy = "free it, or choose another one with skein swarm update --encryption-port";
+    throw new Error(`another program has UDP port ${port}: ${remedy}`, { cause });
+  } finally {
+    socket.close();
+  }
+}

@@ -1,0 +1,21 @@
+import { mkdtempSync, rmSync, statSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { afterAll, expect, test } from "vitest";
+import { createKeyPair, presharedKeys, readKeyPair } from "./wireguard-key.ts";
+
+const folder = mkdtempSync(`${tmpdir()}/skein-key-`);
+afterAll(() => rmSync(folder, { recursive: true }));
+
+test("the next process finds the key, and no other user does", () => {
+  const pair = createKeyPair(folder, 3);
+  expect([readKeyPair(folder), statSync(`${folder}/key.json`).mode & 0o777]).toEqual([pair, 0o600]);
+});
+
+test("a preshared key is the same at both ends, and depends on the pair and on the swarm's secret", () => {
+  const [left, right, third] = [createKeyPair(folder, 0), createKeyPair(folder, 0), createKeyPair(folder, 0)];
+  const key = presharedKeys(left, "secret")(right.publicKey);
+  expect(presharedKeys(right, "secret")(left.publicKey)).toBe(key);
+  expect(presharedKeys(third, "secret")(left.publicKey)).not.toBe(key);
+  expect(presharedKeys(right, "another")(left.publicKey)).not.toBe(key);
+  expect(presharedKeys(left, "secret")(Buffer.alloc(32).toString("base64"))).toBeUndefined();
+});

@@ -1,0 +1,106 @@
+import type { PeerItem } from "../model/assignment.ts";
+import { tunnelAddress } from "./wireguard.ts";
+
+/** The settings of a WireGuard device. */
+export interface WireguardConfig {
+  readonly privateKey: string;
+  readonly port: number;
+  readonly peers: readonly WireguardPeer[];
+}
+
+export interface WireguardPeer {
+  readonly publicKey: string;
+  readonly presharedKey: string;
+  /** Address and port. */
+  readonly endpoint: string;
+  readonly allowedIps: string;
+  /** Set by the device if the peer has answered at this endpoint. */
+  readonly hasAnswered?: boolean;
+}
+
+/** Shorter than the 30 seconds after which many routers forget a translation. */
+const keepaliveSeconds = 25;
+
+interface OwnEnd {
+  readonly port: number;
+  readonly translatedTo: string | undefined;
+  /** Undefined for a key that cannot be used. */
+  presharedKeyWith(publicKey: string): string | undefined;
+}
+
+/** The nodes that have a key, as WireGuard's peers. */
+export function wireguardPeers(nodes: readonly PeerItem[], own: OwnEnd): readonly WireguardPeer[] {
+  // A node that claims another one's key must not take that one's address away.
+  const byKey = Map.groupBy(nodes, (node) => node.wireguard?.publicKey);
+  return [...byKey].flatMap(([publicKey, holders]) => {
+    const [node] = holders;
+    if (publicKey === undefined || node === undefined) return [];
+    const presharedKey = own.presharedKeyWith(publicKey);
+    const allowedIps = holders.map(({ slice }) => `${tunnelAddress(slice)}/32`).join(",");
+    return presharedKey === undefined ? [] : [{ publicKey, presharedKey, endpoint: endpointOf(node, own), allowedIps }];
+  });
+}
+
+/** Where a node is tried until its own packets tell better. Nodes behind the same router reach each other directly. */
+function endpointOf({ wireguard, dataPathAddress }: PeerItem, own: OwnEnd): string {
+  const outside = wireguard?.translatedTo;
+  const address = outside === undefined || outside === own.translatedTo ? dataPathAddress : outside;
+  return `${address.includes(":") ? `[${address}]` : address}:${own.port}`;
+}
+
+/** Reads the output of `wg show DEVICE dump`. */
+export function parseDump(dump: string): WireguardConfig {
+  const [[privateKey = "", , port] = [], ...rows] = dump
+    .split("\n")
+    .flatMap((line) => (line ? [line.split("\t")] : []));
+  const peers = rows.map(([publicKey = "", presharedKey = "", endpoint = "", allowedIps = "", handshakeAt]) => {
+    return { publicKey, presharedKey, endpoint, allowedIps, hasAnswered: handshakeAt !== "0" };
+  });
+  return { privateKey, port: Number(port), peers };
+}
+
+export interface ConfigChange {
+  /** For `wg addconf`; empty if there is nothing to set. */
+  readonly text: string;
+  /** The public keys of the peers to remove afterwards. */
+  readonly gone: readonly string[];
+}
+
+/**
+ * Names only what differs, so that sessions go on. An endpoint that the device has learned stays, also when the peer gets a new key, unless
+ * the wanted one is not the same as `before`.
+ */
+export function configChange(observed: WireguardConfig, wanted: WireguardConfig, before = wanted): ConfigChange {
+  const [current, former] = [byAddress(observed), byAddress(before)];
+  const own = [
+    ...(observed.privateKey === wanted.privateKey ? [] : [`PrivateKey = ${wanted.privateKey}`]),
+    ...(observed.port === wanted.port ? [] : [`ListenPort = ${wanted.port}`]),
+  ];
+  const peers = wanted.peers.flatMap((peer) => {
+    const found = current.get(peer.allowedIps);
+    const isLearned = found?.hasAnswered === true && former.get(peer.allowedIps)?.endpoint === peer.endpoint;
+    return peerSection(isLearned ? { ...peer, endpoint: found.endpoint } : peer, found);
+  });
+  const kept = new Set(wanted.peers.map(({ publicKey }) => publicKey));
+  return {
+    text: [...(own.length === 0 ? [] : ["[Interface]", ...own]), ...peers].join("\n"),
+    gone: observed.peers.map(({ publicKey }) => publicKey).filter((key) => !kept.has(key)),
+  };
+}
+
+function peerSection(peer: WireguardPeer, found: WireguardPeer | undefined): readonly string[] {
+  const isSame = (["publicKey", "presharedKey", "endpoint"] as const).every((name) => found?.[name] === peer[name]);
+  if (isSame) return [];
+  return [
+    "[Peer]",
+    `PublicKey = ${peer.publicKey}`,
+    `PresharedKey = ${peer.presharedKey}`,
+    `Endpoint = ${peer.endpoint}`,
+    `AllowedIPs = ${peer.allowedIps}`,
+    `PersistentKeepalive = ${keepaliveSeconds}`,
+  ];
+}
+
+function byAddress({ peers }: WireguardConfig): ReadonlyMap<string, WireguardPeer> {
+  return new Map(peers.map((peer) => [peer.allowedIps, peer]));
+}

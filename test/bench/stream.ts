@@ -1,0 +1,56 @@
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { connect, createServer } from "node:net";
+
+/*
+ * One TCP stream. Without arguments this is the sender, which serves one connection as fast as it can. With an address and seconds it is
+ * the receiver, which prints a StreamReport.
+ */
+
+export interface StreamReport {
+  readonly bytes: number;
+  readonly seconds: number;
+  /** Of the whole machine, because the kernel does most of the work outside of any process. */
+  readonly processorSeconds: number;
+}
+
+const port = 5_201;
+const buffer = Buffer.alloc(1 << 20);
+const [host, duration] = process.argv.slice(2);
+if (host === undefined) send();
+else await receive(host, Number(duration));
+
+function send(): void {
+  const server = createServer((socket) => {
+    server.close();
+    const write = (error?: Error | null): void => void (error ?? socket.write(buffer, write));
+    socket.on("error", () => {}); // The receiver hangs up when its time is over.
+    write();
+  });
+  server.listen(port, "0.0.0.0", () => console.log("listening"));
+}
+
+async function receive(host: string, seconds: number): Promise<void> {
+  let bytes = 0;
+  const callback = (count: number): boolean => {
+    bytes += count;
+    return true;
+  };
+  const socket = connect({ host, port, onread: { buffer, callback } });
+  await once(socket, "connect");
+  const [began, busy] = [performance.now(), busySeconds()];
+  setTimeout(() => {
+    const report: StreamReport = {
+      bytes,
+      seconds: (performance.now() - began) / 1_000,
+      processorSeconds: busySeconds() - busy,
+    };
+    console.log(JSON.stringify(report));
+    socket.resetAndDestroy();
+  }, seconds * 1_000);
+}
+
+function busySeconds(): number {
+  const [, user, nice, system, , , interrupts, soft] = readFileSync("/proc/stat", "utf8").split(/\s+/, 8);
+  return [user, nice, system, interrupts, soft].reduce((sum, ticks) => sum + Number(ticks), 0) / 100;
+}

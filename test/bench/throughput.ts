@@ -1,0 +1,114 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync } from "node:fs";
+import { run } from "../../deploy/tools/command.ts";
+import { type Cluster, skeinCluster, swarmCluster } from "./cluster.ts";
+import { Deployment } from "./deployment.ts";
+import { quantile, Rest } from "./rest.ts";
+import type { Measure, Row } from "./run.ts";
+import type { StreamReport } from "./stream.ts";
+
+const streamSeconds = 5;
+const stream = [process.execPath, `${import.meta.dirname}/stream.ts`];
+
+/** One end of a stream: its address, and the words that run a program there. */
+interface End {
+  readonly address: string;
+  readonly enter: readonly string[];
+}
+
+/** TCP from w1 to w2 over each kind of overlay in turns, beside a VXLAN between the bare hosts. */
+export function throughput(rounds: number): Measure {
+  return async (say) => {
+    const [bare, plain, encrypted, swarm]: [StreamReport[], StreamReport[], StreamReport[], StreamReport[]] = [
+      [],
+      [],
+      [],
+      [],
+    ];
+    for (let round = 1; round <= rounds; round += 1) {
+      say(`round ${round}`);
+      bare.push(await overBareVxlan());
+      plain.push(await overOverlay(skeinCluster));
+      swarm.push(await overOverlay(swarmCluster));
+      encrypted.push(await overOverlay(skeinCluster, { encrypted: "" }));
+    }
+    const wireguard = existsSync("/sys/module/wireguard") ? "the kernel's WireGuard" : "wireguard-go";
+    return [
+      rowOf("a bare VXLAN", bare, {}),
+      rowOf("Swarm's overlay", swarm, { "bare VXLAN": bare }),
+      rowOf("a plain overlay", plain, { "bare VXLAN": bare, Swarm: swarm }),
+      rowOf(`an encrypted overlay (${wireguard})`, encrypted, { plain, Swarm: swarm }),
+    ];
+  };
+}
+
+type Reports = readonly StreamReport[];
+const gigabits = ({ bytes, seconds }: StreamReport): number => (bytes * 8) / 1e9 / seconds;
+const cost = ({ bytes, processorSeconds }: StreamReport): number => processorSeconds / (bytes / 1e9);
+
+function rowOf(what: string, own: Reports, others: Readonly<Record<string, Reports>>): Row {
+  const median = (values: readonly number[]): string => quantile(values, 0.5).toPrecision(3);
+  const ratios = Object.entries(others).map(([name, reports]) => {
+    const ratio = (figure: typeof cost): string =>
+      median(own.map((report, round) => figure(report) / (reports.map(figure)[round] ?? Number.NaN)));
+    return `to ${name}: throughput ${ratio(gigabits)}, processor ${ratio(cost)}`;
+  });
+  const beside = [`${median(own.map(cost))} processor s/GB`, ...ratios].join("; ");
+  return { what: `TCP over ${what}`, result: `${median(own.map(gigabits))} Gbit/s`, beside };
+}
+
+async function overOverlay(cluster: Cluster, options: Readonly<Record<string, string>> = {}): Promise<StreamReport> {
+  const deployment = await Deployment.on(cluster, "stream");
+  try {
+    await deployment.createNetwork(options);
+    for (const host of ["w1", "w2"]) await deployment.createService({ name: host, replicas: 1, host });
+    await deployment.running(2);
+    return await measure(await taskOn(cluster, "w1"), await taskOn(cluster, "w2"));
+  } finally {
+    await deployment.remove();
+  }
+}
+
+async function taskOn({ lab }: Cluster, host: string): Promise<End> {
+  const engine = new Rest(lab.host(host).engineSocket, 1);
+  try {
+    const filters = encodeURIComponent(JSON.stringify({ name: [`stream-${host}`] }));
+    const [{ Id }] = (await engine.must("GET", `/containers/json?filters=${filters}`)) as [{ Id: string }];
+    const { State, NetworkSettings } = (await engine.must("GET", `/containers/${Id}/json`)) as {
+      State: { Pid: number };
+      NetworkSettings: { Networks: { stream: { IPAddress: string } } };
+    };
+    const enter = lab.inside(host, ["nsenter", "--net", `--target=${State.Pid}`]);
+    return { address: NetworkSettings.Networks.stream.IPAddress, enter };
+  } finally {
+    await engine.close();
+  }
+}
+
+/** On Swarm's hosts, because skeind looks at what changes on its own. */
+async function overBareVxlan(): Promise<StreamReport> {
+  const { lab } = swarmCluster;
+  const end = async (host: string, other: string, address: string): Promise<End> => {
+    const link = `link add bare up type vxlan id 7 dstport 4777 dev eth0 remote ${lab.host(other).address}`;
+    await run(lab.inside(host, ["ip", "-batch", "-"]), { input: `${link}\naddress add ${address}/24 dev bare\n` });
+    return { address, enter: lab.inside(host, []) };
+  };
+  try {
+    return await measure(await end("w1", "w2", "192.0.2.1"), await end("w2", "w1", "192.0.2.2"));
+  } finally {
+    for (const host of ["w1", "w2"]) await lab.exec(host, ["ip", "link", "delete", "bare"]);
+  }
+}
+
+async function measure(from: End, to: End): Promise<StreamReport> {
+  const [program = "", ...words] = [...from.enter, ...stream];
+  const sender = spawn(program, words, { stdio: ["ignore", "pipe", "inherit"] });
+  try {
+    await once(sender.stdout, "readable");
+    const { stdout } = await run([...to.enter, ...stream, from.address, `${streamSeconds}`]);
+    return JSON.parse(stdout) as StreamReport; // stream.ts printed it.
+  } finally {
+    sender.kill();
+  }
+}

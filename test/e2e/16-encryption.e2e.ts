@@ -1,0 +1,222 @@
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { present } from "../../base/assert.ts";
+import { run } from "../../deploy/tools/command.ts";
+import { parseDump, type WireguardConfig } from "../../overlay-net/wireguard-config.ts";
+import { onCable } from "./cable.ts";
+import {
+  converged,
+  docker,
+  emptied,
+  engine,
+  eventually,
+  fetchFromClient,
+  healthy,
+  lab,
+  nodeNames,
+  skein,
+  skeinTry,
+} from "./world.ts";
+
+/* One task on each node, on an encrypted and a plain network. The plain one shows that each look at the cable would find clear text. */
+
+const secret = "attack-at-dawn";
+const pageLines = 2_000;
+const stack = `
+services:
+  web:
+    image: busybox
+    command: [sh, -c, "yes ${secret} | head -n ${pageLines} >/index.html; exec httpd -f -h /"]
+    stop_signal: SIGKILL
+    networks: [closed, open]
+    ports: ["8074:80"]
+    deploy: { mode: global, restart_policy: { delay: 1s } }
+networks:
+  closed: { driver_opts: { encrypted: "" }, ipam: { config: [subnet: 10.74.0.0/24] } }
+  open: { ipam: { config: [subnet: 10.75.0.0/24] } }
+`;
+
+type Network = "closed" | "open";
+type Task = Readonly<Record<"id" | "pid" | Network, string>>;
+const tasks = new Map<string, Task>();
+const taskOn = (host: string): Task => present(tasks.get(host), `the task on ${host}`);
+
+async function sh(host: string, script: string): Promise<string> {
+  return (await run(lab.inside(host, ["sh", "-ec", script]))).stdout.trim();
+}
+
+const inTask = (host: string, command: string): Promise<string> =>
+  sh(host, `nsenter -n -t ${taskOn(host).pid} ${command}`);
+const folderOf = (host: string): string => `${lab.host(host).stateDirectory}/skein/network`;
+const inTunnel = (host: string, command: string): Promise<string> =>
+  sh(host, `nsenter --net=${folderOf(host)}/wireguard/tunnel ${command}`);
+const deviceOf = async (host: string): Promise<WireguardConfig> =>
+  parseDump(await inTunnel(host, "wg show skein-wg dump"));
+const isPage = (text: string | undefined): boolean => text?.trim().split("\n").length === pageLines;
+
+async function reaches(from: string, to: string, network: Network = "closed"): Promise<true> {
+  const fetch = `timeout 3 busybox wget -qO- ${taskOn(to)[network]} || true`;
+  return await eventually(`${from} to reach ${to}`, async () => isPage(await inTask(from, fetch)) || undefined);
+}
+
+async function allReachEachOther(): Promise<void> {
+  const address = (network: Network): string => `{{.NetworkSettings.Networks.safe_${network}.IPAddress}}`;
+  for (const { host, id } of await converged("safe_web", 5)) {
+    const found = await engine(host, "inspect", "-f", `{{.State.Pid}} ${address("closed")} ${address("open")}`, id);
+    const [pid = "", closed = "", open = ""] = found.split(" ");
+    tasks.set(host, { id, pid, closed, open });
+  }
+  for (const from of nodeNames) for (const to of nodeNames) if (from < to) await reaches(from, to);
+}
+
+/** Asks the host's published port so often that tasks on other nodes answer, too. */
+async function visit(host: string): Promise<void> {
+  const url = `http://${lab.host(host).address}:8074`;
+  await eventually(`twelve pages in a row from ${host}`, async () => {
+    for (let count = 0; count < 12; count += 1) if (!isPage(await fetchFromClient(url))) return false;
+    return true;
+  });
+}
+
+beforeAll(async () => {
+  await healthy();
+  await run(lab.inside("m1", ["docker", "stack", "deploy", "--resolve-image=never", "-c", "-", "safe"]), {
+    input: `version: "3.8"${stack}`,
+  });
+  await allReachEachOther();
+});
+
+afterAll(async () => {
+  for (const host of ["w1", "w2"]) await lab.start(host).then(() => lab.heal(host));
+  await healthy();
+  await skein("m1", "swarm", "update", "--encrypt=false");
+  await docker("m1", "stack", "rm", "safe");
+  await emptied();
+  const remains = "ls -d /run/skein/wireguard-* /run/wireguard/*.sock 2>/dev/null || true";
+  for (const host of nodeNames)
+    await eventually(`${host} to end WireGuard`, async () => (await sh(host, remains)) === "");
+});
+
+test("the cable shows what a plain network carries, and nothing of an encrypted one", async () => {
+  expect(await onCable("w1", () => reaches("w1", "w2", "open"))).toContain(secret);
+  const cable = await onCable("w1", () => reaches("w1", "w2"));
+  expect(cable).toContain(`${lab.host("w2").address}.4790 > ${lab.host("w1").address}.4790`);
+  expect(cable).not.toContain(secret);
+});
+
+test("each pair has a preshared key of its own, and no key is on a disk", async () => {
+  const devices = await Promise.all(nodeNames.map(deviceOf));
+  const preshared = new Set(devices.flatMap(({ peers }) => peers.map(({ presharedKey }) => presharedKey)));
+  expect(preshared.size).toBe(10);
+  const keys = [...preshared, ...devices.map(({ privateKey }) => privateKey)].flatMap((key) => ["-e", key]);
+  const files = lab.nodes.flatMap(({ stateDirectory, skeinLog }) => [`${stateDirectory}/skein`, skeinLog]);
+  expect((await lab.exec("client", ["grep", "-rlF", ...keys, ...files])).stdout).toBe("");
+});
+
+test("all keys are replaced, and no packet is lost", async () => {
+  const keys = async (): Promise<string[]> =>
+    (await Promise.all(nodeNames.map(deviceOf))).flatMap(({ privateKey, peers }) => [
+      privateKey,
+      ...peers.flatMap(({ publicKey, presharedKey }) => [publicKey, presharedKey]),
+    ]);
+  const before = new Set(await keys());
+  const answered = async (): Promise<number[]> =>
+    [...(await sh("w1", "cat /run/pings")).matchAll(/seq=(\d+)/g)].map(([, number]) => Number(number));
+  const more = async (): Promise<unknown> => {
+    const count = (await answered()).length;
+    return await eventually("more pings", async () => (await answered()).length > count + 10);
+  };
+  await sh("w1", ": >/run/pings");
+  const ping = await inTask("w1", `busybox ping -i 0.05 ${taskOn("m2").closed} >>/run/pings 2>&1 & echo $!`);
+  await more();
+  await skein("m1", "swarm", "update", "--rotate-encryption-keys");
+  await eventually("new keys everywhere", async () => (await keys()).every((key) => !before.has(key)));
+  await more();
+  await sh("w1", `kill ${ping}`);
+  const numbers = await answered();
+  expect(numbers.length).toBe(Math.max(...numbers) + 1);
+  await allReachEachOther();
+});
+
+test("without skeind traffic goes on; without packet rules and WireGuard, clear text neither enters nor leaves", async () => {
+  const { privateKey } = await deviceOf("w1");
+  await lab.killAgent("w1");
+  await reaches("w1", "w2");
+  await sh("w1", "nft delete table ip skein");
+  expect([await takesClearText("open"), await takesClearText("closed")]).toEqual([true, false]);
+  for (const fault of ["set skein-wg down", "delete skein-wg"]) {
+    await inTunnel("w1", `ip link ${fault}`);
+    const send = (network: Network) =>
+      inTask("w1", `bash -c "echo over-${network} >/dev/udp/${taskOn("w2")[network]}/9"`);
+    const cable = await onCable("w1", () => send("closed").then(() => send("open")));
+    expect(cable).toContain("over-open");
+    expect(cable).not.toContain("over-closed");
+  }
+  await lab.start("w1");
+  await allReachEachOther();
+  expect((await deviceOf("w1")).privateKey).toBe(privateKey);
+});
+
+/** Whether the task on w1 receives a ping that the client sends by a plain VXLAN with the network's identifier. */
+async function takesClearText(network: Network): Promise<boolean> {
+  const format = '{{index .Options "com.docker.network.driver.overlay.vxlanid_list"}}';
+  const vni = await docker("m1", "network", "inspect", "-f", format, `safe_${network}`);
+  const address = taskOn("w1")[network];
+  const mac = ["02:42", ...address.split(".").map((byte) => Number(byte).toString(16))].join(":");
+  const received = (): Promise<string> => inTask("w1", "nstat -asz IcmpInEchos");
+  const before = await received();
+  await sh(
+    "client",
+    `ip link add stranger up type vxlan id ${vni} dstport 4789 remote ${lab.host("w1").address}
+    ip address add ${address.replace(/\d+$/, "250")}/24 dev stranger
+    ip neighbour add ${address} lladdr ${mac} dev stranger
+    busybox ping -c 1 -W 1 ${address} || true
+    ip link delete stranger`,
+  );
+  return (await received()) !== before;
+}
+
+test("traffic comes back after a deleted device, a cut cable and a power cut", async () => {
+  await inTunnel("m3", "ip link delete skein-wg");
+  await Promise.all([lab.cut("w1"), lab.kill("w2")]);
+  await reaches("m3", "m1");
+  await eventually("two nodes to be down", async () => (await docker("m1", "node", "ls")).match(/Down/g)?.length === 2);
+  await Promise.all([lab.heal("w1"), lab.start("w2")]);
+  await healthy();
+  await allReachEachOther();
+});
+
+test("a node that cannot encrypt gives up its task and says why, until it can again", async () => {
+  const holder = `require("dgram").createSocket("udp4").bind(4795)`;
+  const pid = await sh("w2", `${process.execPath} -e '${holder}' >/dev/null 2>&1 & echo $!`);
+  try {
+    await eventually("the port to be taken", async () => (await sh("w2", "ss -Hlun sport 4795")) !== "");
+    await skein("m1", "swarm", "update", "--encryption-port", "4795");
+    await converged("safe_web", 4);
+    const reason = "another program has UDP port 4795";
+    expect((await skeinTry("m1", "service", "explain", "safe_web")).stdout).toContain(`cannot encrypt: ${reason}`);
+    expect((await skeinTry("m1", "swarm", "update", "--encrypt")).stderr).toContain(`node w2 cannot: ${reason}`);
+    await reaches("m1", "w1");
+  } finally {
+    await sh("w2", `kill ${pid}`);
+    await skein("m1", "swarm", "update", "--encryption-port", "4790");
+  }
+  await allReachEachOther();
+});
+
+test("swarm update --encrypt takes the mesh over WireGuard, and back, with the same containers", async () => {
+  expect(await onCable("w1", () => visit("w1"))).toContain(secret);
+  await encryptMesh(true);
+  await docker("m1", "swarm", "update", "--task-history-limit", "5"); // The stock command keeps the setting.
+  const cable = await onCable("w1", () => visit("w1"));
+  expect(cable).not.toContain(secret);
+  expect(cable).not.toContain("vni 4095");
+  await encryptMesh(false);
+  expect(await onCable("w1", () => visit("w1"))).toContain(secret);
+  for (const { host, id } of await converged("safe_web", 5)) expect(id).toBe(taskOn(host).id);
+});
+
+async function encryptMesh(isOn: boolean): Promise<void> {
+  await skein("m1", "swarm", "update", `--encrypt=${isOn}`);
+  const isEncrypted = async (host: string) => (await sh(host, "ip -d link show mesh0 || true")).includes("local 240.");
+  for (const host of nodeNames) await eventually(`the mesh of ${host}`, async () => (await isEncrypted(host)) === isOn);
+}

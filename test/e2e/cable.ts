@@ -1,0 +1,30 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { labPaths } from "../../deploy/lab/plan.ts";
+import { eventually, lab } from "./world.ts";
+
+/** The UDP packets on a host's cable while `work` runs, as tcpdump prints them: addresses, ports, and the contents as text. */
+export async function onCable(host: string, work: () => Promise<unknown>): Promise<string> {
+  const words = ["tcpdump", "-Z", "root", "--immediate-mode", "-s", "2000", "-lnAi", host, "udp"];
+  const dump = spawn("nsenter", [`--net=/run/netns/${labPaths(lab.name).underlay}`, ...words]);
+  const ended = once(dump, "close");
+  let printed = "";
+  dump.stdout.on("data", (text) => {
+    printed += text;
+  });
+  // A packet that is seen before and after the work proves that nothing between them was missed.
+  const mark = (text: string): Promise<unknown> =>
+    eventually(`tcpdump to see ${text}`, async () => {
+      await lab.exec("client", ["bash", "-c", `echo ${text} >/dev/udp/${lab.host(host).address}/9`]);
+      return printed.includes(text);
+    });
+  try {
+    await mark("first-mark");
+    await work();
+    await mark("last-mark");
+  } finally {
+    dump.kill();
+    await ended;
+  }
+  return printed;
+}
