@@ -19,8 +19,8 @@ export interface EncryptionOptions extends DeviceOptions {
 /** After this many failures in a row managers are told, and move tasks away. */
 const failuresMax = 3;
 const slowRetryMs = 10_000;
-/** The time that the node before gets for its handshakes, before this one replaces its key. */
-const rotationPauseMs = 1_000;
+/** How long this node waits in its turn for handshakes with those that have new keys: packets that wait for one would be lost. */
+const rotationPauseMs = { least: 1_000, most: 12_000 } as const;
 
 /**
  * This node's end of WireGuard: its key pair, and the device while anything is encrypted. A failure of the device is told to the managers
@@ -110,7 +110,7 @@ export class Encryption {
   async #apply(desired: Desired): Promise<void> {
     const { self, peers } = desired;
     const settings = this.#isNeeded(desired) ? self.encryption : undefined;
-    const rotates = settings !== undefined && this.#mayRotate(desired, settings.generation);
+    const rotates = settings !== undefined && (await this.#mayRotate(desired, settings.generation));
     const inputs = settings === undefined ? "" : JSON.stringify([settings, self.slice, peers]);
     if (this.#inputs === inputs && !rotates) return;
     this.#inputs = inputs;
@@ -132,11 +132,16 @@ export class Encryption {
     this.#listener(this.state());
   }
 
-  #mayRotate({ self, peers }: Desired, generation: number): boolean {
+  async #mayRotate({ self, peers }: Desired, generation: number): Promise<boolean> {
     const isOld = this.#key !== undefined && this.#key.generation !== generation;
     const now = performance.now();
     this.#turnAt = isOld && isTurnToRotate(self.slice, peers, generation) ? (this.#turnAt ?? now) : undefined;
-    return this.#turnAt !== undefined && now - this.#turnAt >= rotationPauseMs;
+    const waitedMs = now - (this.#turnAt ?? now);
+    if (waitedMs < rotationPauseMs.least) return false;
+    const rotated = new Set(peers.map(({ wireguard }) => wireguard?.generation === generation && wireguard.publicKey));
+    const observed = await this.#device.observe().catch(() => undefined); // A broken device has no packets to lose.
+    const isWaiting = observed?.peers.some(({ publicKey, hasAnswered }) => rotated.has(publicKey) && !hasAnswered);
+    return !isWaiting || waitedMs >= rotationPauseMs.most;
   }
 
   #failed(error: unknown): void {

@@ -66,6 +66,10 @@ export class WireguardDevice {
     ]);
   }
 
+  async observe(): Promise<WireguardConfig> {
+    return parseDump(await this.#wg(this.#path, "show", link, "dump"));
+  }
+
   async remove(): Promise<void> {
     // The device goes first, because wireguard-go keeps the namespace alive.
     if (isNamespace(this.#path)) await (await this.namespace()).forgo([{ do: "deleteLink", link }]);
@@ -92,7 +96,7 @@ export class WireguardDevice {
   }
 
   async #configure(wanted: WireguardConfig): Promise<void> {
-    const observed = parseDump(await this.#wg(this.#path, "show", link, "dump"));
+    const observed = await this.observe();
     if (observed.port !== wanted.port) await requireFreePort(wanted.port);
     const { text, gone } = configChange(observed, wanted, this.#configured);
     if (text !== "") {
