@@ -34,7 +34,7 @@ export interface Service extends Meta {
     readonly Spec: EndpointSpec;
     /** The ports of the spec, with the published ports that managers chose. */
     readonly Ports?: readonly PortConfig[];
-    readonly VirtualIPs?: readonly { readonly NetworkID: string; readonly Addr: string }[];
+    readonly VirtualIPs?: readonly { readonly NetworkID: string; readonly Addr: string; readonly IPv6Addr?: string }[];
   };
   readonly UpdateStatus?: UpdateStatus;
   /** Why managers chose the number of replicas. Not one of Docker's members. */
@@ -76,6 +76,8 @@ export interface Task extends Meta {
   readonly NetworksAttachments?: readonly {
     readonly Network: AttachedNetwork;
     readonly Addresses?: readonly string[];
+    /** Not one of Docker's members. Apart from `Addresses`, because proxies connect to what they find there. */
+    readonly IPv6Addresses?: readonly string[];
   }[];
   readonly GenericResources?: readonly GenericResource[];
   readonly JobIteration?: Version;
@@ -99,6 +101,7 @@ export interface AttachedNetwork extends Meta {
     readonly Ingress?: true;
     readonly Attachable?: true;
     readonly Internal?: true;
+    readonly IPv6Enabled?: true;
     readonly IPAMOptions: { readonly Driver: { readonly Name: string } };
     readonly Scope: "swarm";
   };

@@ -1,4 +1,5 @@
 import type { NetworkId, NodeId, ServiceId, TaskId } from "../base/id.ts";
+import type { MoreSubnets } from "./addressing.ts";
 import type { ClusterEncryption, PeerEncryption } from "./encryption.ts";
 import type { Labels } from "./meta.ts";
 import type { GenericResource, PortConfig, TaskSpec } from "./service-spec.ts";
@@ -82,7 +83,7 @@ export interface PeerItem {
 }
 
 /** A network on which this node has a task. Key "network/<id>". */
-export interface NetworkItem {
+export interface NetworkItem extends MoreSubnets {
   readonly kind: "network";
   readonly id: NetworkId;
   readonly name: string;
@@ -148,8 +149,15 @@ export interface PortItem {
   readonly on?: readonly string[];
   /** As in ServiceItem. */
   readonly isSticky?: true;
+  /** How IPv6 clients reach the tasks: by the kernel, or by the relay of skeind. Absent if the service has not asked for either. */
+  readonly ipv6?: "direct" | "relay";
   /** Ready tasks only, sorted, each with its address on the gateway network and its target port. */
-  readonly backends: readonly { readonly taskId: TaskId; readonly address: string; readonly port: number }[];
+  readonly backends: readonly {
+    readonly taskId: TaskId;
+    readonly address: string;
+    readonly port: number;
+    readonly hasIpv6?: true;
+  }[];
 }
 
 /** A secret or config that one of this node's tasks uses. Key "secret/<id>" or "config/<id>". */

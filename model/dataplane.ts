@@ -1,7 +1,8 @@
+import type { MoreSubnets } from "./addressing.ts";
 import type { Labels } from "./meta.ts";
 
 /** A network that must exist on this node's engine before a container can be attached to it. */
-export interface EngineNetwork {
+export interface EngineNetwork extends MoreSubnets {
   readonly name: string;
   readonly driver: string;
   readonly ipamDriver: string;
@@ -22,6 +23,7 @@ export interface EngineAttachment {
   readonly network: EngineNetwork;
   /** Without prefix length. */
   readonly address: string;
+  readonly ipv6Address?: string;
   /** The user's options for the network's driver. */
   readonly driverOptions?: Labels;
   /** Names that the engine itself resolves to the container. */

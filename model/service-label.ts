@@ -5,6 +5,7 @@ import { affinityLabels } from "./affinity.ts";
 import { autoscaleLabels } from "./autoscale.ts";
 import type { Labels } from "./meta.ts";
 import { isMinAvailable, minAvailableLabel } from "./min-available.ts";
+import { publishIpv6Label } from "./publish-ipv6.ts";
 import { isPublishOn, publishOnLabel } from "./publish-on.ts";
 import { scheduleLabels } from "./schedule.ts";
 import { stoppedLabel } from "./service-stop.ts";
@@ -133,6 +134,7 @@ const rules: ReadonlyMap<string, Rule> = new Map(
     [known.lostAfter]: duration,
     [stoppedLabel]: oneOf("true", "false"),
     [stickyLabel]: oneOf("client-ip", "off"),
+    [publishIpv6Label]: oneOf("auto", "relay"),
     [takePortsLabel]: oneOf("true", "false"),
     [publishOnLabel]: { wanted: "addresses or subnets of nodes such as 127.0.0.1,10.0.0.0/8", accepts: isPublishOn },
     [minAvailableLabel]: {

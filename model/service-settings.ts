@@ -1,6 +1,7 @@
 import { type Affinity, affinityOf } from "./affinity.ts";
 import { type Autoscale, autoscaleOf } from "./autoscale.ts";
 import { isAllNeeded, minAvailableOf } from "./min-available.ts";
+import { isRelayed } from "./publish-ipv6.ts";
 import { publishOnOf } from "./publish-on.ts";
 import { type Schedule, scheduleOf } from "./schedule.ts";
 import { type BackOff, backOffOf, type OnLost, onLostOf, rebalanceLabel } from "./service-label.ts";
@@ -46,6 +47,9 @@ class ServiceSettings {
   /** Whether the service's tasks are spread again automatically when a node joins or returns. */
   get isRebalancedAlone(): boolean {
     return this.#keep("isRebalancedAlone", this.#spec.Labels[rebalanceLabel] === "auto");
+  }
+  get isRelayed(): boolean {
+    return this.#keep("isRelayed", isRelayed(this.#spec.Labels));
   }
   get isSticky(): boolean {
     return this.#keep("isSticky", isSticky(this.#spec.Labels));

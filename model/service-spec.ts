@@ -108,6 +108,8 @@ export interface NetworkAttachmentConfig {
   readonly DriverOpts?: Labels;
   /** The address that a user asks for when starting a container by hand; services cannot choose one. No prefix. */
   readonly Address?: string;
+  /** As above. Managers turn it into the IPv4 address that goes with it. */
+  readonly IPv6Address?: string;
 }
 
 export interface ContainerSpec {

@@ -58,6 +58,8 @@ export interface VirtualIp {
   readonly networkId: NetworkId;
   /** With prefix length: "10.0.1.2/24". */
   readonly address: string;
+  /** On a dual-stack network; with prefix length. */
+  readonly ipv6Address?: string;
 }
 
 export interface UpdateStatus {

@@ -77,6 +77,8 @@ export interface NetworkAttachment {
   readonly networkId: NetworkId;
   /** With prefix length: "10.0.1.3/24". */
   readonly address: string;
+  /** On a dual-stack network; with prefix length. */
+  readonly ipv6Address?: string;
   readonly aliases: readonly string[];
   /** What the user tells the engine's network driver about this endpoint. */
   readonly driverOptions?: Labels;

@@ -1,9 +1,11 @@
 import { SkeinError } from "../base/error.ts";
+import { ipv4PoolsOf, moreSubnetsOf } from "../model/addressing.ts";
 import type { Assignments, NetworkItem, SelfItem, TaskItem } from "../model/assignment.ts";
 import { attachmentLabel, defaultRouteOption } from "../model/attachment-label.ts";
 import type { ContainerNetworking, EngineAttachment, EngineNetwork } from "../model/dataplane.ts";
 import { vniOf } from "../model/encryption.ts";
 import type { NetworkAttachment } from "../model/task.ts";
+import { ipv6In } from "./dual-stack.ts";
 import { bareAddress, contains, parseAddress, parseSubnet } from "./ipv4.ts";
 import { sliceGateway, sliceSubnet } from "./slice.ts";
 
@@ -83,13 +85,17 @@ function overlayNetworking(task: TaskItem, attached: readonly AttachedNetwork[],
   const mesh = bareAddress(task.gatewayAddress);
   const gateway = { network: gatewayNetworkOf(task, self), address: mesh };
   if (attached.length === 0 && task.ports.length === 0) return { attachments: [enginesBridge], dns: [], gateway };
-  const exit = attached.find(({ network }) => !network.internal);
+  const open = attached.filter(({ network }) => !network.internal);
+  // The engine takes the gateways of both families from one network.
+  const exit = open.find(({ network }) => network.ipv6 !== undefined) ?? open[0];
   const overlays = attached.map((one, index): EngineAttachment => {
     const prefix = index === 0 ? interfacePrefix.first : interfacePrefix.other;
     const own = { [endpointOption.prefix]: prefix, ...(one === exit && { [endpointOption.mesh]: mesh }) };
+    const ipv6Address = ipv6In(one.network)(one.attachment.address);
     return {
       network: overlayNetwork(one.network),
       address: bareAddress(one.attachment.address),
+      ...(ipv6Address !== undefined && { ipv6Address }),
       driverOptions: { ...one.attachment.driverOptions, ...own },
     };
   });
@@ -109,7 +115,9 @@ export function engineNetworkAt(address: string, assignments: Assignments): Engi
     if (item.kind === "self") return [gatewayNetwork(item)];
     return item.kind === "network" && item.vni !== 0 ? [overlayNetwork(item)] : [];
   });
-  return networks.find(({ subnet }) => contains(parseSubnet(subnet), parseAddress(address)));
+  return networks.find((network) =>
+    ipv4PoolsOf(network).some(({ subnet }) => contains(parseSubnet(subnet), parseAddress(address))),
+  );
 }
 
 interface AttachedNetwork {
@@ -128,6 +136,7 @@ function overlayNetwork(network: NetworkItem): EngineNetwork {
     labels: { ...network.labels, ...own },
     subnet: network.subnet,
     gateway: network.gateway,
+    ...moreSubnetsOf(network),
     internal: network.internal,
   };
 }

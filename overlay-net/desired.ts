@@ -1,4 +1,5 @@
 import type { NetworkId, TaskId } from "../base/id.ts";
+import type { Addressing } from "../model/addressing.ts";
 import type {
   AssignmentItem,
   Assignments,
@@ -13,6 +14,7 @@ import type {
 import { isEncrypted, vniOf } from "../model/encryption.ts";
 import { familyOf } from "../model/ip-address.ts";
 import { mtuOption } from "./container-networking.ts";
+import { ipv6In, mtuForIpv6 } from "./dual-stack.ts";
 import { bareAddress } from "./ipv4.ts";
 import { type ReportInvalid, validItems } from "./valid-items.ts";
 import { overlayMtu, tunnelAddress } from "./wireguard.ts";
@@ -34,11 +36,14 @@ export interface DesiredNetwork {
   readonly mtu: number;
   readonly remotes: readonly RemoteEndpoint[];
   readonly services: readonly ServiceItem[];
+  /** Set for a dual-stack network. Only one that is not internal is routed by the host. */
+  readonly ipv6?: { readonly addressing: Addressing; readonly isRouted: boolean };
 }
 
 /** A task on another node, and the node address that frames for the task are sent to. */
 export interface RemoteEndpoint {
   readonly address: string;
+  readonly ipv6Address?: string;
   readonly dataPathAddress: string;
 }
 
@@ -108,13 +113,18 @@ function networkOf(
 ): DesiredNetwork {
   const asked = Number(item.options[mtuOption]);
   const remotes = endpoints.filter((endpoint) => endpoint.networkId === item.id);
+  const counterpart = ipv6In(item);
   return {
     id: item.id,
     name: item.name,
     vni: vniOf(item),
     ...(isEncrypted(item) && { isEncrypted: true }),
-    mtu: asked > 0 ? asked : overlayMtu(inner, isEncrypted(item)),
-    remotes: remotes.map(({ address, dataPathAddress }) => ({ address: bareAddress(address), dataPathAddress })),
+    mtu: asked > 0 ? asked : mtuForIpv6(item, overlayMtu(inner, isEncrypted(item))),
+    remotes: remotes.map(({ address, dataPathAddress }) => {
+      const ipv6Address = counterpart(address);
+      return { address: bareAddress(address), dataPathAddress, ...(ipv6Address !== undefined && { ipv6Address }) };
+    }),
+    ...(item.ipv6 !== undefined && { ipv6: { addressing: item, isRouted: !item.internal } }),
     services: services.filter((service) => service.networkId === item.id),
   };
 }

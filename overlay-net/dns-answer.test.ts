@@ -15,6 +15,11 @@ const addresses = new Map([
   ["many", many],
 ]);
 const pointers = new Map([["10.0.1.100", "web.app"]]);
+const ipv6 = {
+  name: "app",
+  addresses: new Map([["some", Array.from({ length: 18 }, (_, index) => `fd00::${index + 1}`)]]),
+  pointers: new Map([["fd00::1a", "web.app"]]),
+};
 const task = { id: asId<"task">("t1"), networks: [app], confined: false, hasNameservers: false };
 const zone: Zone = {
   self: "10.200.1.1",
@@ -23,13 +28,20 @@ const zone: Zone = {
     ["10.200.1.11", { ...task, gatewayAddress: "10.200.1.11", confined: true }],
     ["10.200.1.12", { ...task, gatewayAddress: "10.200.1.12", hasNameservers: true }],
   ]),
-  networks: new Map([[app, { name: "app", addresses, pointers }]]),
+  networks: new Map([[app, { name: "app", addresses, pointers, ipv6 }]]),
 };
 
 describe("answers", () => {
   test("take turns", () => {
     const first = (turn: number) => say("tasks.web", "A", { protocol: "udp", turn }).answers?.[0];
     expect([first(0), first(1)]).toMatchObject([{ data: "10.0.1.10" }, { data: "10.0.1.11", ttl: 5 }]);
+  });
+
+  test("of IPv6 take more room, and have reverse names of their own", () => {
+    expect(say("some", "AAAA")).toMatchObject({ flag_tc: true, answers: [] });
+    const { answers = [] } = say("some.app", "AAAA", { protocol: "tcp", turn: 0 });
+    expect([answers.length, answers[0]]).toMatchObject([18, { type: "AAAA", data: "fd00::1" }]);
+    expect(say(`A.1.${"0.".repeat(28)}d.f.ip6.arpa`, "PTR").answers).toMatchObject([{ data: "web.app" }]);
   });
 
   test("keep the question, and say nothing wrong about other record types", () => {

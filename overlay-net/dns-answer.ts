@@ -1,5 +1,7 @@
+import { familyOf } from "../model/ip-address.ts";
 import { headerBytes, isQuery, type Question, recordTypes } from "./dns-message.ts";
 import { addressesOf, pointerOf, type Zone } from "./dns-zone.ts";
+import { addressBytes } from "./netlink/address.ts";
 
 /** The answer to a DNS question: records, or a code that says why there are none. */
 export interface Answer {
@@ -24,7 +26,6 @@ const repeatedFlags = 0x7900;
 const messageBytesMax = 65_535;
 /** Bytes of a record before its data: pointer to the question's name, type, class, TTL, data length. */
 const recordHeadBytes = 12;
-const addressRecordBytes = recordHeadBytes + 4;
 
 /** The answer from the cluster's own names, as `client` sees them; undefined for a name that the cluster does not know. */
 export function answerOf(
@@ -36,10 +37,12 @@ export function answerOf(
     const pointer = pointerOf(zone, client, name);
     return pointer === undefined ? undefined : { code: "ok", pointer };
   }
-  const addresses = addressesOf(zone, client, name);
+  const addresses = addressesOf(zone, client, name, type === recordTypes.AAAA ? 6 : 4);
   if (addresses === undefined) return undefined;
-  // The name exists, but has no record of the requested type (AAAA, MX, …): the answer is empty, not "no such name".
-  return type === recordTypes.A ? { code: "ok", addresses } : { code: "ok" };
+  // The name exists, but has no record of the requested type (MX, TXT, …): the answer is empty, not "no such name".
+  return type === recordTypes.A || (type === recordTypes.AAAA && addresses.length > 0)
+    ? { code: "ok", addresses }
+    : { code: "ok" };
 }
 
 /**
@@ -66,12 +69,14 @@ export function messageOf(
   { protocol, turn }: ResponseOptions,
 ): Uint8Array {
   const { addresses = [], pointer } = answer;
+  const [type, bytes] = familyOf(addresses[0] ?? "") === 4 ? [recordTypes.A, 4] : [recordTypes.AAAA, 16];
+  const addressRecordBytes = recordHeadBytes + bytes;
   const fitting = Math.floor(((protocol === "udp" ? datagramMax : messageBytesMax) - head.length) / addressRecordBytes);
   const isCut = protocol === "udp" && addresses.length > fitting;
   const count = isCut ? 0 : Math.min(addresses.length, fitting);
   const chosen = Array.from({ length: count }, (_, index) => addresses[(turn + index) % addresses.length] ?? "");
   const records = [
-    ...chosen.map((address) => record(recordTypes.A, address.split(".").map(Number))),
+    ...chosen.map((address) => record(type, addressBytes(address))),
     ...(pointer === undefined ? [] : [record(recordTypes.PTR, labelsOf(pointer))]),
   ];
   const message = new Uint8Array(head.length + records.reduce((sum, { length }) => sum + length, 0));
@@ -108,7 +113,7 @@ function setHeader({ buffer }: Uint8Array, { code, more, questions, answers }: H
   for (const [index, count] of [questions, answers, 0, 0].entries()) view.setUint16(4 + 2 * index, count);
 }
 
-function record(type: number, data: readonly number[]): Uint8Array {
+function record(type: number, data: ArrayLike<number>): Uint8Array {
   const bytes = new Uint8Array(recordHeadBytes + data.length);
   const view = new DataView(bytes.buffer);
   view.setUint16(0, 0xc000 | headerBytes);

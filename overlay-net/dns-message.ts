@@ -9,7 +9,7 @@ export interface Question {
   readonly datagramMax: number;
 }
 
-export const recordTypes = { A: 1, PTR: 12, OPT: 41 } as const;
+export const recordTypes = { A: 1, PTR: 12, AAAA: 28, OPT: 41 } as const;
 export const headerBytes = 12;
 /** Bytes of type and class after a question's name. */
 const typeAndClass = 4;

@@ -1,6 +1,9 @@
 import type { NetworkId } from "../base/id.ts";
 import type { ServiceItem } from "../model/assignment.ts";
+import type { IpFamily } from "../model/ip-address.ts";
 import type { Desired, DesiredNetwork } from "./desired.ts";
+import { formatAddress6 } from "./ipv6.ts";
+import { servicesOverIpv6 } from "./services6.ts";
 import { sliceGateway } from "./slice.ts";
 
 /** All names that this node can resolve, by network, and which local task is on which networks. */
@@ -18,41 +21,63 @@ interface NetworkNames {
   readonly addresses: ReadonlyMap<string, readonly string[]>;
   /** Address → full name. */
   readonly pointers: ReadonlyMap<string, string>;
+  /** The same names with their IPv6 addresses, on a dual-stack network. */
+  readonly ipv6?: NetworkNames;
 }
 
 export function zoneOf({ self, tasks, networks }: Desired): Zone {
   return {
     self: sliceGateway(self.meshPool, self.slice),
     tasks: new Map(tasks.map((task) => [task.gatewayAddress, task])),
-    networks: new Map([...networks].map(([id, network]) => [id, namesOf(network)])),
+    networks: new Map([...networks].map(([id, network]) => [id, bothNamesOf(network)])),
   };
 }
 
 /** The addresses of a name as `client` sees it: [] for a known name without ready tasks, undefined for an unknown name. */
-export function addressesOf(zone: Zone, client: string, asked: string): readonly string[] | undefined {
+export function addressesOf(
+  zone: Zone,
+  client: string,
+  asked: string,
+  family: IpFamily = 4,
+): readonly string[] | undefined {
   const name = asked.toLowerCase().replace(/\.$/, "");
   const visible = visibleTo(zone, client);
-  const direct = visible.map((network) => network.addresses.get(name)).find((addresses) => addresses !== undefined);
+  // One network answers for both families, because the name may be another service's on the next.
+  const on = (network: NetworkNames, key: string): readonly string[] | undefined =>
+    family === 6 && network.addresses.has(key) ? (network.ipv6?.addresses.get(key) ?? []) : network.addresses.get(key);
+  const direct = visible.map((network) => on(network, name)).find((addresses) => addresses !== undefined);
   if (direct !== undefined) return direct;
   // NAME.NETWORK, which Docker resolves as well.
   const qualified = visible.filter((network) => name.endsWith(`.${network.name.toLowerCase()}`));
   return qualified
-    .map((network) => network.addresses.get(name.slice(0, -network.name.length - 1)))
+    .map((network) => on(network, name.slice(0, -network.name.length - 1)))
     .find((addresses) => addresses !== undefined);
 }
 
-/** The name for a reverse lookup of "3.1.0.10.in-addr.arpa", as `client` sees it. */
+/** The name for a reverse lookup of "3.1.0.10.in-addr.arpa", or of 32 digits under ip6.arpa, as `client` sees it. */
 export function pointerOf(zone: Zone, client: string, asked: string): string | undefined {
-  const match = /^(\d+)\.(\d+)\.(\d+)\.(\d+)\.in-addr\.arpa\.?$/i.exec(asked);
-  if (match === null) return undefined;
-  const address = match.slice(1).reverse().join(".");
+  const address = reversed(asked);
+  if (address === undefined) return undefined;
   return visibleTo(zone, client)
-    .map((network) => network.pointers.get(address))
+    .map((network) => network.pointers.get(address) ?? network.ipv6?.pointers.get(address))
     .find((name) => name !== undefined);
+}
+
+function reversed(name: string): string | undefined {
+  if (/^(?:\d+\.){4}in-addr\.arpa\.?$/i.test(name)) return name.split(".", 4).reverse().join(".");
+  if (!/^(?:[\da-f]\.){32}ip6\.arpa\.?$/i.test(name)) return undefined;
+  return formatAddress6(BigInt(`0x${name.split(".", 32).reverse().join("")}`));
 }
 
 function visibleTo(zone: Zone, client: string): readonly NetworkNames[] {
   return (zone.tasks.get(client)?.networks ?? []).flatMap((id) => zone.networks.get(id) ?? []);
+}
+
+function bothNamesOf(network: DesiredNetwork): NetworkNames {
+  const names = namesOf(network);
+  return network.ipv6 === undefined
+    ? names
+    : { ...names, ipv6: namesOf({ ...network, services: servicesOverIpv6(network) }) };
 }
 
 function namesOf({ name, services }: DesiredNetwork): NetworkNames {

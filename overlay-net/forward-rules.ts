@@ -1,3 +1,4 @@
+import type { IpFamily } from "../model/ip-address.ts";
 import { gatewayGroup, linkNames } from "./link-name.ts";
 
 /*
@@ -28,7 +29,7 @@ const [jump, userJump] = [`-A FORWARD -j ${chain}`, `-A FORWARD -j ${userChain}`
  * The input of `iptables-restore --noflush` that makes the filter table forward Skein's packets; undefined if it does. `rules` is what
  * `iptables -S` prints.
  */
-export function forwardingChange(rules: readonly string[]): string | undefined {
+export function forwardingChange(rules: readonly string[], family: IpFamily = 4): string | undefined {
   const forward = rules.filter((rule) => rule.startsWith("-A FORWARD "));
   const others = forward.filter((rule) => rule !== jump);
   const isOpen = rules.includes("-P FORWARD ACCEPT") && others.length === 0;
@@ -39,7 +40,7 @@ export function forwardingChange(rules: readonly string[]): string | undefined {
   // Without Docker's chains, all rules are the administrator's, and only the policy is overruled.
   const at = hasUserChain ? wanted.lastIndexOf(userJump) + 1 : wanted.length;
   const isPlaced = isOpen || (!isUserSkipped && forward.length === others.length + 1 && forward[at] === jump);
-  const isDockerFlushed = hasUserChain && !others.some((rule) => /docker0|DOCKER-FORWARD/.test(rule));
+  const isDockerFlushed = family === 4 && hasUserChain && !others.some((rule) => /docker0|DOCKER-FORWARD/.test(rule));
   const content = [...accepts, ...(isDockerFlushed ? bridgeAccepts : [])].map((rule) => `-A ${chain} ${rule}`);
   const own = rules.filter((rule) => rule.startsWith(`-A ${chain} `));
   const isFilled = isOpen || own.join("\n") === content.join("\n");

@@ -1,5 +1,7 @@
 import type { PortItem } from "../model/assignment.ts";
+import { familyOf, type IpFamily } from "../model/ip-address.ts";
 import type { Desired } from "./desired.ts";
+import { familyWords } from "./family-words.ts";
 import { gatewayGroup, linkNames, meshMac, replyMac } from "./link-name.ts";
 import { mssClamp } from "./mss-clamp.ts";
 import { replyMark, replyMarkMask, replyMarkRest, replyMarkTag } from "./reply-mark.ts";
@@ -17,16 +19,13 @@ const group = word.number(gatewayGroup);
  */
 export function hostRules(desired: Desired, attached: Tunnels["attached"] = []): Script {
   const ports = desired.ports.filter((port) => port.backends.length > 0);
-  const published = ports.map((port) => {
-    const way = script`${word.protocol(port.protocol)} . ${word.port(port.publishedPort)} : goto ${chainOf(port)}`;
-    return script`add element ip skein published { ${way} }`;
-  });
+  const published = ports.map((port) => publishedElement(tables.ip, port));
   const body = [
     ...tunnelRules({ ...desired, attached }),
     ...sets(desired),
     ...filterChains(desired),
     ...mssClamp,
-    ...ports.flatMap(portChain),
+    ...ports.flatMap((port) => portChain(port, 4)),
     ...translationChains(desired),
   ];
   const egress = replaceTable(tables.netdev, meshEgress(desired));
@@ -52,11 +51,10 @@ function sets(desired: Desired): readonly Script[] {
     const slice = word.subnet(sliceSubnet(self.meshPool, node.slice));
     return script`${word.address(node.dataPathAddress)} . ${slice}`;
   });
-  const marks = peers.map((peer) => script`${meshMac(peer.slice)} : ${replyMark(peer.slice)}`);
   const itself = tasks.map(addressOf).map((address) => script`${address} . ${address}`);
   const confined = tasks.filter((task) => task.confined).map(addressOf);
   return [
-    script`map node_by_mac { type ether_addr : mark; ${elements(marks)} }`,
+    nodesByMac(desired),
     script`map published { type inet_proto . inet_service : verdict; }`,
     // Each node with the subnet of its own tasks: there, a packet with the node's address as source would seem to come from the mesh.
     script`set own { type ipv4_addr . ipv4_addr; flags interval; ${elements(own)} }`,
@@ -73,7 +71,6 @@ function filterChains(desired: Desired): readonly Script[] {
   const gateway = word.address(sliceGateway(self.meshPool, self.slice));
   const port = word.port(self.dataPathPort);
   const mesh = script`iifname "${linkNames.mesh}"`;
-  const marked = script`ct mark and ${replyMarkMask} == ${replyMarkTag}`;
   return [
     // Excludes VXLAN's outer packets from connection tracking. Each inner flow has an outer port of its own, so tracking would need three
     // entries for each connection.
@@ -92,24 +89,7 @@ function filterChains(desired: Desired): readonly Script[] {
     script`  type filter hook input priority -300;`,
     script`  ip daddr ${gateway} iifgroup != ${group} meta l4proto { tcp, udp } th dport 53 drop`,
     script`}`,
-    script`chain connections {`,
-    script`  type filter hook prerouting priority -150;`,
-    script`  ${mesh} ct state invalid drop`,
-    script`  ${mesh} ct state new ip daddr != ${slice} drop`,
-    script`  ${mesh} ct state new ct mark set ether saddr map @node_by_mac`,
-    script`  iifgroup ${group} ct direction reply ${marked} meta mark set ct mark`,
-    script`}`,
-    // Another node may still send to a task that has ended. The reply is a refusal, which goes back through the node that the client
-    // connected to, instead of silence.
-    script`chain dead {`,
-    script`  type filter hook prerouting priority -90;`,
-    script`  ip daddr ${slice} ip daddr != ${gateway} fib daddr oif missing goto refuse`,
-    script`}`,
-    script`chain refuse {`,
-    script`  ${marked} meta mark set ct mark`,
-    script`  meta l4proto tcp reject with tcp reset`,
-    script`  reject with icmp type port-unreachable`,
-    script`}`,
+    ...connectionChains(4, { slice, gateway }),
     // Tasks reach each other over shared networks or published ports, not by gateway address.
     script`chain apart {`,
     script`  type filter hook forward priority 0;`,
@@ -127,6 +107,44 @@ function filterChains(desired: Desired): readonly Script[] {
     script`  oifgroup ${group} ip saddr ${gateway} icmp type destination-unreachable icmp code port-unreachable drop`,
     script`}`,
   ];
+}
+
+/** The chains that mark connections from the mesh with the node that they came through, and refuse those to tasks that have ended. */
+export function connectionChains(
+  family: IpFamily,
+  { slice, gateway }: { readonly slice: Script; readonly gateway: Script },
+): readonly Script[] {
+  const { ip, icmp } = familyWords[family];
+  const mesh = script`iifname "${linkNames.mesh}"`;
+  const marked = script`ct mark and ${replyMarkMask} == ${replyMarkTag}`;
+  return [
+    script`chain connections {`,
+    script`  type filter hook prerouting priority -150;`,
+    script`  ${mesh} ct state invalid drop`,
+    script`  ${mesh} ct state new ${ip} daddr != ${slice} drop`,
+    script`  ${mesh} ct state new ct mark set ether saddr map @node_by_mac`,
+    // A UDP client may turn to another node with the same socket, which is still the same conversation here.
+    script`  ${mesh} meta l4proto udp ct direction original ct mark set ether saddr map @node_by_mac`,
+    script`  iifgroup ${group} ct direction reply ${marked} meta mark set ct mark`,
+    script`}`,
+    // Another node may still send to a task that has ended. The reply is a refusal, which goes back through the node that the client
+    // connected to, instead of silence.
+    script`chain dead {`,
+    script`  type filter hook prerouting priority -90;`,
+    script`  ${ip} daddr ${slice} ${ip} daddr != ${gateway} fib daddr oif missing goto refuse`,
+    script`}`,
+    script`chain refuse {`,
+    script`  ${marked} meta mark set ct mark`,
+    script`  meta l4proto tcp reject with tcp reset`,
+    script`  reject with ${icmp} type port-unreachable`,
+    script`}`,
+  ];
+}
+
+/** The map that `connectionChains` needs. */
+export function nodesByMac({ peers }: Desired): Script {
+  const marks = peers.map((peer) => script`${meshMac(peer.slice)} : ${replyMark(peer.slice)}`);
+  return script`map node_by_mac { type ether_addr : mark; ${elements(marks)} }`;
 }
 
 /** The subnets of all nodes' slices, as an nft expression. */
@@ -173,14 +191,24 @@ function translationChains({ self, tasks }: Desired): readonly Script[] {
   ];
 }
 
-function portChain(port: PortItem): readonly Script[] {
+/** The line that leads a port to its chain. */
+export function publishedElement(table: Script, port: PortItem): Script {
+  const way = script`${word.protocol(port.protocol)} . ${word.port(port.publishedPort)} : goto ${chainOf(port)}`;
+  return script`add element ${table} published { ${way} }`;
+}
+
+/** The chains that translate a port to its backends, whose addresses are of that family. */
+export function portChain(port: PortItem, family: IpFamily): readonly Script[] {
   const backends = port.backends.map(({ address, port: target }) => ({ address, port: target }));
   const translate = script`meta l4proto ${word.protocol(port.protocol)} ${balance(backends, port.isSticky)};`;
   if (port.on === undefined) return [script`chain ${chainOf(port)} { ${translate} }`];
   // One rule for each subnet, because nft allows no overlapping subnets in a set. On other addresses the port is handled as if nobody had
   // published it.
   const only = script`only-${chainOf(port)}`;
-  const rules = port.on.map((address) => script`ip daddr ${word.subnet(address)} goto ${only};`);
+  const { ip, subnet } = familyWords[family];
+  const rules = port.on
+    .filter((address) => familyOf(address) === family)
+    .map((address) => script`${ip} daddr ${subnet(address)} goto ${only};`);
   return [script`chain ${only} { ${translate} }`, script`chain ${chainOf(port)} { ${joined(rules, " ")} }`];
 }
 

@@ -61,5 +61,8 @@ export function overlaySetup(
 
 /** The tasks on other nodes, as peers of the overlay's VXLAN. */
 export function overlayPeers(remotes: readonly RemoteEndpoint[]): readonly Peer[] {
-  return remotes.map(({ address, dataPathAddress }) => ({ address, mac: macOf(address), tunnel: dataPathAddress }));
+  return remotes.flatMap(({ address, ipv6Address, dataPathAddress }) => {
+    const peer = { address, mac: macOf(address), tunnel: dataPathAddress };
+    return ipv6Address === undefined ? peer : [peer, { ...peer, address: ipv6Address }];
+  });
 }

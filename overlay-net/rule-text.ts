@@ -1,4 +1,7 @@
+import { familyOf } from "../model/ip-address.ts";
+import { anyAddress, familyWords } from "./family-words.ts";
 import { parseAddress } from "./ipv4.ts";
+import { parseAddress6 } from "./ipv6.ts";
 import { joined, type Script, script, word } from "./script.ts";
 import { assignShares } from "./share.ts";
 
@@ -36,18 +39,28 @@ export interface Backend {
  */
 export function balance(backends: readonly Backend[], isSticky = false): Script {
   const [first, second] = backends;
-  if (first !== undefined && second === undefined) return script`dnat to ${targetOf(first, script`:`)}`;
-  const targets = backends.map((backend) => targetOf(backend, script` . `));
+  if (first !== undefined && second === undefined) return script`dnat to ${soleTarget(first)}`;
+  const targets = backends.map(targetOf);
   if (!isSticky) return script`dnat to numgen random mod ${word.number(targets.length)} map { ${numbered(targets)} }`;
-  const shares = assignShares(backends.map(({ address }) => parseAddress(address))).flatMap(
-    (index) => targets[index] ?? [],
-  );
+  const shares = assignShares(backends.map(numberOf)).flatMap((index) => targets[index] ?? []);
+  const { ip } = familyWords[familyOf(first?.address ?? "")];
   // A fixed seed. By default each node, and each change of the rules, would assign clients differently.
-  return script`dnat to jhash ip saddr mod ${word.number(shares.length)} seed 0x1 map { ${numbered(shares)} }`;
+  return script`dnat to jhash ${ip} saddr mod ${word.number(shares.length)} seed 0x1 map { ${numbered(shares)} }`;
 }
 
-function targetOf({ address, port }: Backend, separator: Script): Script {
-  return port === undefined ? word.address(address) : script`${word.address(address)}${separator}${word.port(port)}`;
+function targetOf({ address, port }: Backend): Script {
+  return port === undefined ? anyAddress(address) : script`${anyAddress(address)} . ${word.port(port)}`;
+}
+
+function soleTarget({ address, port }: Backend): Script {
+  if (port === undefined) return anyAddress(address);
+  const host = familyOf(address) === 4 ? word.address(address) : script`[${word.address6(address)}]`;
+  return script`${host}:${word.port(port)}`;
+}
+
+/** The lowest 32 bits, which tell the tasks of a network apart in both families. */
+function numberOf({ address }: Backend): number {
+  return familyOf(address) === 4 ? parseAddress(address) : Number(parseAddress6(address) & 0xffffffffn);
 }
 
 function numbered(targets: readonly Script[]): Script {

@@ -6,11 +6,14 @@ const shares = 256;
  * own shares, and every node computes the same result. This is rendezvous hashing: Thaler and Ravishankar, 1998.
  */
 export function assignShares(backends: readonly number[]): readonly number[] {
-  return Array.from({ length: shares }, (_, share) => {
-    const salt = mix(share + 1);
-    const weights = backends.map((backend) => mix(backend ^ salt));
-    return weights.indexOf(Math.max(...weights));
-  });
+  return Array.from({ length: shares }, (_, share) => ownerOf(share, backends));
+}
+
+/** The index of the backend for one share. */
+export function ownerOf(share: number, backends: readonly number[]): number {
+  const salt = mix(share + 1);
+  const weights = backends.map((backend) => mix(backend ^ salt));
+  return weights.indexOf(Math.max(...weights));
 }
 
 /** Spreads neighbouring numbers over all 32 bits, like the last step of MurmurHash3. */

@@ -1,4 +1,5 @@
 import type { Desired } from "./desired.ts";
+import { isOnMesh6 } from "./dual-stack.ts";
 import { meshSubnets } from "./host-rules.ts";
 import { contains, parseAddress, parseSubnet } from "./ipv4.ts";
 import type { VirtualService } from "./vip-rules.ts";
@@ -24,17 +25,30 @@ export function isStaleOnHost(
   desired: Pick<Desired, "self" | "peers" | "ports">,
   own: ReadonlySet<string>,
 ): (flow: UdpFlow) => boolean {
-  const served = desired.ports.filter(({ protocol, backends }) => protocol === "udp" && backends.length > 0);
+  const mesh = meshSubnets(desired).map(parseSubnet);
+  return isStaleFor(desired.ports, own, (backend) => mesh.some((subnet) => contains(subnet, parseAddress(backend))));
+}
+
+/** The same for IPv6, given ports whose backends have IPv6 addresses. */
+export function isStaleOnHost6(ports: Desired["ports"], own: ReadonlySet<string>): (flow: UdpFlow) => boolean {
+  return isStaleFor(ports, own, isOnMesh6);
+}
+
+function isStaleFor(
+  ports: Desired["ports"],
+  own: ReadonlySet<string>,
+  isMesh: (address: string) => boolean,
+): (flow: UdpFlow) => boolean {
+  const served = ports.filter(({ protocol, backends }) => protocol === "udp" && backends.length > 0);
   const backendsOf = new Map(
     served.map((port) => [port.publishedPort, new Set(port.backends.map((one) => `${one.address}:${one.port}`))]),
   );
-  const mesh = meshSubnets(desired).map(parseSubnet);
   return ({ address, port, backend, backendPort }) => {
     const backends = backendsOf.get(port);
     if (backend === address) return backends !== undefined && own.has(address);
     if (backends?.has(`${backend}:${backendPort}`)) return false;
     // A translation to an address outside the mesh belongs to another program, for example to Docker's own published ports.
-    return mesh.some((subnet) => contains(subnet, parseAddress(backend)));
+    return isMesh(backend);
   };
 }
 

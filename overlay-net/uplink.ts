@@ -1,4 +1,7 @@
 import type { SelfItem } from "../model/assignment.ts";
+import { familyOf, type IpFamily } from "../model/ip-address.ts";
+import { nextHop6, onMesh6 } from "./dual-stack.ts";
+import { anyAddress, familyWords } from "./family-words.ts";
 import { exitMac, gatewayGroup, gatewayMac, linkNames } from "./link-name.ts";
 import type { KernelChange } from "./netlink/change.ts";
 import type { Link } from "./netlink/observed.ts";
@@ -17,17 +20,31 @@ export interface UplinkNetwork {
   readonly mtu: number;
   /** The gateway's address with its prefix length: the next hop of the tasks. */
   readonly gateway: string;
+  /** The same for further IPv4 subnets, and for IPv6. */
+  readonly moreGateways?: readonly string[];
+  readonly ipv6?: { readonly gateway: string };
 }
 
 /** The two addresses of one task, which the namespace translates into each other. */
 export interface AddressMapping {
   readonly mesh: string;
   readonly address: string;
+  readonly ipv6Address?: string;
+}
+
+/** The mappings, followed by one with IPv6 addresses for each task that has them. */
+export function ofBothFamilies(mappings: readonly AddressMapping[]): readonly AddressMapping[] {
+  return [
+    ...mappings,
+    ...mappings.flatMap(({ mesh, ipv6Address: address }) =>
+      address === undefined ? [] : [{ mesh: onMesh6(mesh), address }],
+    ),
+  ];
 }
 
 /** The changes that join an overlay's namespace to the host, first on the host, then in the namespace. */
 export function uplinkSetup(
-  { vni, mtu, gateway }: UplinkNetwork,
+  { vni, mtu, gateway, moreGateways = [] }: UplinkNetwork,
   self: Pick<SelfItem, "meshPool" | "slice">,
   { namespace, hostLinks }: { readonly namespace: string; readonly hostLinks: readonly Link[] },
 ): { readonly host: readonly KernelChange[]; readonly namespace: readonly KernelChange[] } {
@@ -37,8 +54,10 @@ export function uplinkSetup(
   const current = hostLinks.find(({ name }) => name === link);
   const hop = sliceGateway(self.meshPool, self.slice);
   const peer = { link: exit, mac: exitMac(self.slice), mtu, namespace };
-  const address = { do: "addAddress", link: linkNames.bridge, address: gateway } as const;
-  if (current?.mac === mac && current.mtu === mtu) return { host: [], namespace: [address] };
+  const addresses = [gateway, ...moreGateways].map(
+    (address) => ({ do: "addAddress", link: linkNames.bridge, address }) as const,
+  );
+  if (current?.mac === mac && current.mtu === mtu) return { host: [], namespace: addresses };
   return {
     host: [
       ...(current === undefined ? [] : [{ do: "deleteLink", link } as const]),
@@ -46,7 +65,7 @@ export function uplinkSetup(
       { do: "up", link },
     ],
     namespace: [
-      address,
+      ...addresses,
       { do: "up", link: exit },
       { do: "replaceNeighbour", link: exit, address: hop, mac },
       { do: "replaceRoute", to: "default", via: hop, link: exit },
@@ -54,44 +73,66 @@ export function uplinkSetup(
   };
 }
 
+/** The changes in the overlay's namespace that lead IPv6 to the host. It must be switched on for the bridge and the uplink. */
+export function uplinkSetup6(gateway: string, slice: number): readonly KernelChange[] {
+  const [link, via] = [linkNames.exit, nextHop6(slice)];
+  return [
+    { do: "addAddress", link: linkNames.bridge, address: gateway },
+    { do: "replaceNeighbour", link, address: via, mac: gatewayMac(slice) },
+    { do: "replaceRoute", to: "default", via, link },
+  ];
+}
+
 /** The changes on the host that lead to a task's mesh address. */
 export function taskRoute(mesh: string, vni: number, slice: number): readonly KernelChange[] {
   const link = linkNames.uplink(vni);
   return [
     { do: "replaceNeighbour", link, address: mesh, mac: exitMac(slice) },
-    { do: "replaceRoute", to: `${mesh}/32`, link },
+    { do: "replaceRoute", to: alone(mesh), link },
   ];
 }
 
-/** The changes that undo `wayIn`. */
+/** The changes that undo `taskRoute`. */
 export function taskRouteRemoval(mesh: string, vni: number): readonly KernelChange[] {
   const link = linkNames.uplink(vni);
   return [
-    { do: "deleteRoute", to: `${mesh}/32`, link },
+    { do: "deleteRoute", to: alone(mesh), link },
     { do: "deleteNeighbour", link, address: mesh },
   ];
 }
 
-const table = script`ip skein`;
+function alone(address: string): string {
+  return `${address}/${familyOf(address) === 4 ? 32 : 128}`;
+}
+
+function tableOf(family: IpFamily): Script {
+  return script`${familyWords[family].ip} skein`;
+}
 
 /** The nft script of the overlay's namespace that translates between the two addresses of all its local tasks. */
-export function translation(mappings: readonly AddressMapping[]): Script {
+export function translation(all: readonly AddressMapping[], family: IpFamily = 4): Script {
+  const { ip, type } = familyWords[family];
+  const mappings = all.filter(({ mesh }) => familyOf(mesh) === family);
   const exit = script`"${linkNames.exit}"`;
-  return replaceTable(table, [
-    script`map inward { type ipv4_addr : ipv4_addr; ${elements(mappings.map(inward))} }`,
-    script`map outward { type ipv4_addr : ipv4_addr; ${elements(mappings.map(outward))} }`,
-    script`chain arriving { type nat hook prerouting priority -100; iifname ${exit} dnat to ip daddr map @inward; }`,
-    script`chain leaving { type nat hook postrouting priority 100; oifname ${exit} snat to ip saddr map @outward; }`,
+  return replaceTable(tableOf(family), [
+    script`map inward { type ${type} : ${type}; ${elements(mappings.map(inward))} }`,
+    script`map outward { type ${type} : ${type}; ${elements(mappings.map(outward))} }`,
+    script`chain arriving { type nat hook prerouting priority -100; iifname ${exit} dnat to ${ip} daddr map @inward; }`,
+    script`chain leaving { type nat hook postrouting priority 100; oifname ${exit} snat to ${ip} saddr map @outward; }`,
     // A packet for a task that has just gone would be sent back to the host again and again.
     script`chain returned { type filter hook forward priority 0; iifname ${exit} oifname ${exit} drop; }`,
-    // When the process ends, its sockets may close before the redirection of questions is gone. Clients repeat a question that is lost, but
-    // give up after a refusal. The refused packet follows the ICMP header, and its port its own IP header.
-    script`chain patient {`,
-    script`  type filter hook output priority 0;`,
-    script`  icmp type destination-unreachable icmp code port-unreachable @th,240,16 53 drop`,
-    script`}`,
+    ...(family === 4 ? patience : []),
   ]);
 }
+
+const patience = [
+  // When the process ends, its sockets may close before the redirection of questions is gone. Clients repeat a question that is lost, but
+  // give up after a refusal. The refused packet follows the ICMP header, and its port its own IP header.
+  script`chain patient {`,
+  script`  type filter hook output priority 0;`,
+  script`  icmp type destination-unreachable icmp code port-unreachable @th,240,16 53 drop`,
+  script`}`,
+];
 
 /** The nft script that changes the translation to contain `next` instead of `before`. */
 export function translationChange(before: readonly AddressMapping[], next: readonly AddressMapping[]): Script {
@@ -101,8 +142,8 @@ export function translationChange(before: readonly AddressMapping[], next: reado
   const added = next.filter((mapping) => !has(before, mapping));
   const lines = (verb: Script, mappings: readonly AddressMapping[]): readonly Script[] =>
     mappings.flatMap((mapping) => [
-      script`${verb} element ${table} inward { ${inward(mapping)} }`,
-      script`${verb} element ${table} outward { ${outward(mapping)} }`,
+      script`${verb} element ${tableOf(familyOf(mapping.mesh))} inward { ${inward(mapping)} }`,
+      script`${verb} element ${tableOf(familyOf(mapping.mesh))} outward { ${outward(mapping)} }`,
     ]);
   return joined([...lines(script`delete`, gone), ...lines(script`add`, added)], "\n");
 }
@@ -125,9 +166,9 @@ export function nameRedirect(self: Pick<SelfItem, "meshPool" | "slice">): Script
 }
 
 function inward({ mesh, address }: AddressMapping): Script {
-  return script`${word.address(mesh)} : ${word.address(address)}`;
+  return script`${anyAddress(mesh)} : ${anyAddress(address)}`;
 }
 
 function outward({ mesh, address }: AddressMapping): Script {
-  return script`${word.address(address)} : ${word.address(mesh)}`;
+  return script`${anyAddress(address)} : ${anyAddress(mesh)}`;
 }

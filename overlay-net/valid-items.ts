@@ -3,6 +3,8 @@ import { type AssignmentItem, type Assignments, keyOf } from "../model/assignmen
 import { isWireguardKey, vniOf } from "../model/encryption.ts";
 import { familyOf, type IpFamily } from "../model/ip-address.ts";
 import { mtuOption } from "./container-networking.ts";
+import { ipv6In } from "./dual-stack.ts";
+import { familyWords } from "./family-words.ts";
 import { parseSubnet } from "./ipv4.ts";
 import { word } from "./script.ts";
 import { checkSlice } from "./slice.ts";
@@ -67,6 +69,7 @@ function checkItem(item: AssignmentItem): void {
       if (item.vni === 0) return; // A network of the engine's own, such as "host".
       word.id(item.id);
       word.vni(vniOf(item));
+      ipv6In(item);
       return;
     case "endpoint":
       word.subnet(item.address);
@@ -99,7 +102,9 @@ function withValidParts(item: AssignmentItem, isValid: IsValid): AssignmentItem 
       return { ...item, backends };
     }
     case "port": {
-      const places = item.on?.filter((place) => isValid("an address of ", () => word.subnet(place)));
+      const places = item.on?.filter((place) =>
+        isValid("an address of ", () => familyWords[familyOf(place)].subnet(place)),
+      );
       const backends = item.backends.filter(
         ({ address, port }) => address !== "" && isValid("a task of ", () => [word.address(address), word.port(port)]),
       );

@@ -1,8 +1,11 @@
 import type { NetworkId } from "../base/id.ts";
 import type { ServiceItem } from "../model/assignment.ts";
+import { familyOf, type IpFamily } from "../model/ip-address.ts";
 import type { DesiredNetwork } from "./desired.ts";
-import { balance, defineTable, elements, replaceTable } from "./rule-text.ts";
+import { anyAddress, familyWords } from "./family-words.ts";
+import { balance, defineTable, deleteTable, elements, replaceTable } from "./rule-text.ts";
 import { joined, type Script, script, word } from "./script.ts";
+import { servicesOverIpv6 } from "./services6.ts";
 
 /**
  * The nft rules in one container's namespace, which translate virtual IPs to addresses of ready tasks. They are in that namespace and not
@@ -10,25 +13,42 @@ import { joined, type Script, script, word } from "./script.ts";
  * replace, and without a deletion the kernel need not wait until the old ones are out of use.
  */
 export function vipRules(services: readonly VirtualService[], isNew = false): Script {
+  const tables = familiesOf(services).map((family) => {
+    const own = services.filter(({ address }) => familyOf(address) === family);
+    return tableOf(family, own, isNew);
+  });
+  return joined(tables, "\n");
+}
+
+/** The families that a container with these services has a table for. */
+export function familiesOf(services: readonly VirtualService[]): readonly IpFamily[] {
+  return services.some(({ address }) => familyOf(address) === 6) ? [4, 6] : [4];
+}
+
+export const vipTable6 = script`ip6 skein`;
+export const deleteVipTable6 = joined(deleteTable(vipTable6), "\n");
+
+function tableOf(family: IpFamily, services: readonly VirtualService[], isNew: boolean): Script {
+  const { ip, type } = familyWords[family];
+  const table = script`${ip} skein`;
   const full = services.filter(({ backends }) => backends.length > 0);
   const empty = services.filter(({ backends }) => backends.length === 0);
   const body = [
-    script`map services { type ipv4_addr : verdict; }`,
-    script`set empty { type ipv4_addr; ${elements(empty.map(({ address }) => word.address(address)))} }`,
+    script`map services { type ${type} : verdict; }`,
+    script`set empty { type ${type}; ${elements(empty.map(({ address }) => anyAddress(address)))} }`,
     ...full.map((service) => script`chain ${chainOf(service)} { ${balance(service.backends, service.isSticky)}; }`),
-    script`chain translate { type nat hook output priority -100; ip daddr vmap @services; }`,
+    script`chain translate { type nat hook output priority -100; ${ip} daddr vmap @services; }`,
     // If no task is ready, connections are refused at once instead of timing out.
     script`chain refuse {`,
     script`  type filter hook output priority 0;`,
-    script`  ip daddr @empty meta l4proto tcp reject with tcp reset`,
-    script`  ip daddr @empty reject`,
+    script`  ${ip} daddr @empty meta l4proto tcp reject with tcp reset`,
+    script`  ${ip} daddr @empty reject`,
     script`}`,
   ];
   const joins = full.map((service) => {
-    const way = script`${word.address(service.address)} : goto ${chainOf(service)}`;
-    return script`add element ip skein services { ${way} }`;
+    const way = script`${anyAddress(service.address)} : goto ${chainOf(service)}`;
+    return script`add element ${table} services { ${way} }`;
   });
-  const table = script`ip skein`;
   return joined([...(isNew ? defineTable(table, body) : [replaceTable(table, body)]), ...joins], "\n");
 }
 
@@ -43,7 +63,11 @@ export function virtualServices(
   networks: ReadonlyMap<NetworkId, DesiredNetwork>,
   attached: readonly NetworkId[],
 ): readonly VirtualService[] {
-  return attached.flatMap((id) => networks.get(id)?.services ?? []).flatMap(virtual);
+  return attached.flatMap((id) => {
+    const network = networks.get(id);
+    const services = network?.services ?? [];
+    return [...services, ...(network === undefined ? [] : servicesOverIpv6(network))].flatMap(virtual);
+  });
 }
 
 function virtual(service: ServiceItem): readonly VirtualService[] {
@@ -53,8 +77,5 @@ function virtual(service: ServiceItem): readonly VirtualService[] {
 }
 
 function chainOf({ address }: VirtualService): Script {
-  return script`to-${joined(
-    address.split(".").map((byte) => word.number(Number(byte))),
-    "-",
-  )}`;
+  return script`to-${word.id(anyAddress(address).replaceAll(/[.:]/g, "-"))}`;
 }

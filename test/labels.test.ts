@@ -49,7 +49,7 @@ function labelsInCode(): readonly string[] {
     .filter((file) => product.test(file) && !/\.test\.ts$|\.e2e\.ts$|contract\.ts$|\/(scenario|test)\//.test(file));
   const texts = files.map((file) => readFileSync(`${root}${file}`, "utf8"));
   const found = texts.flatMap((text) =>
-    [...text.matchAll(/"(skein\.[a-z][a-z.-]*[a-z])"/g)].map(([, label = ""]) => label),
+    [...text.matchAll(/"(skein\.[a-z][a-z.-]*[a-z]\d?)"/g)].map(([, label = ""]) => label),
   );
   return [...new Set(found)].filter((label) => label !== "skein.sock").sort();
 }

@@ -169,7 +169,7 @@ describe("warnings, never silence", () => {
     ["networks: { default: { priority: 5 } }", "networks.default.priority: ignored"],
     ["networks: { default: { ipv4_address: 10.0.0.5 } }", "networks.default.ipv4_address: ignored"],
     ['ports: ["81:81", "127.0.0.1:80:80"]', "services.web.ports[1]: not published: it is for 127.0.0.1 alone"],
-    ['ports: [{ target: 80, host_ip: "::1" }]', "ports[0]: not published on ::1: only on IPv4 addresses"],
+    ['ports: ["[::1]:80:80", "127.0.0.1:81:81"]', "ports[0]: not published: it is for ::1 alone"],
     ["hostname: $ABSENT", 'services.web.hostname: the "ABSENT" variable is not set'],
   ])("%s", (lines, message) => {
     const { warnings } = load([web(lines)]);
@@ -178,8 +178,8 @@ describe("warnings, never silence", () => {
   });
 
   test("of the whole file", () => {
-    expect(load(["version: '2.4'\nnetworks: { a: { enable_ipv6: true } }"]).warnings).toEqual([
-      "compose.yml:2:18 networks.a.enable_ipv6: ignored: networks have IPv4 addresses, and no others",
+    expect(load(["version: '2.4'\nnetworks: { a: { enable_ipv4: false } }"]).warnings).toEqual([
+      "compose.yml:2:18 networks.a.enable_ipv4: ignored: networks always have IPv4 addresses",
       "compose.yml:1:1 version: ignored: the file is read as the Compose Specification says, not as version 2.4",
     ]);
   });

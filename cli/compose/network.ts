@@ -75,20 +75,27 @@ const subnet: Shape<string | undefined> = (value, place) => {
 
 const pool = record({ subnet, gateway: address, ip_range: subnet, aux_addresses: mapOf(address, /./) });
 
-/** Drops pools of IPv6 addresses, which networks between nodes do not have. */
 const pools: Shape<readonly Shaped<typeof pool>[]> = (value, place) => {
-  const found = listOf(pool)(value, place).filter(({ subnet = "" }, index) => {
-    if (!subnet.includes(":")) return true;
-    warn(inside(place, index), `${subnet} is ignored: networks have IPv4 addresses, and no others`);
-    return false;
-  });
+  const found = listOf(pool)(value, place);
   for (const [index, one] of found.entries()) {
     const addresses = [one.gateway, one.ip_range, ...Object.values(one.aux_addresses ?? {})];
-    const other = addresses.find((given) => given?.includes(":") === true);
+    const other = addresses.find((given) => given !== undefined && given.includes(":") !== isOfIpv6(one));
     if (other !== undefined) fail(inside(place, index), `${other} is no address of ${one.subnet}`);
   }
-  return found.length > 1 ? fail(place, "not supported: more than one subnet for a network; keep one") : found;
+  return found;
 };
+
+function isOfIpv6({ subnet = "" }: Shaped<typeof pool>): boolean {
+  return subnet.includes(":");
+}
+
+/** Managers take an IPv6 subnet for a wish for IPv6, so a file that says otherwise must not send it. */
+function withoutDisabledPools(own: Network, place: Place): Network {
+  const config = own.ipam?.config ?? [];
+  if (own.enable_ipv6 !== false || !config.some(isOfIpv6)) return own;
+  warn(inside(place, "ipam"), "the IPv6 subnet is ignored, because enable_ipv6 is false");
+  return { ...own, ipam: { ...own.ipam, config: config.filter((one) => !isOfIpv6(one)) } };
+}
 
 /** `driver`. Nearly every file that says "bridge" does not need it, so that is only a warning. */
 const driver: Shape<string | undefined> = (value, place) => {
@@ -133,8 +140,8 @@ const ownNetwork = record({
   external,
   internal: truth,
   attachable: truth,
-  enable_ipv4: onlyAs(true),
-  enable_ipv6: onlyAs(false),
+  enable_ipv4: alwaysIpv4,
+  enable_ipv6: truth,
   labels: pairs,
 });
 
@@ -155,7 +162,9 @@ const externalNetwork: Shape<Network> = record({
 /** A network of the top level. */
 export const network: Shape<Network> = (value, place) => {
   if (value === null) return {};
-  return isExternalValue(value, place) ? externalNetwork(value, place) : ownNetwork(value, place);
+  return isExternalValue(value, place)
+    ? externalNetwork(value, place)
+    : withoutDisabledPools(ownNetwork(value, place), place);
 };
 
 function isExternalValue(value: unknown, place: Place): boolean {
@@ -163,9 +172,6 @@ function isExternalValue(value: unknown, place: Place): boolean {
   return isMapping(given) || (given !== undefined && truth(given, inside(place, "external")));
 }
 
-function onlyAs(possible: boolean): Shape<boolean | undefined> {
-  return (value, place) => {
-    if (truth(value, place) === possible) return possible;
-    return warn(place, "ignored: networks have IPv4 addresses, and no others") as undefined;
-  };
+function alwaysIpv4(value: unknown, place: Place): boolean | undefined {
+  return truth(value, place) || (warn(place, "ignored: networks always have IPv4 addresses") as undefined);
 }

@@ -35,6 +35,7 @@ export interface NetworkRequest {
     readonly Options: Readonly<Record<string, string>> | null;
     readonly Config: readonly Pool[];
   };
+  readonly EnableIPv6?: true;
   readonly Internal: boolean;
   readonly Attachable: boolean;
   readonly Ingress: boolean;
@@ -102,6 +103,7 @@ function networkRequest(stack: string, key: string, network: Network): NetworkRe
     Driver: network.driver ?? "overlay",
     Scope: (network.driver ?? "overlay") === "overlay" ? "" : "swarm",
     ...(hasIpam ? { IPAM: { Driver: network.ipam?.driver ?? "", Options: null, Config: pools } } : {}),
+    ...(network.enable_ipv6 === true && { EnableIPv6: true }),
     Internal: network.internal ?? false,
     Attachable: network.attachable ?? false,
     Ingress: false,

@@ -69,13 +69,10 @@ type FindPlace = (port: Port) => Place;
  */
 export function answeredPorts(all: readonly Port[], placeOf: FindPlace): readonly Port[] {
   const open = new Set(all.filter((port) => port.host_ip === undefined).map(nameOf));
-  const known = all.filter((port) => port.host_ip === undefined || isIPv4(port.host_ip));
-  const others = all.filter((port) => port.host_ip !== undefined && !isIPv4(port.host_ip) && !open.has(nameOf(port)));
-  warnOf(others, placeOf, (address) => `not published on ${address}: only on IPv4 addresses`);
-  const closed = known.filter((port) => port.host_ip !== undefined && !open.has(nameOf(port)));
+  const closed = all.filter((port) => port.host_ip !== undefined && !open.has(nameOf(port)));
   if (open.size > 0) {
     warnOf(closed, placeOf, (address) => leftOut(address, "on every address"));
-    return known.filter((port) => port.host_ip === undefined);
+    return all.filter((port) => port.host_ip === undefined);
   }
   return ofOneAddress(closed, placeOf);
 }
@@ -86,6 +83,15 @@ export function answeredPorts(all: readonly Port[], placeOf: FindPlace): readonl
  */
 function ofOneAddress(ports: readonly Port[], placeOf: FindPlace): readonly Port[] {
   if (haveSameAddresses(ports)) return ports;
+  const ipv4 = ports.filter((port) => isIPv4(port.host_ip ?? ""));
+  if (ipv4.length > 0 && ipv4.length < ports.length) {
+    warnOf(
+      ports.filter((port) => !isIPv4(port.host_ip ?? "")),
+      placeOf,
+      (address) => leftOut(address, "on those of IPv4"),
+    );
+    return ofOneAddress(ipv4, placeOf);
+  }
   const wider = ports.filter((port) => !isLoopback(port));
   const [first] = wider;
   if (first !== undefined && haveSameAddresses(wider)) {
@@ -120,7 +126,7 @@ function addressesOf(ports: readonly Port[]): readonly string[] {
 }
 
 function isLoopback({ host_ip: address = "" }: Port): boolean {
-  return address.startsWith("127.");
+  return address.startsWith("127.") || address === "::1";
 }
 
 /** The port as "8080:80/tcp". Two entries that differ only in their addresses are one port. */

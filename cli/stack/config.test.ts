@@ -111,8 +111,8 @@ describe("one warning says what becomes of", () => {
     ],
     ["networks: { back: { external: true, driver: macvlan } }", "back.driver: ignored: the network is there already"],
     [
-      "networks: { back: { ipam: { config: [{ subnet: 10.9.0.0/24 }, { subnet: 'fd00::/64' }] } } }",
-      "config[1]: fd00::/64 is ignored",
+      "networks: { back: { enable_ipv6: false, ipam: { config: [{ subnet: 10.9.0.0/24 }, { subnet: 'fd00::/64' }] } } }",
+      "the IPv6 subnet is ignored",
     ],
   ])("%s", async (network, message) => {
     const { exitCode, stderr } = await config({
@@ -137,7 +137,7 @@ describe("ports are never answered on more addresses than the file says", () => 
     ['"10.0.0.1:80:80", "127.0.0.1:5005:5005"', [port("10.0.0.1", 80)], "here on 10.0.0.1"],
     ['"10.0.0.1:80:80", "80:80", "[::]:80:80"', [port("", 80), port("", 80)], ""],
     ['"127.0.0.1:80:80", "10.0.0.1:80:80"', [port("127.0.0.1", 80), port("10.0.0.1", 80)], ""],
-    ['"127.0.0.1:80:80", "[::1]:80:80"', [port("127.0.0.1", 80)], "not published on ::1: only on IPv4 addresses"],
+    ['"127.0.0.1:80:80", "[::1]:80:80"', [port("127.0.0.1", 80), port("::1", 80)], ""],
     [
       '{ target: 9, published: 9, host_ip: 127.0.0.1 }, "127.0.0.1:8:8"',
       [{ target: 9, published: 9, host_ip: "127.0.0.1" }, port("127.0.0.1", 8)],

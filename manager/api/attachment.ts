@@ -35,7 +35,7 @@ const request = shape<AttachmentRequest>(
   {
     Networks: list(
       shape<NetworkAttachmentConfig>(
-        { Target: text, Aliases: list(text), DriverOpts: labels, Address: text },
+        { Target: text, Aliases: list(text), DriverOpts: labels, Address: text, IPv6Address: text },
         { defaults: { Target: "" } },
       ),
     ),

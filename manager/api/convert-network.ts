@@ -1,3 +1,4 @@
+import { configsOf, ipv4PoolsOf, poolsOf } from "../../model/addressing.ts";
 import type * as answer from "../../model/answer.ts";
 import { vniOf } from "../../model/encryption.ts";
 import type { Network } from "../../model/network.ts";
@@ -8,8 +9,8 @@ import { rfc3339, vniOption } from "./convert-meta.ts";
  */
 export function convertNetwork(network: Network, containers: unknown = {}): answer.Network {
   const { spec } = network;
-  const [asked] = spec.IPAM.Config;
-  const config = network.subnet === "" ? [] : [{ ...asked, Subnet: network.subnet, Gateway: network.gateway }];
+  const asked = [...ipv4PoolsOf(network).map((_, at) => configsOf(spec, 4)[at]), ...configsOf(spec, 6)];
+  const config = poolsOf(network).map((pool, at) => ({ ...asked[at], Subnet: pool.subnet, Gateway: pool.gateway }));
   return {
     Name: spec.Name,
     Id: network.id,
@@ -17,7 +18,7 @@ export function convertNetwork(network: Network, containers: unknown = {}): answ
     Scope: "swarm",
     Driver: spec.Driver,
     EnableIPv4: spec.EnableIPv4,
-    EnableIPv6: spec.EnableIPv6,
+    EnableIPv6: spec.EnableIPv6 || network.ipv6 !== undefined,
     IPAM: { Driver: spec.IPAM.Driver, Options: spec.IPAM.Options ?? null, Config: config },
     Internal: spec.Internal,
     Attachable: spec.Attachable,

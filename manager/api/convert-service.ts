@@ -38,7 +38,11 @@ export function convertService(service: Service, options: ServiceOptions = {}): 
       VirtualIPs:
         endpoint.virtualIps.length === 0
           ? undefined
-          : endpoint.virtualIps.map((ip) => ({ NetworkID: ip.networkId, Addr: ip.address })),
+          : endpoint.virtualIps.map((ip) => ({
+              NetworkID: ip.networkId,
+              Addr: ip.address,
+              ...(ip.ipv6Address && { IPv6Addr: ip.ipv6Address }),
+            })),
     }),
     UpdateStatus: restOf(service) ?? convertUpdate(service),
     AutoscaleStatus: convertScale(service),

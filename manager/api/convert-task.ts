@@ -1,6 +1,7 @@
 import type { Instant } from "../../base/clock.ts";
 import { waitText } from "../../base/duration.ts";
 import type { NetworkId } from "../../base/id.ts";
+import { poolsOf } from "../../model/addressing.ts";
 import type * as answer from "../../model/answer.ts";
 import { vniOf } from "../../model/encryption.ts";
 import { isIpAddress } from "../../model/ip-address.ts";
@@ -22,7 +23,8 @@ export function convertTask(task: Task, { networkOf, now }: Surroundings): answe
     const network = networkOf(attachment.networkId);
     if (network === undefined) return [];
     const { address } = attachment; // Empty on an engine's own network, which clients cannot parse.
-    return [{ Network: convertAttached(network), ...(address !== "" && { Addresses: [address] }) }];
+    const ipv6 = attachment.ipv6Address && { IPv6Addresses: [attachment.ipv6Address] };
+    return [{ Network: convertAttached(network), ...(address !== "" && { Addresses: [address] }), ...ipv6 }];
   });
   return answerOf<answer.Task>({
     ...convertMeta(task.id, task.meta),
@@ -102,7 +104,7 @@ function waitOf(
 
 function convertAttached(network: Network): answer.AttachedNetwork {
   const { spec } = network;
-  const configs = network.subnet === "" ? [] : [{ Subnet: network.subnet, Gateway: network.gateway }];
+  const configs = poolsOf(network).map(({ subnet, gateway }) => ({ Subnet: subnet, Gateway: gateway }));
   return {
     ...convertMeta(network.id, network.meta),
     Spec: {
@@ -112,6 +114,7 @@ function convertAttached(network: Network): answer.AttachedNetwork {
       ...(spec.Ingress && { Ingress: true }),
       ...(spec.Attachable && { Attachable: true }),
       ...(spec.Internal && { Internal: true }),
+      ...(network.ipv6 !== undefined && { IPv6Enabled: true }),
       IPAMOptions: { Driver: { Name: "default" } },
       Scope: "swarm",
     },

@@ -15,6 +15,7 @@ import { isAssigned, isTerminal, type Task } from "../../model/task.ts";
 import type { IndexedView } from "../store/reads.ts";
 import type { FaultGuard } from "./fault-guard.ts";
 import { peerEncryption } from "./peer-encryption.ts";
+import { directIpv6 } from "./port-ipv6.ts";
 import { backendOf, isBackend, waysTo } from "./shared-items.ts";
 
 /** Remembers which item was made from which row: as long as the row is unchanged, callers get the same object. */
@@ -142,6 +143,7 @@ function hostPortsOf(view: IndexedView, task: Task): readonly PortItem[] {
     publishedPort: port.PublishedPort ?? 0,
     mode: "host",
     serviceId: task.serviceId,
+    ...directIpv6(view, view.service(task.serviceId), [task]),
     ...waysTo(view.service(task.serviceId)),
     backends: isBackend(task) ? backendOf(view, task, port.TargetPort) : [],
   }));

@@ -1,4 +1,5 @@
 import type { NetworkId } from "../../base/id.ts";
+import { moreSubnetsOf } from "../../model/addressing.ts";
 import type { EndpointItem, NetworkItem, PeerItem, PortItem, ServiceItem } from "../../model/assignment.ts";
 import { isExclusive } from "../../model/local-network.ts";
 import type { Network } from "../../model/network.ts";
@@ -10,6 +11,7 @@ import type { View } from "../../model/view.ts";
 import { bareAddress } from "../../overlay-net/ipv4.ts";
 import { networksOf } from "../store/index.ts";
 import { peerEncryption } from "./peer-encryption.ts";
+import { directIpv6, hasIpv6 } from "./port-ipv6.ts";
 
 /**
  * Whether requests are sent to a task, which may also be one of a job. Tasks on a node that is down get none: in the
@@ -33,7 +35,7 @@ export function peerItem(peer: Node): PeerItem | undefined {
 }
 
 /** A network for the nodes that have a task on it. */
-export function networkItem({ id, kind, spec, vni, subnet, gateway }: Network): NetworkItem {
+export function networkItem({ id, kind, spec, vni, subnet, gateway, ...rest }: Network): NetworkItem {
   const { Name: name, Internal: internal, Labels: labels, Options: options } = spec;
   const local = { driver: spec.Driver, ...(spec.ConfigFrom && { configFrom: spec.ConfigFrom.Network }) };
   return {
@@ -43,6 +45,7 @@ export function networkItem({ id, kind, spec, vni, subnet, gateway }: Network): 
     vni,
     subnet,
     gateway,
+    ...moreSubnetsOf(rest),
     internal,
     labels,
     options,
@@ -101,6 +104,7 @@ export function ingressItems(view: View, service: Service): readonly PortItem[] 
     publishedPort: port.PublishedPort ?? 0,
     mode: "ingress",
     serviceId: service.id,
+    ...directIpv6(view, service, backends),
     ...waysTo(service),
     backends: backends.flatMap((task) => backendOf(view, task, port.TargetPort)).sort(byAddress),
   }));
@@ -110,10 +114,14 @@ export function ingressItems(view: View, service: Service): readonly PortItem[] 
  * What the service's labels say about how clients reach its tasks: the addresses on which nodes publish its ports, and
  * whether a client stays with one task.
  */
-export function waysTo(service: Service | undefined): Pick<PortItem, "on" | "isSticky"> {
+export function waysTo(service: Service | undefined): Pick<PortItem, "on" | "isSticky" | "ipv6"> {
   if (service === undefined) return {};
-  const { publishOn, isSticky } = settingsOf(service.spec);
-  return { ...(publishOn !== undefined && { on: publishOn }), ...(isSticky && { isSticky: true }) };
+  const { publishOn, isSticky, isRelayed } = settingsOf(service.spec);
+  return {
+    ...(publishOn !== undefined && { on: publishOn }),
+    ...(isSticky && { isSticky: true }),
+    ...(isRelayed && { ipv6: "relay" }),
+  };
 }
 
 /** The ports that every node answers for this service. */
@@ -123,18 +131,14 @@ export function ingressPorts(service: Service): Service["endpoint"]["ports"] {
 }
 
 /** A task's address on the mesh, once it has one. Tasks on `host` or `none` have none there. */
-export function backendOf(
-  view: View,
-  task: Task,
-  port: number,
-): { taskId: Task["id"]; address: string; port: number }[] {
+export function backendOf(view: View, task: Task, port: number): PortItem["backends"] {
   const { id, gatewayAddress, attachments } = task;
   if (
     gatewayAddress === undefined ||
     attachments.some(({ address, networkId }) => address === "" && isExclusive(view.network(networkId)))
   )
     return [];
-  return [{ taskId: id, address: gatewayAddress, port }];
+  return [{ taskId: id, address: gatewayAddress, port, ...(hasIpv6(view, task) && { hasIpv6: true }) }];
 }
 
 function byAddress(left: { readonly address: string }, right: { readonly address: string }): number {

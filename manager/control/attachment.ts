@@ -3,6 +3,8 @@ import type { NodeId } from "../../base/id.ts";
 import { limits } from "../../base/limit.ts";
 import type { Command, CommandResult } from "../../model/command.ts";
 import type { Network } from "../../model/network.ts";
+import type { NetworkAttachmentConfig } from "../../model/service-spec.ts";
+import { addressForIpv6, poolAt, reservedForIpv6 } from "../../overlay-net/network-address.ts";
 import { hostIn } from "../../overlay-net/subnet.ts";
 import type { Draft } from "../store/draft.ts";
 import { isAddressTaken } from "../store/reads.ts";
@@ -18,7 +20,8 @@ import { createService } from "./service.ts";
 export function attach(draft: Draft, command: Command & { kind: "attach" }, context: Context): CommandResult {
   const node = requireRow(draft, "node", command.nodeId);
   requireRoom(draft, node.id);
-  for (const { Target, Address } of command.networks) {
+  const networks = command.networks.map((wanted) => byIpv4(draft, wanted));
+  for (const { Target, Address } of networks) {
     const network = resolveNetwork(draft, Target);
     const { Name, Attachable } = network.spec;
     if (!Attachable) throw new SkeinError("FORBIDDEN", { reason: `network ${Name} not manually attachable` });
@@ -30,7 +33,7 @@ export function attach(draft: Draft, command: Command & { kind: "attach" }, cont
     TaskTemplate: {
       ContainerSpec: { Image: "" },
       RestartPolicy: { Condition: "none" },
-      Networks: command.networks,
+      Networks: networks,
       ForceUpdate: 0,
       Runtime: "attachment",
     },
@@ -54,9 +57,15 @@ function requireRoom(draft: Draft, nodeId: NodeId): void {
   });
 }
 
+function byIpv4(draft: Draft, { IPv6Address, ...wanted }: NetworkAttachmentConfig): NetworkAttachmentConfig {
+  if (IPv6Address === undefined) return wanted;
+  return { ...wanted, Address: addressForIpv6(resolveNetwork(draft, wanted.Target), IPv6Address, wanted.Address) };
+}
+
 function requireFree(draft: Draft, network: Network, address: string): void {
   if (network.subnet === "") throw invalid(`--ip: network ${network.spec.Name} was not created with --subnet`);
-  hostIn(network.subnet, address, "--ip");
-  if (address !== network.gateway && !isAddressTaken(draft, network.id, address)) return;
+  const { subnet, gateway } = poolAt(network, address);
+  hostIn(subnet, address, "--ip");
+  if (![gateway, ...reservedForIpv6(network)].includes(address) && !isAddressTaken(draft, network.id, address)) return;
   throw new SkeinError("CONFLICT", { reason: `address ${address} of network ${network.spec.Name} is already in use` });
 }

@@ -1,5 +1,6 @@
 import { present } from "../../base/assert.ts";
 import { SkeinError } from "../../base/error.ts";
+import { ipv4PoolsOf } from "../../model/addressing.ts";
 import type { Cluster } from "../../model/cluster.ts";
 import type { CommandResult } from "../../model/command.ts";
 import { networksOfMachine } from "../../model/description.ts";
@@ -41,7 +42,7 @@ export function clusterOf(draft: Draft): Cluster {
 
 /** The subnets of all networks, including those that are being removed. */
 export function subnetsOf(draft: Draft): readonly string[] {
-  return [...draft.networks()].flatMap(({ subnet }) => (isSubnet(subnet) ? [subnet] : []));
+  return [...draft.networks()].flatMap(ipv4PoolsOf).flatMap(({ subnet }) => (isSubnet(subnet) ? [subnet] : []));
 }
 
 /** The networks that the nodes' machines are on, without duplicates. */

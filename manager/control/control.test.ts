@@ -38,10 +38,8 @@ test("a cluster comes with its networks and its first node", () => {
 });
 
 test.each<[string, Partial<NetworkSpec>, string]>([
-  ["IPv6", { EnableIPv6: true }, "501 IPv6 on overlay networks is not supported by this version"],
   ["another driver", { Driver: "weave" }, "400 rpc error: code = InvalidArgument desc = network driver weave has no"],
   ["a foreign IPAM", { IPAM: { Driver: "dhcp", Config: [] } }, "501 IPAM driver dhcp is not supported by this version"],
-  ["two pools", { IPAM: { Driver: "", Config: [{}, {}] } }, "501 more than one IPAM config per network"],
   [
     "a pool of others",
     { IPAM: { Driver: "", Config: [{ Subnet: "10.200.3.0/24" }] } },

@@ -1,7 +1,6 @@
 import { invalid, SkeinError } from "../../base/error.ts";
 import type { NetworkId } from "../../base/id.ts";
 import type { CommandResult } from "../../model/command.ts";
-import { hostnameOf, networksOfMachine } from "../../model/description.ts";
 import { asksEncryption, vniOf } from "../../model/encryption.ts";
 import { localDrivers } from "../../model/local-network.ts";
 import { newMeta } from "../../model/meta.ts";
@@ -10,15 +9,15 @@ import { isSame } from "../../model/same.ts";
 import type { Service } from "../../model/service.ts";
 import { compareStates, isWanted, type Task } from "../../model/task.ts";
 import { mtuOption } from "../../overlay-net/container-networking.ts";
-import { contains, overlaps, parseSubnet } from "../../overlay-net/ipv4.ts";
 import { blocksInUse } from "../../overlay-net/slice.ts";
 import { allocateSubnet, gatewayOf } from "../../overlay-net/subnet.ts";
 import { allocateVni, ingressVni, meshVni } from "../../overlay-net/vni.ts";
 import type { Draft } from "../store/draft.ts";
 import { nameKey } from "../store/index.ts";
-import { clusterOf, done, machineNetworksOf, notImplemented, precondition, requireRow, subnetsOf } from "./check.ts";
+import { clusterOf, done, notImplemented, precondition, requireRow, subnetsOf } from "./check.ts";
 import type { Context } from "./context.ts";
 import { updateEncryption, withSwarmEncryption } from "./encryption.ts";
+import { allocateSubnets, refuseForeignRange, refuseMachineNetwork } from "./network-subnets.ts";
 import { isSameStackObject } from "./stack.ts";
 
 /**
@@ -36,24 +35,12 @@ export function createNetwork(draft: Draft, asked: NetworkSpec, context: Context
   }
   refuseTaken(draft, spec);
   if (localDrivers.includes(spec.Driver)) return createLocalNetwork(draft, spec, context);
-  const cluster = clusterOf(draft);
-  const hasNodes = (block: number): boolean => draft.has("node", "block", `${block}`);
-  const [config = {}] = spec.IPAM.Config;
-  const subnet = allocateSubnet({
-    pools: cluster.defaultAddressPool,
-    size: cluster.subnetSize,
-    taken: [...blocksInUse(cluster.meshPool, hasNodes), ...subnetsOf(draft)],
-    avoided: machineNetworksOf(draft),
-    ...(config.Subnet === undefined || config.Subnet === "" ? {} : { requested: config.Subnet }),
-  });
-  if (subnet === config.Subnet) refuseMachineNetwork(draft, subnet);
+  const subnets = allocateSubnets(draft, spec);
   const id = context.mint<"network">();
   const free = vniFor(spec, new Set([...draft.networks()].map(vniOf)));
   const vni = asksEncryption(spec.Options) ? -free : free;
   const kind = spec.Ingress ? "ingress" : "overlay";
-  const gateway = gatewayOf(subnet, config.Gateway);
-  refuseForeignRange(subnet, config.IPRange ?? "");
-  draft.put("network", { id, meta: newMeta(context.now), spec, kind, vni, subnet, gateway, nextHost: 2 });
+  draft.put("network", { id, meta: newMeta(context.now), spec, kind, vni, ...subnets, nextHost: 2 });
   updateEncryption(draft, context);
   return { id, warnings: unusedOptions(spec) };
 }
@@ -92,9 +79,6 @@ function refuseWhatWeCannot(spec: NetworkSpec): void {
     const code = spec.Ingress ? "NOT_IMPLEMENTED" : "INVALID";
     throw new SkeinError(code, { reason: `network driver ${Driver} has no cluster scope: use overlay` });
   }
-  if (spec.EnableIPv6) throw notImplemented("IPv6 on overlay networks is not supported by this version");
-  if (IPAM.Config.length > 1)
-    throw notImplemented("more than one IPAM config per network is not supported by this version");
   if (IPAM.Driver !== "" && IPAM.Driver !== "default") {
     throw notImplemented(`IPAM driver ${IPAM.Driver} is not supported by this version`);
   }
@@ -180,24 +164,6 @@ function vniFor(spec: NetworkSpec, taken: ReadonlySet<number>): number {
   if (vni === meshVni || vni === ingressVni || taken.has(vni))
     throw invalid(`VXLAN identifier ${vni} is used by another network`);
   return vni;
-}
-
-/** Checks a subnet that the user has chosen. Automatically chosen ones avoid the machines' networks as long as others are free. */
-function refuseMachineNetwork(draft: Draft, subnet: string): void {
-  const own = parseSubnet(subnet);
-  const network = machineNetworksOf(draft).find((one) => overlaps(parseSubnet(one), own));
-  if (network === undefined) return;
-  const node = [...draft.nodes()].find((one) => networksOfMachine(one).includes(network));
-  const reason = `overlaps with ${network}, which node ${node && hostnameOf(node)} is on`;
-  throw invalid(`subnet ${subnet} ${reason}: tasks could not reach the machines there; choose another one`);
-}
-
-/** Addresses are taken only from the range, so one outside the subnet would leave the network without any. */
-function refuseForeignRange(subnet: string, range: string): void {
-  if (range === "") return;
-  const [whole, part] = [parseSubnet(subnet), parseSubnet(range)];
-  if (part.prefix < whole.prefix || !contains(whole, part.base))
-    throw invalid(`IPRange ${range} is not inside ${subnet}`);
 }
 
 function forbidden(reason: string): SkeinError<"FORBIDDEN"> {

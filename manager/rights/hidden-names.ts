@@ -1,4 +1,5 @@
 import type { Rights } from "../../model/access.ts";
+import { poolsOf } from "../../model/addressing.ts";
 import type { View } from "../../model/view.ts";
 import { isVisible } from "./visible-view.ts";
 
@@ -14,7 +15,8 @@ export function hidingNames(rights: Rights, all: View): (text: string) => string
   for (const row of all.configs()) if (!isVisible(rights, "config", row)) hidden.add(row.id).add(row.spec.Name);
   for (const row of all.tasks()) if (!isVisible(rights, "task", row)) hidden.add(row.id);
   for (const row of all.networks()) {
-    if (!isVisible(rights, "network", row)) hidden.add(row.id).add(row.spec.Name).add(row.subnet);
+    if (!isVisible(rights, "network", row))
+      for (const name of [row.id, row.spec.Name, ...poolsOf(row).map(({ subnet }) => subnet)]) hidden.add(name);
   }
   hidden.delete("");
   // A name ends where the text goes on with a sign that names can have, too: "web.1", "web.", "10.0.0.0/24".

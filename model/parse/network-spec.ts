@@ -1,6 +1,7 @@
 import { invalid, SkeinError } from "../../base/error.ts";
 import { limits } from "../../base/limit.ts";
-import { isIpv4 } from "../ip-address.ts";
+import { asksForIpv6, configsOf, ipv6MtuMin } from "../addressing.ts";
+import { isIpv4, isIpv6, isIpv6Block } from "../ip-address.ts";
 import { localDrivers } from "../local-network.ts";
 import type { NetworkSpec } from "../network.ts";
 import { validateName } from "./name.ts";
@@ -28,9 +29,20 @@ export function validateNetworkSpec(spec: NetworkSpec): void {
   validateDriver(spec);
   if (spec.Ingress && spec.Attachable) throw invalid("ingress network cannot be attachable");
   if (!spec.EnableIPv4) throw invalid("IPv4 cannot be disabled in a Swarm scoped network");
-  if (spec.EnableIPv6) throw unsupported("EnableIPv6: IPv6 overlay networks are not supported by this version");
   validateOptions(spec);
   validateIpam(spec.IPAM);
+  if (asksForIpv6(spec)) validateIpv6(spec);
+}
+
+function validateIpv6(spec: NetworkSpec): void {
+  if (spec.Ingress)
+    throw invalid(
+      "EnableIPv6: no task is on the ingress network; to publish over IPv6, put the service on a network with --ipv6",
+    );
+  if (configsOf(spec, 6).length > 1) throw invalid("IPAM.Config: a network has one IPv6 subnet at most; keep one");
+  const mtu = Number(spec.Options["com.docker.network.driver.mtu"]);
+  if (mtu > 0 && mtu < ipv6MtuMin)
+    throw invalid(`Options.com.docker.network.driver.mtu: IPv6 needs at least ${ipv6MtuMin}, not ${mtu}`);
 }
 
 function validateOptions(spec: NetworkSpec): void {
@@ -64,21 +76,33 @@ const mtuMax = 65_535;
 function validateIpam(ipam: NetworkSpec["IPAM"]): void {
   if (ipam.Driver !== "default")
     throw unsupported(`IPAM.Driver: only the driver default is supported, not ${ipam.Driver}`);
-  if (ipam.Config.length > 1)
-    throw unsupported("IPAM.Config: only one subnet per network is supported by this version");
-  for (const config of ipam.Config) {
-    if (config.Subnet === undefined) throw invalid("IPAM.Config: Subnet must be provided");
-    if (!isSubnet(config.Subnet)) throw invalid(`invalid CIDR address: ${config.Subnet} (IPAM.Config.Subnet)`);
-    if (config.Gateway !== undefined && !isIpv4(config.Gateway)) {
-      throw invalid(`invalid address: ${config.Gateway} (IPAM.Config.Gateway)`);
-    }
-    if (config.IPRange !== undefined && !isSubnet(config.IPRange)) {
-      throw invalid(`invalid CIDR address: ${config.IPRange} (IPAM.Config.IPRange)`);
-    }
-    for (const [name, address] of Object.entries(config.AuxiliaryAddresses ?? {})) {
-      if (!isIpv4(address)) throw invalid(`invalid address: ${address} (IPAM.Config.AuxiliaryAddresses.${name})`);
-    }
+  if (ipam.Config.length > subnetsMax) throw invalid(`IPAM.Config: a network has ${subnetsMax} subnets at most`);
+  for (const config of ipam.Config) validatePool(config);
+}
+
+const subnetsMax = 16;
+
+function validatePool(config: NetworkSpec["IPAM"]["Config"][number]): void {
+  if (config.Subnet === undefined) throw invalid("IPAM.Config: Subnet must be provided");
+  const [isBlock, isAddress] = isSubnet6(config.Subnet) ? [isSubnet6, isAddress6] : [isSubnet, isIpv4];
+  if (!isBlock(config.Subnet)) throw invalid(`invalid CIDR address: ${config.Subnet} (IPAM.Config.Subnet)`);
+  if (config.Gateway !== undefined && !isAddress(config.Gateway)) {
+    throw invalid(`invalid address: ${config.Gateway} (IPAM.Config.Gateway)`);
   }
+  if (config.IPRange !== undefined && !isBlock(config.IPRange)) {
+    throw invalid(`invalid CIDR address: ${config.IPRange} (IPAM.Config.IPRange)`);
+  }
+  for (const [name, address] of Object.entries(config.AuxiliaryAddresses ?? {})) {
+    if (!isAddress(address)) throw invalid(`invalid address: ${address} (IPAM.Config.AuxiliaryAddresses.${name})`);
+  }
+}
+
+function isAddress6(address: string): boolean {
+  return address.length <= limits.addressLengthMax && isIpv6(address);
+}
+
+function isSubnet6(subnet: string): boolean {
+  return subnet.length <= limits.addressLengthMax && subnet.includes("/") && isIpv6Block(subnet);
 }
 
 /** Whether it is an IPv4 subnet: "10.0.1.0/24". */

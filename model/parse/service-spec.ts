@@ -57,10 +57,9 @@ export function filledMode(mode: ServiceMode): ServiceMode {
   };
 }
 
-const networkAttachment: Field<NetworkAttachmentConfig> = shape<Omit<NetworkAttachmentConfig, "Address">>(
-  { Target: text, Aliases: list(text), DriverOpts: labels },
-  { defaults: { Target: "" } },
-);
+const networkAttachment: Field<NetworkAttachmentConfig> = shape<
+  Omit<NetworkAttachmentConfig, "Address" | "IPv6Address">
+>({ Target: text, Aliases: list(text), DriverOpts: labels }, { defaults: { Target: "" } });
 
 export const genericResource: Field<GenericResource> = shape<GenericResource>(
   {

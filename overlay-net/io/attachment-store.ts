@@ -17,6 +17,9 @@ export interface OverlayRecord {
   readonly mtu?: number;
   /** The gateway's address with its prefix length. Former versions did not store it. */
   readonly gateway?: string;
+  /** The gateways of further IPv4 subnets, and that of IPv6, with their prefix lengths. */
+  readonly moreGateways?: readonly string[];
+  readonly ipv6?: { readonly gateway: string };
 }
 
 /** One container's attachment to one network. */
@@ -25,6 +28,7 @@ export interface EndpointRecord {
   readonly network: string;
   /** Without prefix length. */
   readonly address: string;
+  readonly ipv6Address?: string;
   /** Set on the overlay that leads outside: the address under which the host knows the container. */
   readonly mesh?: string;
   /** Set for a gateway endpoint of a container whose default route is on another network: it leads only to Skein's resolver. */

@@ -9,9 +9,11 @@ import type { ContainerNetworking } from "../../model/dataplane.ts";
 import { containerNetworking, driverName, engineNetworkAt } from "../container-networking.ts";
 import { type Desired, desiredOf, innerMtu } from "../desired.ts";
 import { type Zone, zoneOf } from "../dns-zone.ts";
+import { mtuForIpv6 } from "../dual-stack.ts";
 import { gatewayEndpointLinks } from "../endpoint-links.ts";
 import { contains, parseAddress, parseSubnet } from "../ipv4.ts";
 import { linkNames } from "../link-name.ts";
+import { meshMtuForIpv6 } from "../mesh6.ts";
 import { NameserverMemory } from "../nameserver-order.ts";
 import { dockerFallback } from "../resolv-conf.ts";
 import { sliceGateway } from "../slice.ts";
@@ -23,6 +25,7 @@ import { Encryption } from "./encryption.ts";
 import { removeEngineNetworks } from "./engine-networks.ts";
 import { disallowForwarding } from "./forward-rules.ts";
 import { Forwarding } from "./forwarding.ts";
+import { HostIpv6 } from "./host-ipv6.ts";
 import { hostLinks, Underlay } from "./host-links.ts";
 import { ipamDriver } from "./ipam-driver.ts";
 import { ChangeWatch } from "./kernel/change-watch.ts";
@@ -99,6 +102,7 @@ class KernelDataplane implements Dataplane {
   readonly #underlay = new Underlay();
   readonly #overlays: Overlays;
   readonly #mesh: Mesh;
+  readonly #ipv6: HostIpv6;
   readonly #sandboxes: Sandboxes;
   readonly #resolver: Resolver;
   readonly #prober: Prober;
@@ -142,6 +146,7 @@ class KernelDataplane implements Dataplane {
       listen: (namespace, meshOf) => this.#resolver.listenIn(namespace, meshOf),
     });
     this.#mesh = new Mesh({ host: this.#host, wireguard, attached: () => this.#attached() });
+    this.#ipv6 = new HostIpv6(this.#host, options);
     this.#sandboxes = new Sandboxes({
       log: options.log,
       servicesFor: (sandbox) => this.#servicesFor(sandbox),
@@ -195,6 +200,7 @@ class KernelDataplane implements Dataplane {
     await this.#repairing;
     await this.#reconciler.idle();
     this.#prober.stop();
+    this.#ipv6.stop();
     await this.#sandboxes.stop();
     await this.#overlays.close();
     await this.encryption.close();
@@ -213,6 +219,7 @@ class KernelDataplane implements Dataplane {
     await this.stop();
     await removeEndpointLinks(this.#host);
     await this.#overlays.removeAll();
+    await this.#ipv6.remove();
     await this.#mesh.remove((this.#desired?.self ?? this.#store.self)?.meshPool);
     await this.encryption.remove();
     await disallowForwarding();
@@ -258,7 +265,7 @@ class KernelDataplane implements Dataplane {
       setSysctls(taskLinkSettings(linkNames.gateway(endpointId)));
       return;
     }
-    const mtu = network.mtu ?? overlayMtu(inner, network.isEncrypted);
+    const mtu = network.mtu ?? mtuForIpv6(network, overlayMtu(inner, network.isEncrypted));
     await this.#mesh.guard(this.#desired ?? { self, peers: [], networks: new Map() });
     const overlay = this.#overlays.get(network.network);
     await overlay.ensure({ ...network, mtu }, self);
@@ -269,14 +276,15 @@ class KernelDataplane implements Dataplane {
   async #setMappings(network: OverlayRecord): Promise<void> {
     const self = this.#joined();
     const mappings = [...this.#store.endpoints.values()].flatMap(
-      ({ network: id, address, mesh, sandbox }): readonly [string, AddressMapping][] =>
+      ({ network: id, address, ipv6Address, mesh, sandbox }): readonly [string, AddressMapping][] =>
         mesh === undefined || sandbox === undefined || this.#overlayIdOf(id) !== network.network
           ? []
-          : [[mesh, { mesh, address }]],
+          : [[mesh, { mesh, address, ...(ipv6Address && { ipv6Address }) }]],
     );
     const mtu =
-      network.mtu ?? overlayMtu(innerMtu(this.#underlay.mtuOf(self.dataPathAddress), self), network.isEncrypted);
-    const uplink = { vni: network.vni, mtu, gateway: this.#gatewayOf(network) };
+      network.mtu ??
+      mtuForIpv6(network, overlayMtu(innerMtu(this.#underlay.mtuOf(self.dataPathAddress), self), network.isEncrypted));
+    const uplink = { ...network, mtu, gateway: this.#gatewayOf(network) };
     await this.#overlays.get(network.network).setMappings([...new Map(mappings).values()], uplink, self);
   }
 
@@ -324,7 +332,8 @@ class KernelDataplane implements Dataplane {
     await this.#removeUnusedOverlays(); // First, because another network may have got the same VXLAN identifier.
     await this.#mesh.guard(desired);
     const mesh = async (): Promise<void> => {
-      await this.#mesh.apply(desired, meshMtu(self, innerMtu(mtu, self)));
+      await this.#mesh.apply(desired, meshMtuForIpv6(desired, meshMtu(self, innerMtu(mtu, self))));
+      await this.#ipv6.apply(desired);
       await this.#resolver.listen(sliceGateway(self.meshPool, self.slice));
     };
     await allOf([
@@ -406,6 +415,7 @@ class KernelDataplane implements Dataplane {
     if (!isIntact) this.#mesh.forget();
     if (network) await this.#overlays.doubt();
     if (network || !isIntact) await this.#reconciler.request();
+    await this.#ipv6.check(rules);
     this.#checkedAt = now;
   }
 

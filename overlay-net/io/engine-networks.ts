@@ -7,7 +7,9 @@ interface EngineNetworkRow {
   readonly Id: string;
   readonly Options?: Readonly<Record<string, string>>;
   readonly IPAM?: { readonly Config?: readonly { readonly Subnet?: string; readonly Gateway?: string }[] };
-  readonly Containers?: Readonly<Record<string, { readonly EndpointID: string; readonly IPv4Address: string }>>;
+  readonly Containers?: Readonly<
+    Record<string, { readonly EndpointID: string; readonly IPv4Address: string; readonly IPv6Address?: string }>
+  >;
 }
 
 /** The networks of driver `skein` on the engine. For one that is being removed, only the id may be set. */

@@ -1,4 +1,5 @@
 import { existsSync, readFileSync } from "node:fs";
+import type { IpFamily } from "../../model/ip-address.ts";
 import { forwardingChange, forwardingRemoval } from "../forward-rules.ts";
 import { CommandError, run } from "./command.ts";
 
@@ -7,19 +8,20 @@ const attemptsMax = 3;
 
 /**
  * Makes iptables' FORWARD chain accept Skein's packets, except for those that the administrator drops in DOCKER-USER. To be called again
- * whenever packet rules have changed. Starts `iptables`, which is the one that Docker uses.
+ * whenever packet rules have changed. Starts the `iptables` or `ip6tables` that Docker uses.
  */
-export async function allowForwarding(): Promise<void> {
-  await changeEach(forwardingChange);
+export async function allowForwarding(family: IpFamily = 4): Promise<void> {
+  await changeEach(family, (lines) => forwardingChange(lines, family));
 }
 
-export async function disallowForwarding(): Promise<void> {
-  await changeEach(forwardingRemoval);
+export async function disallowForwarding(family: IpFamily = 4): Promise<void> {
+  await changeEach(family, forwardingRemoval);
 }
 
-async function changeEach(changeOf: (rules: readonly string[]) => string | undefined): Promise<void> {
-  const both = isLegacyUsed() ? [await rules("iptables-legacy"), await rules("iptables-nft")] : [];
-  const tables = both.some((table) => table !== undefined) ? both : [await rules("iptables")];
+async function changeEach(family: IpFamily, changeOf: (rules: readonly string[]) => string | undefined): Promise<void> {
+  const ip = family === 4 ? "ip" : "ip6";
+  const both = isLegacyUsed(ip) ? [await rules(`${ip}tables-legacy`), await rules(`${ip}tables-nft`)] : [];
+  const tables = both.some((table) => table !== undefined) ? both : [await rules(`${ip}tables`)];
   for (const table of tables) if (table !== undefined) await change(table, changeOf);
 }
 
@@ -53,7 +55,7 @@ async function rules(program: string): Promise<Table | undefined> {
 }
 
 /** Whether the older of iptables' two kinds of tables is in use. Both are passed then, and asking the older one would create its table. */
-function isLegacyUsed(): boolean {
-  const path = "/proc/net/ip_tables_names";
+function isLegacyUsed(ip: "ip" | "ip6"): boolean {
+  const path = `/proc/net/${ip}_tables_names`;
   return existsSync(path) && readFileSync(path, "utf8").split("\n").includes("filter");
 }

@@ -1,16 +1,18 @@
 import { networkInterfaces } from "node:os";
 import { isMeshEncrypted } from "../../model/encryption.ts";
+import { familyOf } from "../../model/ip-address.ts";
 import type { Desired } from "../desired.ts";
 import { deleteHostTables, hostRules, hostTables } from "../host-rules.ts";
 import { linkNames } from "../link-name.ts";
 import { meshLinks, meshPeers, meshRemoval, meshSetup, type ObservedMesh, observedMesh } from "../mesh-links.ts";
+import { routesIpv6 } from "../mesh6.ts";
 import { observedTable, peerChange } from "../peer-table.ts";
 import { earlyTunnelRules, isOverIpv6, type Tunnels } from "../tunnel-rules.ts";
 import { isStaleOnHost } from "../udp-flow.ts";
 import { enableForwarding } from "./ip-forward.ts";
 import type { NetworkStack } from "./kernel/network-stack.ts";
 import { SerialQueue } from "./serial-queue.ts";
-import { setSysctls } from "./sysctl.ts";
+import { ipv6Settings, setSysctls } from "./sysctl.ts";
 import { forgetFlows } from "./udp-flows.ts";
 
 export interface MeshOptions {
@@ -88,8 +90,10 @@ export class Mesh {
     const { host } = this.#options;
     await this.#setUp(desired, mtu);
     enableForwarding();
-    setSysctls(settings);
-    await host.change(peerChange(observedTable(await host.peers(), meshLinks), meshPeers(desired), meshLinks));
+    setSysctls({ ...settings, ...ipv6Settings(linkNames.mesh, routesIpv6(desired)) });
+    const found = await host.peers();
+    const neighbours = found.neighbours.filter(({ address = "" }) => familyOf(address) === 4); // The others are Ipv6Router's.
+    await host.change(peerChange(observedTable({ ...found, neighbours }, meshLinks), meshPeers(desired), meshLinks));
     this.#links = wanted;
     this.#applied = { desired, mtu };
   }
@@ -142,7 +146,6 @@ const settings = {
   [`net/ipv4/conf/${linkNames.mesh}/rp_filter`]: "2",
   [`net/ipv4/conf/${linkNames.mesh}/send_redirects`]: "0",
   [`net/ipv4/conf/${linkNames.mesh}/route_localnet`]: "1",
-  [`net/ipv6/conf/${linkNames.mesh}/disable_ipv6`]: "1",
 };
 
 function ownAddresses(): ReadonlySet<string> {

@@ -1,11 +1,12 @@
 import { SkeinError } from "../../base/error.ts";
 import { asId } from "../../base/id.ts";
+import type { Pool } from "../../model/addressing.ts";
 import { defaultRouteOption } from "../../model/attachment-label.ts";
 import type { EngineNetwork } from "../../model/dataplane.ts";
 import { asksEncryption } from "../../model/encryption.ts";
-import { isIpv4 } from "../../model/ip-address.ts";
+import { familyOf, isIpv4 } from "../../model/ip-address.ts";
 import { endpointOption, mtuOption, networkOption } from "../container-networking.ts";
-import { bareAddress, macOf, parseInterface } from "../ipv4.ts";
+import { bareAddress, contains, formatSubnet, macOf, parseAddress, parseInterface } from "../ipv4.ts";
 import { linkNames } from "../link-name.ts";
 import { isMtu, word } from "../script.ts";
 import type { AttachmentStore, EndpointRecord, NetworkRecord, OverlayRecord } from "./attachment-store.ts";
@@ -35,7 +36,8 @@ interface Call {
   readonly SandboxKey: string;
   readonly Options?: Readonly<Record<string, unknown>>;
   readonly IPv4Data?: readonly { readonly Pool?: string; readonly Gateway?: string }[];
-  readonly Interface?: { readonly Address?: string; readonly MacAddress?: string };
+  readonly IPv6Data?: Call["IPv4Data"] | null;
+  readonly Interface?: { readonly Address?: string; readonly AddressIPv6?: string; readonly MacAddress?: string };
 }
 
 /** Docker's network driver `skein`: stores what the engine's calls say, and passes the kernel work to `endpoints`. */
@@ -70,18 +72,28 @@ export function networkDriver(
   return Object.fromEntries(entries);
 }
 
-function announced({ Options, IPv4Data }: Call): NetworkRecord {
+function announced({ Options, IPv4Data, IPv6Data }: Call): NetworkRecord {
   // The options of `docker network create -o`, which libnetwork puts under this key.
   const options = (Options?.["com.docker.network.generic"] ?? {}) as Readonly<Record<string, string>>;
-  const { Pool: subnet = "", Gateway = "" } = IPv4Data?.[0] ?? {};
-  return networkRecord({ options, subnet, gateway: bareAddress(Gateway) });
+  const pools = [...(IPv4Data ?? []), ...(IPv6Data ?? [])].map(({ Pool: subnet = "", Gateway = "" }) => ({
+    subnet,
+    gateway: bareAddress(Gateway),
+  }));
+  return networkRecord({ options, ...byFamily(pools) });
 }
 
 /** What the engine knows of a network. */
-type Announced = Pick<EngineNetwork, "options" | "subnet" | "gateway">;
+type Announced = Pick<EngineNetwork, "options" | "subnet" | "gateway" | "morePools"> & { readonly ipv6?: Pool };
+
+/** Sorts the pools that the engine lists for a network. */
+export function byFamily(pools: readonly Pool[]): Omit<Announced, "options"> {
+  const [first = { subnet: "", gateway: "" }, ...morePools] = pools.filter(({ subnet }) => familyOf(subnet) === 4);
+  const ipv6 = pools.find(({ subnet }) => familyOf(subnet) === 6);
+  return { ...first, morePools, ...(ipv6 !== undefined && { ipv6 }) };
+}
 
 /** The record of a network, read from the options that it was created with. */
-export function networkRecord({ options, subnet, gateway }: Announced): NetworkRecord {
+export function networkRecord({ options, subnet, gateway, morePools = [], ipv6 }: Announced): NetworkRecord {
   const slice = options[networkOption.slice];
   if (slice !== undefined) return { kind: "gateway", slice: Number(slice), gateway };
   const network = options[networkOption.network];
@@ -101,12 +113,14 @@ export function networkRecord({ options, subnet, gateway }: Announced): NetworkR
     ...(asksEncryption(options) && { isEncrypted: true }),
     ...(isMtu(mtu) && { mtu }),
     ...(hop !== "" && { gateway: hop }),
+    ...(morePools.length > 0 && { moreGateways: morePools.map(gatewayWithPrefix) }),
+    ...(ipv6 !== undefined && { ipv6: { gateway: gatewayWithPrefix(ipv6) } }),
   };
 }
 
 /** The gateway's address as an interface has it; "" for a network without a gateway. */
 export function gatewayWithPrefix({ subnet, gateway }: Pick<Announced, "subnet" | "gateway">): string {
-  return gateway === "" || subnet === "" ? "" : `${gateway}/${parseInterface(subnet).prefix}`;
+  return gateway === "" || subnet === "" ? "" : `${bareAddress(gateway)}/${subnet.split("/")[1]}`;
 }
 
 async function createEndpoint(store: AttachmentStore, attaching: EndpointHandler, call: Call): Promise<unknown> {
@@ -119,7 +133,8 @@ async function createEndpoint(store: AttachmentStore, attaching: EndpointHandler
     throw new SkeinError("BAD_REQUEST", { reason: `on a swarm network the MAC of ${address} is ${mac}` });
   }
   if (store.network(NetworkID) === undefined) await store.setNetwork(NetworkID, recovered(attaching, call, address));
-  store.setEndpoint(EndpointID, { network: NetworkID, address, ...endpointWishes(Options ?? {}) });
+  const ipv6 = Interface?.AddressIPv6 && { ipv6Address: bareAddress(Interface.AddressIPv6) };
+  store.setEndpoint(EndpointID, { network: NetworkID, address, ...ipv6, ...endpointWishes(Options ?? {}) });
   return { Interface: asked === "" ? { MacAddress: mac } : {} };
 }
 
@@ -149,17 +164,35 @@ async function join(store: AttachmentStore, attaching: EndpointHandler, call: Ca
 /** libnetwork's types of routes. */
 const [overNextHop, connected] = [0, 1];
 
+/** Otherwise the engine would add a bridge of its own as the way outside. */
+const nothing = { DisableGatewayService: true };
+
+function through(NextHop: string, ...subnets: readonly string[]): readonly object[] {
+  return subnets.map((Destination) => ({ Destination, RouteType: overNextHop, NextHop }));
+}
+
+function overlayRoutes(
+  endpoint: EndpointRecord,
+  network: OverlayRecord,
+  { resolver, gatewayOf }: EndpointHandler,
+): object {
+  const { moreGateways = [], ipv6 } = network;
+  const first = gatewayOf(network);
+  const own = moreGateways.find((one) => contains(parseInterface(one), parseAddress(endpoint.address))) ?? first;
+  // All subnets of a network are on one bridge.
+  const others = [first, ...moreGateways]
+    .filter((one) => one !== own)
+    .map((one) => ({ Destination: formatSubnet(parseInterface(one)), RouteType: connected }));
+  const near = others.length > 0 && { StaticRoutes: others };
+  const Gateway = bareAddress(own);
+  if (endpoint.mesh === undefined || Gateway === "") return { ...nothing, ...near };
+  if (endpoint.isAside) return { ...nothing, StaticRoutes: [...others, ...through(Gateway, `${resolver()}/32`)] };
+  return { Gateway, ...near, ...(ipv6 && endpoint.ipv6Address && { GatewayIPv6: bareAddress(ipv6.gateway) }) };
+}
+
 /** The part of the answer to "Join" that says where the container's packets go. */
-function routesOf(endpoint: EndpointRecord, network: NetworkRecord, { resolver, gatewayOf }: EndpointHandler): object {
-  // Otherwise the engine would add a bridge of its own as the way outside.
-  const nothing = { DisableGatewayService: true };
-  const through = (NextHop: string, ...subnets: readonly string[]) =>
-    subnets.map((Destination) => ({ Destination, RouteType: overNextHop, NextHop }));
-  if (network.kind === "overlay") {
-    const Gateway = bareAddress(gatewayOf(network));
-    if (endpoint.mesh === undefined || Gateway === "") return nothing;
-    return endpoint.isAside ? { ...nothing, StaticRoutes: through(Gateway, `${resolver()}/32`) } : { Gateway };
-  }
+function routesOf(endpoint: EndpointRecord, network: NetworkRecord, attaching: EndpointHandler): object {
+  if (network.kind === "overlay") return overlayRoutes(endpoint, network, attaching);
   const { gateway } = network;
   const toGateway = { Destination: `${gateway}/32`, RouteType: connected };
   if (endpoint.isAside) return { ...nothing, StaticRoutes: [toGateway] };

@@ -1,18 +1,22 @@
 import type { SelfItem } from "../../model/assignment.ts";
 import type { RemoteEndpoint } from "../desired.ts";
 import { type Endpoint, overlayEndpointLinks } from "../endpoint-links.ts";
+import { linkNames } from "../link-name.ts";
 import { overlayLinks, overlayPeers, overlaySetup } from "../overlay-links.ts";
 import { observedTable, type PeerTable, peerChange, tableOf } from "../peer-table.ts";
 import type { AddressMapping, UplinkNetwork } from "../uplink.ts";
 import { NetworkStack } from "./kernel/network-stack.ts";
 import { ensureNamespace, isNamespace, removeNamespace } from "./namespace.ts";
 import { SerialQueue } from "./serial-queue.ts";
+import { ipv6Settings, setSysctls } from "./sysctl.ts";
 import { Uplink, type UplinkOptions } from "./uplink.ts";
 
 export interface OverlayShape {
   readonly vni: number;
   readonly mtu: number;
   readonly isEncrypted?: boolean;
+  /** Set for a dual-stack network. */
+  readonly ipv6?: object;
 }
 
 /** What all overlays of a node share. */
@@ -124,6 +128,7 @@ export class Overlay {
     const underlay = shape.isEncrypted === true ? await this.#outside.wireguard() : this.#outside.host;
     await underlay.change(setup.host);
     await stack.change(setup.after);
+    if (shape.ipv6 !== undefined) setSysctls(ipv6Settings(linkNames.bridge, true), namespace);
     this.#shape = wanted;
   }
 

@@ -2,7 +2,7 @@ import { bareAddress } from "../ipv4.ts";
 import { linkNames } from "../link-name.ts";
 import type { AttachmentStore } from "./attachment-store.ts";
 import { engineContainer, engineNetworks } from "./engine-networks.ts";
-import { endpointWishes, networkRecord } from "./network-driver.ts";
+import { byFamily, endpointWishes, networkRecord } from "./network-driver.ts";
 
 /**
  * Restores the records of running containers from the engine, after they were lost, for example with an old backup. Without a record, a
@@ -19,17 +19,18 @@ export async function recoverEndpoints(
   if (!links.some((link) => kinds.some((nameOf) => link.startsWith(nameOf(""))) && !known.has(link))) return false;
   let found = false;
   for await (const { Id, Options = {}, IPAM, Containers = {} } of engineNetworks(engineSocket)) {
-    for (const [containerId, { EndpointID, IPv4Address }] of Object.entries(Containers)) {
+    const pools = (IPAM?.Config ?? []).map(({ Subnet: subnet = "", Gateway: gateway = "" }) => ({ subnet, gateway }));
+    for (const [containerId, { EndpointID, IPv4Address, IPv6Address }] of Object.entries(Containers)) {
       if (store.endpoint(EndpointID) !== undefined) continue;
       const container = await engineContainer(engineSocket, containerId);
       if (container === undefined) continue;
-      const { Subnet: subnet = "", Gateway: gateway = "" } = IPAM?.Config?.[0] ?? {};
       if (store.network(Id) === undefined)
-        await store.setNetwork(Id, networkRecord({ options: Options, subnet, gateway }));
+        await store.setNetwork(Id, networkRecord({ options: Options, ...byFamily(pools) }));
       const wishes = endpointWishes(container.options.get(EndpointID) ?? {});
       store.setEndpoint(EndpointID, {
         network: Id,
         address: bareAddress(IPv4Address),
+        ...(IPv6Address && { ipv6Address: bareAddress(IPv6Address) }),
         ...wishes,
         sandbox: container.sandbox,
       });

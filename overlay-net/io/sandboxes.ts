@@ -4,7 +4,7 @@ import { wait } from "../../base/io/wait.ts";
 import { RisingPause } from "../../base/rising-pause.ts";
 import type { Script } from "../script.ts";
 import { isStaleInContainer, losesBackend, onlyGains } from "../udp-flow.ts";
-import { type VirtualService, vipRules } from "../vip-rules.ts";
+import { deleteVipTable6, familiesOf, type VirtualService, vipRules, vipTable6 } from "../vip-rules.ts";
 import { NetworkStack } from "./kernel/network-stack.ts";
 import { isNamespace } from "./namespace.ts";
 import { inParallel } from "./parallel.ts";
@@ -143,9 +143,7 @@ export class Sandboxes {
       this.#stacks.set(sandbox, stack);
       try {
         await stack.nft(before?.rules === "" ? vipRules(services, true) : rules);
-        // After a restart the former rules are unknown, so any backend may have been removed.
-        const isLoss = before === undefined || losesBackend(before.services, services);
-        if (isLoss) await forgetFlows(stack, isStaleInContainer(services));
+        await removeOutdated(stack, before?.services, services);
         this.#applied.set(sandbox, { services, rules });
       } catch (error) {
         this.#applied.delete(sandbox);
@@ -166,6 +164,19 @@ export class Sandboxes {
     void this.#stacks.get(sandbox)?.close(); // Nobody has to wait for that.
     this.#stacks.delete(sandbox);
   }
+}
+
+/** Removes what new rules leave behind. After a restart the former services are unknown, so anything may have gone. */
+async function removeOutdated(
+  stack: NetworkStack,
+  before: readonly VirtualService[] | undefined,
+  services: readonly VirtualService[],
+): Promise<void> {
+  const families = familiesOf(services);
+  const hadIpv6 = before === undefined ? await stack.hasTables([vipTable6]) : familiesOf(before).includes(6);
+  if (hadIpv6 && !families.includes(6)) await stack.nft(deleteVipTable6);
+  if (before !== undefined && !losesBackend(before, services)) return;
+  for (const family of families) await forgetFlows(stack, isStaleInContainer(services), family);
 }
 
 /** Resolves when a network namespace is mounted at the path; rejects with the signal's reason. */

@@ -1,7 +1,12 @@
+import type { IpFamily } from "../../model/ip-address.ts";
 import type { UdpFlow } from "../udp-flow.ts";
 import type { NetworkStack } from "./kernel/network-stack.ts";
 
 /** Makes connection tracking forget stale UDP conversations, so that the clients' next packets are translated by the current rules. */
-export async function forgetFlows(stack: NetworkStack, isStale: (flow: UdpFlow) => boolean): Promise<void> {
-  for (const flow of await stack.udpFlows()) if (isStale(flow)) await stack.forgetFlow(flow);
+export async function forgetFlows(
+  stack: NetworkStack,
+  isStale: (flow: UdpFlow) => boolean,
+  family: IpFamily = 4,
+): Promise<void> {
+  for (const flow of await stack.udpFlows(family)) if (isStale(flow)) await stack.forgetFlow(flow);
 }

@@ -1,18 +1,22 @@
 import type { SelfItem } from "../../model/assignment.ts";
+import type { IpFamily } from "../../model/ip-address.ts";
+import { isOnMesh6 } from "../dual-stack.ts";
 import { bareAddress } from "../ipv4.ts";
 import { linkNames } from "../link-name.ts";
 import {
   type AddressMapping,
   nameRedirect,
+  ofBothFamilies,
   taskRoute,
   taskRouteRemoval,
   translation,
   translationChange,
   type UplinkNetwork,
   uplinkSetup,
+  uplinkSetup6,
 } from "../uplink.ts";
 import type { NetworkStack } from "./kernel/network-stack.ts";
-import { setSysctls, taskLinkSettings } from "./sysctl.ts";
+import { ipv6Settings, setSysctls, taskLinkSettings } from "./sysctl.ts";
 import { forgetFlows } from "./udp-flows.ts";
 
 /** Answers names inside of a network namespace until it is closed. `meshOf` tells which task asks, by its mesh address. */
@@ -41,26 +45,31 @@ export class Uplink {
     this.#options = options;
   }
 
-  async set(mappings: readonly AddressMapping[], network: UplinkNetwork, self: SelfItem): Promise<void> {
+  async set(tasks: readonly AddressMapping[], network: UplinkNetwork, self: SelfItem): Promise<void> {
     const { host, own, namespace } = this.#options;
+    const mappings = ofBothFamilies(tasks);
     const shape = JSON.stringify([network, self.meshPool, self.slice]);
     const before = this.#applied?.shape === shape ? this.#applied.mappings : undefined;
     this.#applied = undefined;
     if (before === undefined) {
       const setup = uplinkSetup(network, self, { namespace, hostLinks: await host.links() });
       await host.change(setup.host);
-      setSysctls(taskLinkSettings(linkNames.uplink(network.vni)));
+      setSysctls(taskLinkSettings(linkNames.uplink(network.vni), network.ipv6 !== undefined));
       await own.change(setup.namespace);
       setSysctls(settings, namespace);
-      await own.nft(translation(mappings));
+      for (const family of familiesOf(network)) await own.nft(translation(mappings, family));
+      if (network.ipv6 !== undefined) {
+        setSysctls(settings6, namespace);
+        await own.change(uplinkSetup6(network.ipv6.gateway, self.slice));
+      }
     } else if (!isSame(before, mappings)) {
       await own.nft(translationChange(before, mappings));
     }
-    const known = before?.map(({ mesh }) => mesh) ?? (await this.#routed(network.vni));
+    const known = before?.map(({ mesh }) => mesh) ?? (await this.#routed(network));
     const added = mappings.filter(({ mesh }) => before === undefined || !known.includes(mesh));
     await host.change(added.flatMap(({ mesh }) => taskRoute(mesh, network.vni, self.slice)));
     const left = new Set(known.filter((mesh) => !mappings.some((mapping) => mapping.mesh === mesh)));
-    if (left.size > 0) await this.#leave(left, network.vni);
+    if (left.size > 0) await this.#leave(left, network);
     this.#mappings = mappings;
     this.#applied = { shape, mappings };
     await this.#answerNames(self);
@@ -77,18 +86,21 @@ export class Uplink {
   }
 
   /** The mesh addresses that the host has routes for, perhaps from an earlier process. */
-  async #routed(vni: number): Promise<readonly string[]> {
+  async #routed({ vni, ipv6 }: UplinkNetwork): Promise<readonly string[]> {
     const { host } = this.#options;
     const link = (await host.links()).find(({ name }) => name === linkNames.uplink(vni));
-    const routes = (await host.routes()).filter((route) => link !== undefined && route.link === link.index);
+    const routes6 = ipv6 === undefined ? [] : (await host.routes(6)).filter(({ to }) => isOnMesh6(to));
+    const routes = [...(await host.routes()), ...routes6].filter(
+      (route) => link !== undefined && route.link === link.index,
+    );
     return routes.map(({ to }) => bareAddress(to));
   }
 
   /** Tasks have gone: their addresses may soon be others', whom their UDP conversations must not reach. */
-  async #leave(left: ReadonlySet<string>, vni: number): Promise<void> {
+  async #leave(left: ReadonlySet<string>, network: UplinkNetwork): Promise<void> {
     const { host, own } = this.#options;
-    await host.forgo([...left].flatMap((mesh) => taskRouteRemoval(mesh, vni)));
-    await forgetFlows(own, ({ address }) => left.has(address));
+    await host.forgo([...left].flatMap((mesh) => taskRouteRemoval(mesh, network.vni)));
+    for (const family of familiesOf(network)) await forgetFlows(own, ({ address }) => left.has(address), family);
   }
 
   async #answerNames(self: SelfItem): Promise<void> {
@@ -117,6 +129,16 @@ const settings = {
   [`net/ipv4/conf/${linkNames.exit}/rp_filter`]: "0",
   [`net/ipv4/conf/${linkNames.exit}/send_redirects`]: "0",
 };
+
+const settings6 = {
+  "net/ipv6/conf/all/forwarding": "1",
+  ...ipv6Settings(linkNames.bridge, true),
+  ...ipv6Settings(linkNames.exit, true),
+};
+
+function familiesOf({ ipv6 }: UplinkNetwork): readonly IpFamily[] {
+  return ipv6 === undefined ? [4] : [4, 6];
+}
 
 function isSame(left: readonly AddressMapping[], right: readonly AddressMapping[]): boolean {
   return JSON.stringify(left) === JSON.stringify(right);

@@ -38,11 +38,12 @@ export function createBody(plan: ContainerPlan): Readonly<Record<string, unknown
  */
 export function endpointSettings({
   address,
+  ipv6Address,
   driverOptions,
   aliases,
 }: EngineAttachment): Readonly<Record<string, unknown>> {
   return compact({
-    IPAMConfig: address === "" ? undefined : { IPv4Address: address },
+    IPAMConfig: address === "" ? undefined : compact({ IPv4Address: address, IPv6Address: ipv6Address }),
     DriverOpts: driverOptions,
     Aliases: aliases,
   });

@@ -1,3 +1,4 @@
+import { poolsOf } from "../../model/addressing.ts";
 import type { EngineNetwork } from "../../model/dataplane.ts";
 import { localDrivers } from "../../model/local-network.ts";
 import type { DockerHttp } from "./docker-http.ts";
@@ -66,21 +67,25 @@ function isSame(found: NetworkAnswer, wanted: EngineNetwork): boolean {
   return (
     found.Driver === wanted.driver &&
     found.Internal === wanted.internal &&
-    (wanted.subnet === "" || subnets.includes(wanted.subnet)) &&
+    poolsOf(wanted).every(({ subnet }) => subnets.includes(subnet)) &&
     Object.entries(wanted.options).every(([key, value]) => found.Options?.[key] === value)
   );
 }
 
 function createBody(network: EngineNetwork, ownerLabel: string): Readonly<Record<string, unknown>> {
-  const { name, driver, ipamDriver, subnet, gateway, internal, options, labels } = network;
-  const pool = { Subnet: subnet, ...(gateway !== "" && { Gateway: gateway }) };
+  const { name, driver, ipamDriver, internal, options, labels } = network;
+  const pools = poolsOf(network).map(({ subnet, gateway }) => ({
+    Subnet: subnet,
+    ...(gateway !== "" && { Gateway: gateway }),
+  }));
   return {
     Name: name,
     CheckDuplicate: true,
     Driver: driver,
     Internal: internal,
     Attachable: true,
-    IPAM: { Driver: ipamDriver, Config: subnet === "" ? [] : [pool] },
+    IPAM: { Driver: ipamDriver, Config: pools },
+    ...(network.ipv6 !== undefined && { EnableIPv6: true }),
     Options: options,
     Labels: { ...labels, [ownerLabel]: "" },
   };

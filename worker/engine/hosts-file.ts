@@ -35,8 +35,10 @@ export function hostsFile(
   const { Hostname, Hosts = [] } = spec.ContainerSpec;
   const name = Hostname || containerId.slice(0, 12);
   const short = name.split(".", 1)[0] ?? "";
-  const own = `${ownAddressOf(networking)}\t${name}${short === name ? "" : ` ${short}`}`;
-  return [...usual, ...Hosts, own, ""].join("\n");
+  const first = networking.attachments.find(({ address }) => address === ownAddressOf(networking));
+  const addresses = [ownAddressOf(networking), first?.ipv6Address].filter((address) => address !== undefined);
+  const own = addresses.map((address) => `${address}\t${name}${short === name ? "" : ` ${short}`}`);
+  return [...usual, ...Hosts, ...own, ""].join("\n");
 }
 
 /** "" if the engine chooses it. */

@@ -45,7 +45,8 @@ export function withFirstLeg(body: Document, { network, endpoint }: Leg): Docume
 export function attachmentOf({ endpoint }: Leg, containerName: string | null): Omit<NetworkAttachmentConfig, "Target"> {
   const Address = textOf(memberOf(endpoint["IPAMConfig"], "IPv4Address"));
   const Aliases = [containerName ?? "", ...listOf(endpoint["Aliases"]).map(textOf)].filter((name) => name !== "");
-  return Address === "" ? { Aliases } : { Aliases, Address };
+  const IPv6Address = textOf(memberOf(endpoint["IPAMConfig"], "IPv6Address"));
+  return { Aliases, ...(Address !== "" && { Address }), ...(IPv6Address !== "" && { IPv6Address }) };
 }
 
 /** The ports of `-p 8080:80`, published on this node alone. Throws BAD_REQUEST. */
@@ -86,11 +87,15 @@ export function legsWith(
   return [...legs, ...aside]; // What is left is the gateway network, if there is one.
 }
 
-function legAt({ network, address, driverOptions, aliases }: EngineAttachment): Leg {
+function legAt({ network, address, ipv6Address, driverOptions, aliases }: EngineAttachment): Leg {
   const options = driverOptions === undefined ? {} : { DriverOpts: driverOptions };
   return {
     network: network.name,
-    endpoint: { IPAMConfig: { IPv4Address: address }, ...options, ...(aliases && { Aliases: aliases }) },
+    endpoint: {
+      IPAMConfig: { IPv4Address: address, ...(ipv6Address && { IPv6Address: ipv6Address }) },
+      ...options,
+      ...(aliases && { Aliases: aliases }),
+    },
   };
 }
 

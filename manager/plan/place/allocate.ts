@@ -6,8 +6,8 @@ import type { Service, VirtualIp } from "../../../model/service.ts";
 import type { PortConfig } from "../../../model/service-spec.ts";
 import type { NetworkAttachment, Task } from "../../../model/task.ts";
 import { parseSubnet } from "../../../overlay-net/ipv4.ts";
+import { ipv6AddressOf, nextAddress, poolAt } from "../../../overlay-net/network-address.ts";
 import { allocatePort } from "../../../overlay-net/published-port.ts";
-import { allocateAddress } from "../../../overlay-net/subnet.ts";
 import type { Draft } from "../../store/draft.ts";
 import { networksOf, portKey } from "../../store/index.ts";
 import { isAddressTaken } from "../../store/reads.ts";
@@ -52,7 +52,14 @@ function allocateAttachments(
     }
     if (free !== undefined) found.push(free);
     const driver = DriverOpts === undefined ? {} : { driverOptions: DriverOpts };
-    attachments.push({ networkId: network.id, address: free?.address ?? "", aliases: Aliases, ...driver });
+    const address = free?.address ?? "";
+    attachments.push({
+      networkId: network.id,
+      address,
+      ...ipv6AddressOf(network, address),
+      aliases: Aliases,
+      ...driver,
+    });
   }
   // Taken only now: a task that finds one of its networks full must not take addresses on the others.
   for (const free of found) take(draft, free);
@@ -113,7 +120,7 @@ function allocateVirtualIps(draft: Draft, service: Service): readonly VirtualIp[
     const free = kept === undefined ? freeAddress(draft, network) : undefined;
     if (free !== undefined) take(draft, free);
     const address = kept?.address ?? free?.address;
-    return address === undefined ? [] : [{ networkId: network.id, address }];
+    return address === undefined ? [] : [{ networkId: network.id, address, ...ipv6AddressOf(network, address) }];
   });
 }
 
@@ -129,20 +136,12 @@ function freeAddress(draft: Draft, given: Network, wanted?: string): FreeAddress
   const network = draft.network(given.id) ?? given;
   if (wanted !== undefined)
     return isAddressTaken(draft, network.id, wanted) ? undefined : { network, ...placed(network, wanted) };
-  const [{ IPRange = "", AuxiliaryAddresses = {} } = {}] = network.spec.IPAM.Config;
-  const reserved = new Set(Object.values(AuxiliaryAddresses));
-  const allocated = allocateAddress({
-    subnet: network.subnet,
-    gateway: network.gateway,
-    ...(IPRange === "" ? {} : { range: IPRange }),
-    taken: (address) => reserved.has(address) || isAddressTaken(draft, network.id, address),
-    nextHost: network.nextHost,
-  });
+  const allocated = nextAddress(network, (address) => isAddressTaken(draft, network.id, address));
   return allocated === undefined ? undefined : { network, ...allocated };
 }
 
-function placed({ subnet, nextHost }: Network, address: string): Pick<FreeAddress, "address" | "nextHost"> {
-  return { address: `${address}/${parseSubnet(subnet).prefix}`, nextHost };
+function placed(network: Network, address: string): Pick<FreeAddress, "address" | "nextHost"> {
+  return { address: `${address}/${parseSubnet(poolAt(network, address).subnet).prefix}`, nextHost: network.nextHost };
 }
 
 /**

@@ -1,0 +1,34 @@
+import { asId } from "../../base/id.ts";
+import type { PortItem } from "../../model/assignment.ts";
+import type { Service } from "../../model/service.ts";
+import type { Task } from "../../model/task.ts";
+import type { View } from "../../model/view.ts";
+import { networksOf } from "../store/index.ts";
+
+/** Whether the mesh reaches the task over IPv6. */
+export function hasIpv6(view: View, { attachments }: Task): boolean {
+  return isRouted(
+    view,
+    attachments.map(({ networkId }) => networkId),
+  );
+}
+
+/**
+ * Says whether the kernel leads the service's ports to its tasks over IPv6. The spec counts as well as the tasks, so that nodes go on routing
+ * open connections while no task is ready.
+ */
+export function directIpv6(view: View, service: Service | undefined, tasks: readonly Task[]): Pick<PortItem, "ipv6"> {
+  const isAsked =
+    service !== undefined &&
+    isRouted(
+      view,
+      networksOf(service).map(({ Target }) => Target),
+    );
+  return isAsked || tasks.some((task) => hasIpv6(view, task)) ? { ipv6: "direct" } : {};
+}
+
+/** Beside a network of the engine's drivers, that one has the default route, and replies would not return through the mesh. */
+function isRouted(view: View, networkIds: readonly string[]): boolean {
+  const open = networkIds.flatMap((id) => view.network(asId(id)) ?? []).filter(({ spec }) => !spec.Internal);
+  return open.some(({ ipv6 }) => ipv6 !== undefined) && open.every(({ vni }) => vni !== 0);
+}

@@ -1,0 +1,104 @@
+import { expect, test } from "vitest";
+import { present } from "../../base/assert.ts";
+import { SkeinError } from "../../base/error.ts";
+import type { Command } from "../../model/command.ts";
+import type { Network, NetworkSpec } from "../../model/network.ts";
+import { validateNetworkSpec } from "../../model/parse/network-spec.ts";
+import type { NetworkAttachmentConfig } from "../../model/service-spec.ts";
+import { convertNetwork } from "../api/convert-network.ts";
+import { ingressItems } from "../assign/shared-items.ts";
+import { networkSpec, serviceSpec } from "../plan/scenario/spec.ts";
+import { World } from "../plan/scenario/world.ts";
+
+type Configs = NetworkSpec["IPAM"]["Config"];
+
+function submit(world: World, command: Command): string {
+  const [result] = world.turn([command]).results;
+  if (result instanceof SkeinError) throw result;
+  return result?.id ?? "";
+}
+
+function create(world: World, Config: Configs, more: Partial<NetworkSpec> = {}): Network {
+  const spec = { ...networkSpec("net", ["attachable"]), IPAM: { Driver: "default", Config }, ...more };
+  validateNetworkSpec(spec);
+  return present(world.state.get("network", submit(world, { kind: "createNetwork", spec })), "the network");
+}
+
+function addresses({ state }: World): readonly string[] {
+  return [...state.tasks()]
+    .flatMap(({ attachments }) => attachments.map((one) => `${one.address} ${one.ipv6Address}`))
+    .sort();
+}
+
+test("networks get unique local subnets that do not overlap", () => {
+  const world = new World();
+  const [first, second] = ["a", "b"].map((Name) => create(world, [], { Name, EnableIPv6: true }).ipv6?.subnet ?? "");
+  expect(first).toMatch(/^fd\w\w:\w+:\w+:1::\/64$/);
+  expect(second).toBe(first?.replace(":1::", ":2::"));
+  expect(() => create(world, [{ Subnet: first ?? "" }])).toThrow("overlaps");
+});
+
+test("an IPv6 subnet is enough, and is shown after that of IPv4", () => {
+  expect(convertNetwork(create(new World(), [{ Subnet: "FD00:0::/64", IPRange: "fd00::1:0/112" }]))).toMatchObject({
+    EnableIPv6: true,
+    IPAM: {
+      Config: [{ Subnet: "10.0.1.0/24" }, { Subnet: "fd00::/64", IPRange: "fd00::1:0/112", Gateway: "fd00::1" }],
+    },
+  });
+});
+
+test("addresses leave out IPv6's gateway and auxiliary addresses, and go on in the next subnet", () => {
+  const world = new World();
+  const ipv6 = { Subnet: "fd00::/64", Gateway: "fd00::3", AuxiliaryAddresses: { printer: "fd00:0::5" } };
+  create(world, [ipv6, { Subnet: "10.1.0.0/29" }, { Subnet: "10.2.0.0/28" }]);
+  submit(world, { kind: "createService", spec: serviceSpec("web", ["network=net", "replicas=3"]) });
+  expect(addresses(world)).toEqual(["10.1.0.4/29 fd00::4/64", "10.1.0.6/29 fd00::6/64", "10.2.0.2/28 fd00::a/64"]);
+  expect(() => create(world, [{ Subnet: "10.2.0.0/24" }], { Name: "other" })).toThrow("overlaps");
+});
+
+test.each<[string, Configs, Partial<NetworkSpec>?]>([
+  ["did you mean fd00::/64", [{ Subnet: "fd00::1/64" }]],
+  ["invalid CIDR address", [{ Subnet: "fd00::/129" }]],
+  ["use /120 or larger", [{ Subnet: "fd00::/121" }]],
+  ["no addresses for containers", [{ Subnet: "fe80::/64" }]],
+  ["overlaps", [{ Subnet: "fd73::/16" }]],
+  ["overlaps", [{ Subnet: "10.1.0.0/16" }, { Subnet: "10.1.2.0/24" }]],
+  ["one IPv6 subnet at most", [{ Subnet: "fd00::/64" }, { Subnet: "fd01::/64" }]],
+  ["IPAM.Config.Gateway", [{ Subnet: "fd00::/64", Gateway: "10.0.0.1" }]],
+  ["gateway fd01::1 is not an address", [{ Subnet: "fd00::/64", Gateway: "fd01::1" }]],
+  ["is not inside", [{ Subnet: "fd00::/64", IPRange: "fd01::/80" }]],
+  ["at least 1280", [], { EnableIPv6: true, Options: { "com.docker.network.driver.mtu": "1279" } }],
+  ["no task is on the ingress network", [], { EnableIPv6: true, Ingress: true, Attachable: false }],
+])("refused: %s", (text, configs, more = {}) => {
+  expect(() => create(new World(), configs, more)).toThrow(text);
+});
+
+test("--ip6 takes the IPv4 address that goes with it", () => {
+  const world = new World();
+  create(world, [{ Subnet: "fd00::/64", Gateway: "fd00::fe" }]);
+  create(world, [], { Name: "plain" });
+  const nodeId = present([...world.state.nodes()][0], "a node").id;
+  const attach = (wanted: Partial<NetworkAttachmentConfig>): string =>
+    submit(world, { kind: "attach", nodeId, networks: [{ Target: "net", ...wanted }], ports: [] });
+  attach({ IPv6Address: "fd00::10" });
+  expect(addresses(world)).toEqual(["10.0.1.16/24 fd00::10/64"]);
+  expect(() => attach({ IPv6Address: "fd00::10" })).toThrow("already in use");
+  expect(() => attach({ IPv6Address: "fd00::fe" })).toThrow("already in use");
+  expect(() => attach({ IPv6Address: "fd00::ff" })).toThrow("gives out fd00::1 to fd00::fe");
+  expect(() => attach({ IPv6Address: "fd00::11", Address: "10.0.1.11" })).toThrow("goes with --ip 10.0.1.17");
+  expect(() => attach({ IPv6Address: "fd00::11", Target: "plain" })).toThrow("has no IPv6");
+});
+
+test.each([
+  ["network=net", "direct"],
+  ["network=net skein.publish-ipv6=relay", "relay"],
+  ["network=inner", undefined],
+  ["network=net,bridge", undefined],
+])("ports of a service with %s are published over IPv6: %s", (words, way) => {
+  const world = new World();
+  create(world, [], { EnableIPv6: true });
+  create(world, [], { Name: "inner", EnableIPv6: true, Internal: true });
+  submit(world, { kind: "createService", spec: serviceSpec("web", ["port=80:80", ...words.split(" ")]) });
+  const items = [...world.state.services()].flatMap((service) => ingressItems(world.state, service));
+  expect(items.map(({ ipv6 }) => ipv6)).toEqual([way]);
+});

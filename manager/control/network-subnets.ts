@@ -1,0 +1,71 @@
+import { invalid } from "../../base/error.ts";
+import { type Addressing, asksForIpv6, configsOf, type Pool } from "../../model/addressing.ts";
+import { hostnameOf, networksOfMachine } from "../../model/description.ts";
+import { isIpv6 } from "../../model/ip-address.ts";
+import type { NetworkSpec } from "../../model/network.ts";
+import { contains, overlaps, parseSubnet, sizeOf } from "../../overlay-net/ipv4.ts";
+import { contains6, parseAddress6, parseSubnet6 } from "../../overlay-net/ipv6.ts";
+import { blocksInUse } from "../../overlay-net/slice.ts";
+import { allocateSubnet, gatewayOf } from "../../overlay-net/subnet.ts";
+import { allocateIpv6Pool } from "../../overlay-net/subnet6.ts";
+import type { Draft } from "../store/draft.ts";
+import { clusterOf, machineNetworksOf, subnetsOf } from "./check.ts";
+
+/** The subnets and gateways of a new overlay network. */
+export function allocateSubnets(draft: Draft, spec: NetworkSpec): Addressing {
+  const [config = {}, ...others] = configsOf(spec, 4);
+  const first = ipv4Pool(draft, config, []);
+  const pools = [first];
+  for (const other of others) pools.push(ipv4Pool(draft, other, pools));
+  const ipv4 = { ...first, ...(others.length > 0 && { morePools: pools.slice(1) }) };
+  if (!asksForIpv6(spec)) return ipv4;
+  const ipv6 = allocateIpv6Pool({
+    clusterId: clusterOf(draft).id,
+    config: configsOf(spec, 6)[0] ?? {},
+    size: pools.reduce((sum, { subnet }) => sum + sizeOf(parseSubnet(subnet)), 0),
+    taken: [...draft.networks()].flatMap((network) => network.ipv6?.subnet ?? []),
+  });
+  refuseNodeAddress(draft, ipv6.subnet);
+  return { ...ipv4, ipv6 };
+}
+
+function ipv4Pool(draft: Draft, config: NetworkSpec["IPAM"]["Config"][number], before: readonly Pool[]): Pool {
+  const cluster = clusterOf(draft);
+  const hasNodes = (block: number): boolean => draft.has("node", "block", `${block}`);
+  const subnet = allocateSubnet({
+    pools: cluster.defaultAddressPool,
+    size: cluster.subnetSize,
+    taken: [...blocksInUse(cluster.meshPool, hasNodes), ...subnetsOf(draft), ...before.map((pool) => pool.subnet)],
+    avoided: machineNetworksOf(draft),
+    ...(config.Subnet === undefined || config.Subnet === "" ? {} : { requested: config.Subnet }),
+  });
+  if (subnet === config.Subnet) refuseMachineNetwork(draft, subnet);
+  const gateway = gatewayOf(subnet, config.Gateway);
+  refuseForeignRange(subnet, config.IPRange ?? "");
+  return { subnet, gateway };
+}
+
+function refuseNodeAddress(draft: Draft, subnet: string): void {
+  const own = parseSubnet6(subnet);
+  const node = [...draft.nodes()].find(({ dataPathAddress: at }) => isIpv6(at) && contains6(own, parseAddress6(at)));
+  if (node !== undefined)
+    throw invalid(`subnet ${subnet} contains the address of node ${hostnameOf(node)}: choose another one`);
+}
+
+/** Checks a subnet that the user has chosen. Automatically chosen ones avoid the machines' networks as long as others are free. */
+export function refuseMachineNetwork(draft: Draft, subnet: string): void {
+  const own = parseSubnet(subnet);
+  const network = machineNetworksOf(draft).find((one) => overlaps(parseSubnet(one), own));
+  if (network === undefined) return;
+  const node = [...draft.nodes()].find((one) => networksOfMachine(one).includes(network));
+  const reason = `overlaps with ${network}, which node ${node && hostnameOf(node)} is on`;
+  throw invalid(`subnet ${subnet} ${reason}: tasks could not reach the machines there; choose another one`);
+}
+
+/** Addresses are taken only from the range, so one outside the subnet would leave the network without any. */
+export function refuseForeignRange(subnet: string, range: string): void {
+  if (range === "") return;
+  const [whole, part] = [parseSubnet(subnet), parseSubnet(range)];
+  if (part.prefix < whole.prefix || !contains(whole, part.base))
+    throw invalid(`IPRange ${range} is not inside ${subnet}`);
+}

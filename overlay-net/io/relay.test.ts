@@ -1,0 +1,111 @@
+import { randomBytes } from "node:crypto";
+import { createSocket, type Socket as UdpSocket } from "node:dgram";
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer, type Socket } from "node:net";
+import { buffer, text } from "node:stream/consumers";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { asId } from "../../base/id.ts";
+import type { RelayedPort } from "../relayed-ports.ts";
+import { kernelHasIpv6 } from "./forward6.ts";
+import { ownAddresses6 } from "./ipv6-router.ts";
+import { Relay } from "./relay.ts";
+
+type Backend = RelayedPort["backends"][number];
+
+async function tcpTask(serve: (socket: Socket) => void, address = "127.0.0.1"): Promise<Backend> {
+  const server = createServer({ allowHalfOpen: true }, (socket) => serve(socket.on("error", () => {})));
+  await once(server.listen(0, address), "listening");
+  onTestFinished(() => void server.close());
+  return { taskId: asId("task"), address, port: (server.address() as AddressInfo).port };
+}
+
+async function udpTask(name: string): Promise<Backend> {
+  const socket = createSocket("udp4", (_, from) => socket.send(`${name} ${from.port}`, from.port, from.address));
+  await once(socket.bind(0, "127.0.0.1"), "listening");
+  onTestFinished(() => void socket.close());
+  return { taskId: asId(name), ...socket.address() };
+}
+
+/** A relay for two clients, on the port of ::1 that the first task has on its own address. */
+async function relayed(backends: readonly Backend[], more: Partial<RelayedPort> = {}) {
+  const relay = new Relay(2);
+  onTestFinished(() => relay.close());
+  const port: RelayedPort = {
+    address: "::1",
+    protocol: "tcp",
+    publishedPort: backends[0]?.port ?? 0,
+    backends,
+    ...more,
+  };
+  await relay.set([port]);
+  return { relay, port, dial: () => connect(port.publishedPort, "::1") };
+}
+
+describe.runIf(kernelHasIpv6() && ownAddresses6().includes("::1"))("the relay", () => {
+  test("passes all data in both directions, also after the client has ended its half", async () => {
+    const { dial } = await relayed([await tcpTask((socket) => socket.pipe(socket))]);
+    const sent = randomBytes(8_000_000);
+    expect((await buffer(dial().end(sent))).equals(sent)).toBe(true);
+  });
+
+  test("passes a reset on", async () => {
+    const { dial } = await relayed([await tcpTask((socket) => socket.once("data", () => socket.resetAndDestroy()))]);
+    const client = dial();
+    client.write("?");
+    await expect(text(client)).rejects.toThrow("ECONNRESET");
+  });
+
+  test("turns clients away beyond its limit, and lets open connections outlive their port", async () => {
+    const { dial, relay } = await relayed([await tcpTask((socket) => socket.pipe(socket).write("hello"))]);
+    const [first, second] = [dial(), dial()];
+    await Promise.all([once(first, "data"), once(second, "data")]);
+    await expect(text(dial())).rejects.toThrow("ECONNRESET");
+    await relay.set([]);
+    await expect(text(dial())).rejects.toThrow("ECONNREFUSED");
+    for (const client of [first, second]) expect(await text(client.end("still here"))).toBe("still here");
+  });
+
+  test("keeps a sticky client with one task, and spreads others", async () => {
+    const tasks = await Promise.all(
+      ["127.0.0.1", "127.0.0.2"].map((address) => tcpTask((socket) => socket.resume().end(address), address)),
+    );
+    const { dial, relay, port } = await relayed(tasks);
+    const answering = async (): Promise<number> => {
+      const seen = new Set<string>();
+      for (let count = 0; count < 40; count += 1) seen.add(await text(dial().end()));
+      return seen.size;
+    };
+    expect(await answering()).toBe(2);
+    await relay.set([{ ...port, isSticky: true }]);
+    expect(await answering()).toBe(1);
+  });
+
+  test("tells of a port that is taken, and opens the others", async () => {
+    const { dial, relay, port } = await relayed([await tcpTask((socket) => socket.end("hello"))]);
+    const taken = await tcpTask(() => {}, "::1");
+    await relay.set([]);
+    await expect(relay.set([{ ...port, publishedPort: taken.port }, port])).rejects.toThrow("EADDRINUSE");
+    expect(await text(dial())).toBe("hello");
+  });
+
+  test("keeps a UDP conversation that goes on while others come, until its task goes", async () => {
+    const { relay, port } = await relayed([await udpTask("a")], { protocol: "udp" });
+    const open = (): UdpSocket => {
+      const socket = createSocket("udp6");
+      onTestFinished(() => void socket.close());
+      return socket;
+    };
+    const ask = async (socket: UdpSocket): Promise<string> => {
+      socket.send("?", port.publishedPort, "::1");
+      return String((await once(socket, "message"))[0]);
+    };
+    const client = open();
+    const first = await ask(client);
+    for (let count = 0; count < 4; count += 1) {
+      expect(await ask(open())).not.toBe(first);
+      expect(await ask(client)).toBe(first);
+    }
+    await relay.set([{ ...port, backends: [await udpTask("b")] }]);
+    expect(await ask(client)).toMatch(/^b /);
+  });
+});

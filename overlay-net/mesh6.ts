@@ -1,0 +1,86 @@
+import { ipv6MtuMin } from "../model/addressing.ts";
+import type { PortItem } from "../model/assignment.ts";
+import { familyOf } from "../model/ip-address.ts";
+import type { Desired } from "./desired.ts";
+import { isOnMesh6, meshSubnet6, nextHop6, onMesh6 } from "./dual-stack.ts";
+import { linkNames, meshMac, replyMac } from "./link-name.ts";
+import type { ObservedMesh } from "./mesh-links.ts";
+import type { KernelChange } from "./netlink/change.ts";
+import type { NeighbourRow } from "./netlink/observed.ts";
+import { replyRule } from "./reply-mark.ts";
+import { sliceGateway, sliceSubnet } from "./slice.ts";
+
+/* IPv6 on the mesh: the same VXLAN, MACs and reply marks as for IPv4, with the counterparts of its addresses. */
+
+/** Whether this node has to route IPv6: for its own tasks, or for published ports. */
+export function routesIpv6({ networks, ports }: Pick<Desired, "networks" | "ports">): boolean {
+  return ports.some(({ ipv6 }) => ipv6 === "direct") || [...networks.values()].some(({ ipv6 }) => ipv6?.isRouted);
+}
+
+/** Like `mtuForIpv6`, for the mesh. */
+export function meshMtuForIpv6(desired: Pick<Desired, "networks" | "ports">, fitting: number): number {
+  return routesIpv6(desired) ? Math.max(fitting, ipv6MtuMin) : fitting;
+}
+
+/** The ports that the kernel leads to tasks over IPv6, with the IPv6 mesh addresses of those tasks. */
+export function directPorts(ports: readonly PortItem[]): readonly PortItem[] {
+  return ports.flatMap((port) => {
+    if (port.ipv6 !== "direct") return [];
+    const backends = port.backends.flatMap((one) => (one.hasIpv6 ? [{ ...one, address: onMesh6(one.address) }] : []));
+    return backends.length === 0 ? [] : [{ ...port, backends }];
+  });
+}
+
+/** The node's own IPv6 address on the mesh. */
+export function ownAddress6({ meshPool, slice }: Desired["self"]): string {
+  return onMesh6(sliceGateway(meshPool, slice));
+}
+
+/** An address that is routed to "the node that this connection came from". */
+export const replyAddress6 = onMesh6("0.0.0.1");
+/** No node has slice 0. */
+const replyHop = nextHop6(0);
+const link = linkNames.mesh;
+
+export interface ObservedMesh6 extends ObservedMesh {
+  readonly hasAddress: boolean;
+  readonly neighbours: readonly NeighbourRow[];
+}
+
+/** The changes in the host's namespace that create what is missing, and remove the ways to nodes that have left. */
+export function meshSetup6({ self, peers }: Desired, observed: ObservedMesh6): readonly KernelChange[] {
+  const macs = new Map([[replyHop, replyMac], ...peers.map(({ slice }) => [nextHop6(slice), meshMac(slice)] as const)]);
+  const hops = new Map([
+    [`${replyAddress6}/128`, replyHop],
+    ...peers.map(({ slice }) => [onMesh6(sliceSubnet(self.meshPool, slice)), nextHop6(slice)] as const),
+  ]);
+  const neighbours = new Set(
+    observed.neighbours.flatMap(({ address = "", isPermanent, link: index }) =>
+      isPermanent && index === observed.link?.index && familyOf(address) === 6 ? [address] : [],
+    ),
+  );
+  const routes = new Set(observed.routes.flatMap(({ to, via }) => (via !== undefined && isOnMesh6(to) ? [to] : [])));
+  const changes: KernelChange[] = [];
+  if (!observed.hasAddress) changes.push({ do: "addAddress", link, address: `${ownAddress6(self)}/128` });
+  for (const to of routes) if (!hops.has(to)) changes.push({ do: "deleteRoute", to, link });
+  for (const address of neighbours) if (!macs.has(address)) changes.push({ do: "deleteNeighbour", link, address });
+  for (const [address, mac] of macs)
+    if (!neighbours.has(address)) changes.push({ do: "replaceNeighbour", link, address, mac });
+  for (const [to, via] of hops) if (!routes.has(to)) changes.push({ do: "replaceRoute", to, via, link });
+  return [...changes, ...fixedRoutes(observed)];
+}
+
+function fixedRoutes({ hasWayBack, hasRule, blackholes }: ObservedMesh): readonly KernelChange[] {
+  const changes: KernelChange[] = [];
+  if (!hasWayBack) changes.push({ do: "replaceRoute", to: "default", via: replyHop, link, table: replyRule.table });
+  if (!hasRule) changes.push({ do: "addRule", ...replyRule, family: 6 });
+  // Packets to unused addresses of the mesh must not leave by the default route.
+  if (!blackholes.some(({ to }) => to === meshSubnet6)) changes.push({ do: "addBlackhole", to: meshSubnet6 });
+  return changes;
+}
+
+/** Removes what stays when IPv6 is switched off on mesh0. */
+export const meshRemoval6: readonly KernelChange[] = [
+  { do: "deleteRule", ...replyRule, family: 6 },
+  { do: "deleteBlackhole", to: meshSubnet6 },
+];

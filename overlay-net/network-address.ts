@@ -1,0 +1,61 @@
+import { invalid } from "../base/error.ts";
+import { configsOf, ipv4PoolsOf, type Pool } from "../model/addressing.ts";
+import type { Network } from "../model/network.ts";
+import { ipv4Of, ipv6In } from "./dual-stack.ts";
+import { contains, formatAddress, parseAddress, parseSubnet, sizeOf } from "./ipv4.ts";
+import { type AllocatedAddress, allocateAddress } from "./subnet.ts";
+
+/** The next free IPv4 address, from the first subnet that has one. */
+export function nextAddress(network: Network, isTaken: (address: string) => boolean): AllocatedAddress | undefined {
+  const configs = configsOf(network.spec, 4);
+  const reserved = new Set([...configs.flatMap(auxiliaryOf), ...reservedForIpv6(network)]);
+  const taken = (address: string): boolean => reserved.has(address) || isTaken(address);
+  for (const [index, pool] of ipv4PoolsOf(network).entries()) {
+    const range = configs[index]?.IPRange || pool.subnet;
+    const found = allocateAddress({ ...pool, range, taken, nextHost: network.nextHost });
+    if (found !== undefined) return found;
+  }
+  return undefined;
+}
+
+/** The IPv4 addresses that nobody gets, because their counterparts are the IPv6 gateway or auxiliary addresses. */
+export function reservedForIpv6(network: Network): readonly string[] {
+  if (network.ipv6 === undefined) return [];
+  const addresses = [network.ipv6.gateway, ...configsOf(network.spec, 6).flatMap(auxiliaryOf)];
+  return addresses.flatMap((address) => ipv4Of(network, address) ?? []);
+}
+
+/** The pool that contains an IPv4 address, or else the first. */
+export function poolAt(network: Network, address: string): Pool {
+  return ipv4PoolsOf(network).find(({ subnet }) => contains(parseSubnet(subnet), parseAddress(address))) ?? network;
+}
+
+/** What the row of a task or service with this IPv4 address says of its IPv6 address. */
+export function ipv6AddressOf(network: Network, address: string): { readonly ipv6Address?: string } {
+  const counterpart = ipv6In(network)(address);
+  return counterpart === undefined ? {} : { ipv6Address: `${counterpart}/${network.ipv6?.subnet.split("/")[1]}` };
+}
+
+/** The IPv4 address that gives a container the IPv6 address that it asks for. `ip` is what it asks for of IPv4. Throws INVALID. */
+export function addressForIpv6(network: Network, ip6: string, ip: string | undefined): string {
+  const { Name } = network.spec;
+  if (network.ipv6 === undefined) throw invalid(`--ip6 ${ip6}: network ${Name} has no IPv6; create it with --ipv6`);
+  const address = ipv4Of(network, ip6);
+  const ranges = ipv4PoolsOf(network)
+    .map(({ subnet }) => parseSubnet(subnet))
+    .map((subnet) => [subnet.base + 1, subnet.base + sizeOf(subnet) - 2] as const);
+  if (
+    address === undefined ||
+    !ranges.some(([low, high]) => low <= parseAddress(address) && parseAddress(address) <= high)
+  ) {
+    const texts = ranges.map((ends) => ends.map(formatAddress).map(ipv6In(network)).join(" to "));
+    throw invalid(`--ip6 ${ip6}: network ${Name} gives out ${texts.join(", ")}; choose one of these`);
+  }
+  if (ip !== undefined && ip !== address)
+    throw invalid(`--ip6 ${ip6} goes with --ip ${address} on network ${Name}, not with ${ip}: give only one of them`);
+  return address;
+}
+
+function auxiliaryOf({ AuxiliaryAddresses = {} }: Network["spec"]["IPAM"]["Config"][number]): readonly string[] {
+  return Object.values(AuxiliaryAddresses);
+}

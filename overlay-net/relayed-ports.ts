@@ -1,0 +1,38 @@
+import type { PortItem } from "../model/assignment.ts";
+import { familyOf } from "../model/ip-address.ts";
+import type { Desired } from "./desired.ts";
+import { isOnMesh6 } from "./dual-stack.ts";
+import { contains6, parseAddress6, parseInterface6 } from "./ipv6.ts";
+
+/** A published port on one IPv6 address of this node, where skeind accepts clients and connects to a task over IPv4 for them. */
+export interface RelayedPort extends Pick<PortItem, "protocol" | "publishedPort" | "backends" | "isSticky"> {
+  readonly address: string;
+}
+
+/**
+ * What the kernel cannot forward: IPv6 to tasks that have only IPv4, and ::1. The relay hides the client's address and passes no rule of
+ * FORWARD, so it serves only where somebody has chosen IPv6: for the service, or for the node.
+ */
+export function relayedPorts(
+  { self, ports }: Pick<Desired, "self" | "ports">,
+  own: () => readonly string[],
+): readonly RelayedPort[] {
+  const wanted = ports.filter(({ protocol, ipv6, on = [] }) => {
+    const isChosen = ipv6 !== undefined || [self.dataPathAddress, ...on].some((address) => familyOf(address) === 6);
+    return isChosen && protocol !== "sctp";
+  });
+  if (wanted.length === 0) return [];
+  const addresses = [...new Set(own())].filter((address) => !isOnMesh6(address));
+  return wanted.flatMap((port) => {
+    if (port.backends.length === 0) return [];
+    return addresses
+      .filter((address) => port.ipv6 !== "direct" || address === "::1")
+      .filter((address) => port.on?.some((block) => covers(block, address)) ?? true)
+      .map((address) => ({ ...port, address }));
+  });
+}
+
+function covers(block: string, address: string): boolean {
+  if (familyOf(block) === 4) return false;
+  return contains6(parseInterface6(block.includes("/") ? block : `${block}/128`), parseAddress6(address));
+}

@@ -1,0 +1,70 @@
+import { invalid, SkeinError } from "../base/error.ts";
+import type { Ipv6Pool } from "../model/addressing.ts";
+import type { NetworkSpec } from "../model/network.ts";
+import { meshSubnet6 } from "./dual-stack.ts";
+import {
+  contains6,
+  formatAddress6,
+  formatSubnet6,
+  overlaps6,
+  parseAddress6,
+  parseSubnet6,
+  type Subnet6,
+  sizeOf6,
+} from "./ipv6.ts";
+
+export interface Ipv6Request {
+  readonly clusterId: string;
+  /** What the user asked for. */
+  readonly config: NetworkSpec["IPAM"]["Config"][number];
+  /** How many addresses the network's IPv4 subnets have. Each needs a counterpart. */
+  readonly size: number;
+  /** The IPv6 subnets of all other networks. */
+  readonly taken: readonly string[];
+}
+
+/** The IPv6 subnet of a new network: the requested one, or a free /64 of the cluster's own. Throws INVALID or PRECONDITION. */
+export function allocateIpv6Pool({ clusterId, config, size, taken }: Ipv6Request): Ipv6Pool {
+  const others = [meshSubnet6, ...taken].map(parseSubnet6);
+  const whole = config.Subnet ? requested(config.Subnet, others) : firstFree(clusterId, others);
+  const subnet = formatSubnet6(whole);
+  const range = config.IPRange ? parseSubnet6(config.IPRange) : whole;
+  if (range.prefix < whole.prefix || !contains6(whole, range.base))
+    throw invalid(`IPRange ${config.IPRange} is not inside ${subnet}`);
+  if (sizeOf6(range) < size) {
+    const remedy = `use /${128 - Math.ceil(Math.log2(size))} or larger`;
+    throw invalid(`${formatSubnet6(range)} has fewer addresses than the network has of IPv4: ${remedy}`);
+  }
+  const host = (address: string, what: string): bigint => {
+    const number = parseAddress6(address);
+    if (contains6(whole, number) && number !== whole.base) return number;
+    throw invalid(`${what} ${address} is not an address of subnet ${subnet}`);
+  };
+  for (const address of Object.values(config.AuxiliaryAddresses ?? {})) host(address, "auxiliary address");
+  const gateway = config.Gateway ? host(config.Gateway, "gateway") : whole.base + 1n;
+  return { subnet, gateway: formatAddress6(gateway), first: formatAddress6(range.base) };
+}
+
+/** Ranges with a special meaning: loopback and embedded IPv4, link-local and site-local, multicast. */
+const reserved = ["::/8", "fe80::/9", "ff00::/8"];
+
+function requested(text: string, others: readonly Subnet6[]): Subnet6 {
+  const subnet = parseSubnet6(text);
+  if (reserved.some((one) => overlaps6(parseSubnet6(one), subnet)))
+    throw invalid(`subnet ${text} has no addresses for containers: use one such as fd00:1::/64`);
+  const other = others.find((one) => overlaps6(one, subnet));
+  if (other === undefined) return subnet;
+  throw invalid(`Pool overlaps with other one on this address space: ${text} and ${formatSubnet6(other)}`);
+}
+
+/** Unique local addresses need forty random bits (RFC 4193), which the cluster's id provides. */
+function firstFree(clusterId: string, others: readonly Subnet6[]): Subnet6 {
+  const site = new TextEncoder().encode(clusterId).reduce((sum, byte) => (sum * 131n + BigInt(byte)) % 2n ** 40n, 0n);
+  const base = (0xfdn << 120n) | (site << 80n);
+  for (let number = 1n; number < 0x10000n; number += 1n) {
+    const subnet = { base: base | (number << 64n), prefix: 64 };
+    if (!others.some((one) => overlaps6(one, subnet))) return subnet;
+  }
+  const reason = `no IPv6 subnet of ${formatSubnet6({ base, prefix: 48 })} is free: choose another with --subnet`;
+  throw new SkeinError("PRECONDITION", { reason });
+}
