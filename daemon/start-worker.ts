@@ -4,6 +4,7 @@ import { join } from "node:path";
 import type { Chance, Clock } from "../base/clock.ts";
 import { version } from "../base/version.ts";
 import { type NodeDescription, versionLabel } from "../model/node.ts";
+import { kernelHasIpv6 } from "../overlay-net/io/forward6.ts";
 import { tcpListeners } from "../overlay-net/io/kernel/listeners.ts";
 import type { Dataplane } from "../worker/dataplane.ts";
 import { descriptionOf } from "../worker/engine/description.ts";
@@ -102,7 +103,7 @@ export function containerKeeper(
 export async function describe(engine: Pick<Engine, "info">): Promise<NodeDescription> {
   const description = descriptionOf(await engine.info(), hostname());
   const engineLabels = { ...description.engineLabels, [versionLabel]: version };
-  return { ...description, engineLabels, followsRoot: true, canLock: true };
+  return { ...description, engineLabels, followsRoot: true, canLock: true, hasIpv6: kernelHasIpv6() };
 }
 
 type Tls = NonNullable<NodeDescription["tls"]>;

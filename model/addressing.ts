@@ -34,6 +34,10 @@ export function poolsOf(network: Addressing): readonly Pool[] {
   return [...ipv4PoolsOf(network), ...(network.ipv6 === undefined ? [] : [network.ipv6])];
 }
 
+export function hasSeveralSubnets(network: MoreSubnets | undefined): boolean {
+  return network?.ipv6 !== undefined || network?.morePools !== undefined;
+}
+
 export function moreSubnetsOf({ morePools, ipv6 }: MoreSubnets): MoreSubnets {
   return { ...(morePools !== undefined && { morePools }), ...(ipv6 !== undefined && { ipv6 }) };
 }

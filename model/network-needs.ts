@@ -1,3 +1,5 @@
+import { asId } from "../base/id.ts";
+import { hasSeveralSubnets } from "./addressing.ts";
 import { needsEncryption, whyCannotEncrypt } from "./encryption.ts";
 import type { Node } from "./node.ts";
 import type { TaskSpec } from "./service-spec.ts";
@@ -11,6 +13,19 @@ interface Need {
 
 /** What networks may need of a node, and not every node has. */
 const needs = {
+  subnets: {
+    concerns: ({ Networks = [] }, view) => Networks.some(({ Target }) => hasSeveralSubnets(view.network(asId(Target)))),
+    lack: ({ description }) =>
+      description?.hasIpv6 === undefined
+        ? "its version of Skein has no networks with IPv6 or several subnets: upgrade it"
+        : undefined,
+  },
+  ipv6: {
+    concerns: ({ Networks = [] }, view) =>
+      Networks.some(({ Target }) => view.network(asId(Target))?.ipv6 !== undefined),
+    lack: ({ description }) =>
+      description?.hasIpv6 === false ? "its kernel has no IPv6: boot it without ipv6.disable=1" : undefined,
+  },
   encryption: {
     concerns: needsEncryption,
     lack(node) {

@@ -97,6 +97,8 @@ export interface NodeDescription {
   readonly pathMtu?: number;
   /** Set by versions that can lock a manager's disk. */
   readonly canLock?: boolean;
+  /** Whether the kernel has IPv6. Absent in versions whose networks have one subnet. */
+  readonly hasIpv6?: boolean;
   /** Absent in versions without encrypted networks. */
   readonly encryption?: NodeEncryption;
   /** From the node's certificate, for the TLS status in `node ls`. */

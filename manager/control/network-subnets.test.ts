@@ -8,7 +8,7 @@ import type { NetworkAttachmentConfig } from "../../model/service-spec.ts";
 import { convertNetwork } from "../api/convert-network.ts";
 import { ingressItems } from "../assign/shared-items.ts";
 import { networkSpec, serviceSpec } from "../plan/scenario/spec.ts";
-import { World } from "../plan/scenario/world.ts";
+import { joining, World } from "../plan/scenario/world.ts";
 
 type Configs = NetworkSpec["IPAM"]["Config"];
 
@@ -24,6 +24,19 @@ function create(world: World, Config: Configs, more: Partial<NetworkSpec> = {}):
   return present(world.state.get("network", submit(world, { kind: "createNetwork", spec })), "the network");
 }
 
+/** Without `hasIpv6`, the node has a former version. */
+function withNode(world: World, name: string, able: { readonly hasIpv6?: boolean } = {}): World {
+  const join = joining(name, name.startsWith("m") ? "manager" : "worker");
+  const description = { ...present(join.description, "a description"), ...able };
+  if (world.state.node(join.nodeId) === undefined) submit(world, { ...join, description });
+  world.observe({ kind: "nodeStatus", nodeId: join.nodeId, state: "ready", message: "", description });
+  return world;
+}
+
+function upgraded(): World {
+  return withNode(new World(), "m1", { hasIpv6: true });
+}
+
 function addresses({ state }: World): readonly string[] {
   return [...state.tasks()]
     .flatMap(({ attachments }) => attachments.map((one) => `${one.address} ${one.ipv6Address}`))
@@ -31,7 +44,7 @@ function addresses({ state }: World): readonly string[] {
 }
 
 test("networks get unique local subnets that do not overlap", () => {
-  const world = new World();
+  const world = upgraded();
   const [first, second] = ["a", "b"].map((Name) => create(world, [], { Name, EnableIPv6: true }).ipv6?.subnet ?? "");
   expect(first).toMatch(/^fd\w\w:\w+:\w+:1::\/64$/);
   expect(second).toBe(first?.replace(":1::", ":2::"));
@@ -39,7 +52,7 @@ test("networks get unique local subnets that do not overlap", () => {
 });
 
 test("an IPv6 subnet is enough, and is shown after that of IPv4", () => {
-  expect(convertNetwork(create(new World(), [{ Subnet: "FD00:0::/64", IPRange: "fd00::1:0/112" }]))).toMatchObject({
+  expect(convertNetwork(create(upgraded(), [{ Subnet: "FD00:0::/64", IPRange: "fd00::1:0/112" }]))).toMatchObject({
     EnableIPv6: true,
     IPAM: {
       Config: [{ Subnet: "10.0.1.0/24" }, { Subnet: "fd00::/64", IPRange: "fd00::1:0/112", Gateway: "fd00::1" }],
@@ -48,7 +61,7 @@ test("an IPv6 subnet is enough, and is shown after that of IPv4", () => {
 });
 
 test("addresses leave out IPv6's gateway and auxiliary addresses, and go on in the next subnet", () => {
-  const world = new World();
+  const world = upgraded();
   const ipv6 = { Subnet: "fd00::/64", Gateway: "fd00::3", AuxiliaryAddresses: { printer: "fd00:0::5" } };
   create(world, [ipv6, { Subnet: "10.1.0.0/29" }, { Subnet: "10.2.0.0/28" }]);
   submit(world, { kind: "createService", spec: serviceSpec("web", ["network=net", "replicas=3"]) });
@@ -70,11 +83,11 @@ test.each<[string, Configs, Partial<NetworkSpec>?]>([
   ["at least 1280", [], { EnableIPv6: true, Options: { "com.docker.network.driver.mtu": "1279" } }],
   ["no task is on the ingress network", [], { EnableIPv6: true, Ingress: true, Attachable: false }],
 ])("refused: %s", (text, configs, more = {}) => {
-  expect(() => create(new World(), configs, more)).toThrow(text);
+  expect(() => create(upgraded(), configs, more)).toThrow(text);
 });
 
 test("--ip6 takes the IPv4 address that goes with it", () => {
-  const world = new World();
+  const world = upgraded();
   create(world, [{ Subnet: "fd00::/64", Gateway: "fd00::fe" }]);
   create(world, [], { Name: "plain" });
   const nodeId = present([...world.state.nodes()][0], "a node").id;
@@ -95,10 +108,30 @@ test.each([
   ["network=inner", undefined],
   ["network=net,bridge", undefined],
 ])("ports of a service with %s are published over IPv6: %s", (words, way) => {
-  const world = new World();
+  const world = upgraded();
   create(world, [], { EnableIPv6: true });
   create(world, [], { Name: "inner", EnableIPv6: true, Internal: true });
   submit(world, { kind: "createService", spec: serviceSpec("web", ["port=80:80", ...words.split(" ")]) });
   const items = [...world.state.services()].flatMap((service) => ingressItems(world.state, service));
   expect(items.map(({ ipv6 }) => ipv6)).toEqual([way]);
+});
+
+test.each([
+  ["fd00::/64", ["m1"]],
+  ["10.2.0.0/24", ["m1", "w2"]],
+])("with a second subnet %s, tasks go only to nodes that can serve it", (Subnet, nodes) => {
+  const world = withNode(withNode(upgraded(), "w1"), "w2", { hasIpv6: false });
+  create(world, [{ Subnet: "10.1.0.0/24" }, { Subnet }]);
+  submit(world, { kind: "createService", spec: serviceSpec("web", ["network=net", "replicas=6"]) });
+  expect(new Set([...world.state.tasks()].map(({ nodeId }) => nodeId))).toEqual(new Set(nodes));
+});
+
+test("dual-stack networks and managers of a former version exclude each other", () => {
+  expect(() => create(withNode(upgraded(), "m2"), [], { EnableIPv6: true })).toThrow("upgrade node m2");
+  const world = withNode(upgraded(), "w1");
+  create(world, [], { EnableIPv6: true });
+  expect(() => withNode(world, "m2")).toThrow("upgrade node m2");
+  const { id, meta, spec } = present(world.state.get("node", "w1"), "the worker");
+  const promotion = { kind: "updateNode", id, version: meta.version, spec: { ...spec, Role: "manager" } } as const;
+  expect(() => submit(world, promotion)).toThrow("upgrade node w1");
 });

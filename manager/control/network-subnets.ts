@@ -1,19 +1,22 @@
 import { invalid } from "../../base/error.ts";
-import { type Addressing, asksForIpv6, configsOf, type Pool } from "../../model/addressing.ts";
+import { type Addressing, asksForIpv6, configsOf, hasSeveralSubnets, type Pool } from "../../model/addressing.ts";
 import { hostnameOf, networksOfMachine } from "../../model/description.ts";
 import { isIpv6 } from "../../model/ip-address.ts";
 import type { NetworkSpec } from "../../model/network.ts";
+import type { Node } from "../../model/node.ts";
 import { contains, overlaps, parseSubnet, sizeOf } from "../../overlay-net/ipv4.ts";
 import { contains6, parseAddress6, parseSubnet6 } from "../../overlay-net/ipv6.ts";
 import { blocksInUse } from "../../overlay-net/slice.ts";
 import { allocateSubnet, gatewayOf } from "../../overlay-net/subnet.ts";
 import { allocateIpv6Pool } from "../../overlay-net/subnet6.ts";
 import type { Draft } from "../store/draft.ts";
-import { clusterOf, machineNetworksOf, subnetsOf } from "./check.ts";
+import { clusterOf, machineNetworksOf, precondition, subnetsOf } from "./check.ts";
 
 /** The subnets and gateways of a new overlay network. */
 export function allocateSubnets(draft: Draft, spec: NetworkSpec): Addressing {
   const [config = {}, ...others] = configsOf(spec, 4);
+  if (others.length > 0 || asksForIpv6(spec))
+    for (const node of draft.nodes()) if (node.manager || node.spec.Role === "manager") refuseFormerManager(node);
   const first = ipv4Pool(draft, config, []);
   const pools = [first];
   for (const other of others) pools.push(ipv4Pool(draft, other, pools));
@@ -27,6 +30,19 @@ export function allocateSubnets(draft: Draft, spec: NetworkSpec): Addressing {
   });
   refuseNodeAddress(draft, ipv6.subnet);
   return { ...ipv4, ipv6 };
+}
+
+/** Throws PRECONDITION if the node must not become a manager, because it would not understand some network. */
+export function requireSeveralSubnets(draft: Draft, node: Pick<Node, "description">): void {
+  if ([...draft.networks()].some(hasSeveralSubnets)) refuseFormerManager(node);
+}
+
+/** As a leader, a former version would tell nodes of the first subnet alone. A node that was never described counts as able. */
+function refuseFormerManager({ description }: Pick<Node, "description">): void {
+  if (description === undefined || description.hasIpv6 !== undefined) return;
+  throw precondition(
+    `networks with IPv6 or several subnets need this version of Skein on every manager: upgrade node ${description.hostname}`,
+  );
 }
 
 function ipv4Pool(draft: Draft, config: NetworkSpec["IPAM"]["Config"][number], before: readonly Pool[]): Pool {

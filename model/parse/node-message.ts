@@ -145,6 +145,7 @@ const description: Field<NodeDescription> = shape<NodeDescription>(
     networks: list(subnet),
     pathMtu: count,
     canLock: flag,
+    hasIpv6: kept(flag),
     encryption: kept(
       shape<NodeEncryption>({ problem: words, publicKey, generation: count }, { defaults: { problem: "" } }),
     ),
