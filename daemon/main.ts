@@ -38,6 +38,7 @@ async function main(): Promise<void> {
   );
   for (const signal of ["SIGTERM", "SIGINT"] as const) process.once(signal, () => stop(starting, log, signal, die));
   await starting;
+  (await import("./idle-memory.ts")).reduceMemoryWhenIdle();
   // Written now and not at exit, because a killed process runs no exit handlers.
   flushCompileCache();
 }

@@ -151,6 +151,19 @@ export function openNamespace(path: string): { readonly descriptor: number; clos
   return { descriptor, close: () => closeSync(descriptor) };
 }
 
+const mallocTrim = once(() => {
+  try {
+    return library(null).func<[number], number>("int malloc_trim(size_t pad)");
+  } catch {
+    return undefined; // Only glibc has it.
+  }
+});
+
+/** Returns the C library's free memory to the kernel, also that between blocks in use. */
+export function trimHeap(): void {
+  mallocTrim()?.(0);
+}
+
 const detach = 2;
 
 /** Unmounts what is mounted at the path, even if it is in use. */

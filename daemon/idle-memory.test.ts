@@ -1,0 +1,28 @@
+import { expect, test } from "vitest";
+import { idleMemoryCheck } from "./idle-memory.ts";
+
+/** What each check does, given whether the process was busy before it, and its megabytes. */
+function actions(checks: string): string {
+  let [state, done] = ["", [] as string[]];
+  const check = idleMemoryCheck({
+    load: () => (state.startsWith("busy") ? 0.5 : 0.01),
+    residentBytes: () => Number(state.slice(4)),
+    setSaverMode: (isOn) => done.push(isOn ? "on" : "off"),
+    trim: () => done.push("trim"),
+  });
+  const results = checks.split(" ").map((next) => {
+    [state, done] = [next, []];
+    check();
+    return done.join("+") || "-";
+  });
+  return results.join(" ");
+}
+
+test.each([
+  ["a busy process is left alone", "busy150 busy200", "- -"],
+  ["an idle one saves once", "idle130 idle110 idle100 idle100 idle104", "on - off+trim - -"],
+  ["and again when it has grown", "idle130 idle110 idle100 busy140 idle140", "on - off+trim - on"],
+  ["work ends the saving, which is made up for", "idle130 busy130 idle130", "on off on"],
+])("%s", (_, checks, expected) => {
+  expect(actions(checks)).toBe(expected);
+});

@@ -1,0 +1,52 @@
+import { setFlagsFromString } from "node:v8";
+import { loadMeter } from "../base/io/load.ts";
+import { trimHeap } from "../overlay-net/io/kernel/foreign.ts";
+
+export interface MemoryPort {
+  /** The share of time that the process has worked since the call before. */
+  load(): number;
+  residentBytes(): number;
+  setSaverMode(isOn: boolean): void;
+  /** Returns the C library's free memory to the kernel. */
+  trim(): void;
+}
+
+const checkMs = 15_000;
+/** V8's memory reducer looks every eight seconds whether to run, and then collects twice. */
+const saverChecks = 2;
+const idleLoadMax = 0.05;
+const growthMax = 1.05;
+
+/**
+ * Returns a regular check that gives memory back once the process is idle. V8 never takes a process with heartbeats for idle, so its memory
+ * reducer runs in saver mode only. That mode would slow a busy leader down, and a forced collection would stop it for a moment.
+ */
+export function idleMemoryCheck(port: MemoryPort): () => void {
+  let reducedBytes = 0;
+  let checksLeft = 0;
+  return () => {
+    const isIdle = port.load() < idleLoadMax;
+    if (checksLeft === 0) {
+      if (!isIdle || port.residentBytes() <= reducedBytes * growthMax) return;
+      checksLeft = saverChecks;
+      port.setSaverMode(true);
+      return;
+    }
+    checksLeft = isIdle ? checksLeft - 1 : 0;
+    if (checksLeft > 0) return;
+    port.setSaverMode(false);
+    if (!isIdle) return;
+    port.trim();
+    reducedBytes = port.residentBytes();
+  };
+}
+
+export function reduceMemoryWhenIdle(): void {
+  const check = idleMemoryCheck({
+    load: loadMeter(),
+    residentBytes: () => process.memoryUsage.rss(),
+    setSaverMode: (isOn) => setFlagsFromString(isOn ? "--memory-saver-mode" : "--no-memory-saver-mode"),
+    trim: trimHeap,
+  });
+  setInterval(check, checkMs).unref();
+}
