@@ -18,15 +18,15 @@ function running(service: Row | undefined, ContainerID: string, Slot: number): R
   return { ID: `task${Slot}`, ServiceID: service?.["ID"] ?? "", Slot, NodeID, DesiredState: "running", Status };
 }
 
-test("top lists the busiest task first, and those that do not answer last", async () => {
+test("top lists the busiest task first, asks engines about what nodes have not measured, and lists those that do not answer last", async () => {
   const { exitCode, stdout } = await skein(["top", "web"], { host: stub.host });
   expect({ exitCode, lines: stdout.split("\n").map((line) => line.split(/ {2,}/)) }).toEqual({
     exitCode: 0,
     lines: [
-      ["NAME", "NODE", "CPU %", "MEMORY", "LIMIT"],
-      ["web.2", "w1", "150.0%", "2MiB", "1GiB"],
-      ["web.1", "w1", "0.0%", "2MiB", "1GiB"],
-      ["web.3", "w1", "--", "--", "--"],
+      ["NAME", "NODE", "CPU %", "MEMORY", "LIMIT", "NET IN / OUT", "DISK READ / WRITE"],
+      ["web.2", "w1", "150.0%", "2MiB", "1GiB", "--", "--"],
+      ["web.1", "w1", "1.0%", "1KiB", "2KiB", "1B / 2B", "0B / 3B"],
+      ["web.3", "w1", "--", "--", "--", "--", "--"],
       [""],
     ],
   });

@@ -1,5 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { Service, Task } from "../model/answer.ts";
+import type { TaskUse } from "../model/usage.ts";
 import { filtersOf } from "./api/filters.ts";
 import { type Context, command } from "./command.ts";
 import { CliFailure } from "./failure.ts";
@@ -14,14 +15,14 @@ import { naturalOrder } from "./text/words.ts";
 /** Engines take two seconds to measure one container, so they are asked about many at a time. */
 const askedMax = 64;
 /** Between two pictures. Without running tasks there is nothing to measure, and the answer comes at once. */
-const pauseMs = 1_000;
+const pauseMs = 2_000;
 
 export const top = command({
   usage: "top [OPTIONS] [SERVICE...]",
-  summary: "Show what tasks use of processor and memory",
+  summary: "Show what tasks use of processor, memory, network and disk",
   about:
-    "Asks the engines of all nodes what the running tasks use, of all services or only of some, and lists the busiest first. " +
-    "100 % is one core. On a terminal it goes on until Ctrl-C.",
+    "Asks all nodes what the running tasks use, of all services or only of some, and lists the busiest first. " +
+    "100 % is one core; network and disk are per second. On a terminal it goes on until Ctrl-C.",
   examples: [
     ["skein top", "the busiest tasks of the cluster"],
     ["skein top --no-stream web", "those of one service, once"],
@@ -54,25 +55,40 @@ interface Usage {
   readonly name: string;
   readonly node: string;
   /** Undefined if the node does not answer, or the container has ended meanwhile. */
-  readonly used: { readonly cores: number; readonly memory: number; readonly limit: number } | undefined;
+  readonly used: (Pick<TaskUse, "cpu" | "memory" | "memoryLimit"> & Partial<TaskUse>) | undefined;
 }
 
 function listing(found: readonly Usage[]): Listing {
   const rows = found.toSorted(
-    (left, right) => (right.used?.cores ?? -1) - (left.used?.cores ?? -1) || naturalOrder(left.name, right.name),
+    (left, right) => (right.used?.cpu ?? -1) - (left.used?.cpu ?? -1) || naturalOrder(left.name, right.name),
   );
   return {
-    titles: { Name: "NAME", Node: "NODE", CPU: "CPU %", Memory: "MEMORY", Limit: "LIMIT", ID: "ID" },
-    table: "{{.Name}}\t{{.Node}}\t{{.CPU}}\t{{.Memory}}\t{{.Limit}}",
+    titles: {
+      Name: "NAME",
+      Node: "NODE",
+      CPU: "CPU %",
+      Memory: "MEMORY",
+      Limit: "LIMIT",
+      Network: "NET IN / OUT",
+      Disk: "DISK READ / WRITE",
+      ID: "ID",
+    },
+    table: "{{.Name}}\t{{.Node}}\t{{.CPU}}\t{{.Memory}}\t{{.Limit}}\t{{.Network}}\t{{.Disk}}",
     rows: rows.map(({ id, name, node, used }) => ({
-      CPU: used === undefined ? "--" : `${(used.cores * 100).toFixed(1)}%`,
+      CPU: used === undefined ? "--" : `${(used.cpu * 100).toFixed(1)}%`,
+      Disk: both(used?.read, used?.written),
       ID: id,
-      Limit: used === undefined ? "--" : humanBytes(used.limit),
+      Limit: used === undefined ? "--" : humanBytes(used.memoryLimit),
       Memory: used === undefined ? "--" : humanBytes(used.memory),
       Name: name,
+      Network: both(used?.received, used?.sent),
       Node: node,
     })),
   };
+}
+
+function both(first: number | undefined, second = 0): string {
+  return first === undefined ? "--" : `${humanBytes(Math.round(first))} / ${humanBytes(Math.round(second))}`;
 }
 
 async function usages({ api }: Context, names: readonly string[]): Promise<readonly Usage[]> {
@@ -84,17 +100,28 @@ async function usages({ api }: Context, names: readonly string[]): Promise<reado
     ({ Status }) => Status.State === "running",
   );
   const { serviceNames, nodeNames } = await namesFor(api, tasks, true);
+  const measured = new Map((await measuredOf(api, ids)).map((use) => [use.id, use]));
   const found: Usage[] = [];
   for (let at = 0; at < tasks.length; at += askedMax) {
     const some = tasks.slice(at, at + askedMax).map(async (task) => ({
       id: task.ID,
       name: nameOf(task, serviceNames),
       node: nodeNames.get(task.NodeID ?? "") ?? "",
-      used: await usedBy(api, task.Status.ContainerStatus?.ContainerID ?? ""),
+      used: measured.get(task.ID) ?? (await usedBy(api, task.Status.ContainerStatus?.ContainerID ?? "")),
     }));
     found.push(...(await Promise.all(some)));
   }
   return found;
+}
+
+/** Nodes and leaders of former versions measure nothing. About their tasks the engines are asked, one by one. */
+async function measuredOf(api: Context["api"], services: readonly string[]): Promise<readonly TaskUse[]> {
+  try {
+    return await api.get<readonly TaskUse[]>("/skein/v1/usage/tasks", { services: services.join() });
+  } catch (error) {
+    if (error instanceof CliFailure) return [];
+    throw error;
+  }
 }
 
 /** The part of `GET /containers/{id}/stats` that is read here. After the container's end the figures are missing. */
@@ -119,7 +146,7 @@ async function usedBy(api: Context["api"], container: string): Promise<Usage["us
     if (usage === undefined || !(ms > 0)) return undefined;
     // Files that the kernel keeps in memory while nobody else needs it are no use of the container's, as for `docker stats`.
     const cache = pages["total_inactive_file"] ?? pages["inactive_file"] ?? 0;
-    return { cores: nanos / 1e6 / ms, memory: usage - cache, limit };
+    return { cpu: nanos / 1e6 / ms, memory: usage - cache, memoryLimit: limit };
   } catch (error) {
     if (error instanceof CliFailure) return undefined;
     throw error;

@@ -52,6 +52,12 @@ const examples: Readonly<Record<string, (made: Made) => readonly string[]>> = {
   "/networks/:id": ({ network }) => [`/networks/${network}`, `/networks/${network}?verbose=true`],
   "/secrets": () => ["/secrets"],
   "/secrets/:id": ({ secret }) => [`/secrets/${secret}`],
+  // What is used changes between two answers.
+  "/skein/v1/usage/nodes": () => [],
+  "/skein/v1/usage/tasks": () => [],
+  "/skein/v1/nodes/:id/usage": () => [],
+  "/skein/v1/services/:id/usage": () => [],
+  "/skein/v1/tasks/:id/usage": () => [],
   "/configs": () => ["/configs"],
   "/configs/:id": ({ config }) => [`/configs/${config}`],
   "/events": () => [`/events?since=1&until=${Math.floor(realClock.now() / 1000)}`],
@@ -62,8 +68,13 @@ const leaderOnly = [
   "/events",
   "/services/:id/logs",
   "/skein/v1/nodes/:id/outage",
+  "/skein/v1/nodes/:id/usage",
   "/skein/v1/services/:id/explain",
   "/skein/v1/services/:id/rebalance",
+  "/skein/v1/services/:id/usage",
+  "/skein/v1/tasks/:id/usage",
+  "/skein/v1/usage/nodes",
+  "/skein/v1/usage/tasks",
   "/tasks/:id/logs",
 ];
 

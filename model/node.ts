@@ -95,6 +95,8 @@ export interface NodeDescription {
   readonly networks?: readonly string[];
   /** The smallest MTU of the node's interface and of its paths to other nodes. Former versions do not measure it. */
   readonly pathMtu?: number;
+  /** The engine's folder and skeind's, if their disk is nearly full. */
+  readonly fullDisks?: readonly string[];
   /** Set by versions that can lock a manager's disk. */
   readonly canLock?: boolean;
   /** Whether the kernel has IPv6. Absent in versions whose networks have one subnet. */

@@ -108,6 +108,7 @@ function answerTo(asked: Asked, rows: Rows): Answer {
     case "skein":
       if (name === "v1" && verb === "audit") return ok(audited);
       if (asked.path.endsWith("/outage")) return ok(outage);
+      if (asked.path.endsWith("/usage/tasks")) return ok([measured]);
       return asked.path.endsWith("/explain") ? ok({ Nodes: explained }) : actionAnswer(asked.path, rows);
     case "containers":
       return name === "gone" ? notFound("container gone") : ok(statsOf(name === "busy" ? 1.5 : 0));
@@ -124,6 +125,17 @@ function answerTo(asked: Asked, rows: Rows): Answer {
       return notFound("page");
   }
 }
+
+const measured = {
+  id: "task1",
+  cpu: 0.01,
+  memory: 1_024,
+  memoryLimit: 2_048,
+  read: 0,
+  written: 3,
+  received: 1.2,
+  sent: 2,
+};
 
 /** What an engine says of a container that has used so many cores for a second. */
 function statsOf(cores: number): Row {

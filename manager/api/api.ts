@@ -44,6 +44,7 @@ import { clusterSwarmRoutes, localSwarmRoutes } from "./route-swarm.ts";
 import { systemRoutes } from "./route-system.ts";
 import { taskRoutes } from "./route-task.ts";
 import { clusterUnlockRoutes, localUnlockRoutes } from "./route-unlock.ts";
+import { usageRoutes } from "./route-usage.ts";
 import { volumeRoutes } from "./route-volume.ts";
 
 export interface ApiOptions {
@@ -141,6 +142,7 @@ export function clusterRoutesWith({ clock, chance }: Required<Pick<ApiOptions, "
     ...outageRoutes(),
     ...logRoutes(),
     ...taskRoutes(),
+    ...usageRoutes(),
     ...clusterNetworkRoutes(),
     ...payloadRoutes(),
     ...infoRoutes(),

@@ -13,6 +13,7 @@ import type { Service } from "../../model/service.ts";
 import type { NetworkAttachmentConfig, PortConfig } from "../../model/service-spec.ts";
 import type { Task } from "../../model/task.ts";
 import type { Change, View } from "../../model/view.ts";
+import type { UsagePort } from "./usage-port.ts";
 
 /** This node's part in a swarm, whatever its role. The daemon implements it. */
 export interface NodePort {
@@ -180,6 +181,7 @@ export interface ReadPort {
 
 /** The leader, as the API sees it. */
 export interface ManagerPort extends ReadPort {
+  readonly usage: UsagePort;
   /** Resolves when committed. Throws SkeinError. */
   submit(command: Command, signal: AbortSignal): Promise<CommandResult>;
   /**

@@ -53,6 +53,7 @@ export function submittingBy(manager: ManagerPort, submit: ManagerPort["submit"]
     isUpToDate: (task) => manager.isUpToDate(task),
     wasAskedAgain: (service) => manager.wasAskedAgain(service),
     noteAskedAgain: (service) => manager.noteAskedAgain(service),
+    usage: manager.usage,
     moves: (id) => manager.moves(id),
     explain: (service) => manager.explain(service),
     outage: (node, cause) => manager.outage(node, cause),

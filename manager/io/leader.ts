@@ -38,6 +38,7 @@ import { Sessions } from "./sessions.ts";
 import type { Store } from "./store.ts";
 import { Tunnels } from "./tunnels.ts";
 import { isUpToDate } from "./up-to-date.ts";
+import { UsageCollector } from "./usage-collector.ts";
 import { post } from "./webhook.ts";
 
 export interface LeaderOptions {
@@ -70,6 +71,7 @@ export class Leader implements ManagerPort {
   readonly sessions: Sessions;
   readonly relay: LogRelay;
   readonly tunnels: Tunnels;
+  readonly usage: UsageCollector;
   /** Raft ids of managers that are joining at this moment. */
   readonly joining = new Set<number>();
   readonly #options: LeaderOptions;
@@ -134,12 +136,19 @@ export class Leader implements ManagerPort {
       this.relay.nodeGone(node);
       this.tunnels.nodeGone(node);
     });
+    this.usage = new UsageCollector({
+      nodes: () => [...store.state.nodes()].map(({ id }) => id),
+      questionsOf: (node) => this.sessions.get(node)?.questions,
+      clock,
+      signal: this.#ended.signal,
+    });
     this.#stopListening = store.onCommit((changes) => this.#committed(changes));
   }
 
   /** Runs until `stop`. */
   start(): void {
     this.loop.run().catch((error: unknown) => this.#options.onFatal(error));
+    this.usage.run().catch((error: unknown) => this.#options.onFatal(error));
     const timer = setInterval(() => this.#askUpkeep(), upkeepMs);
     this.#ended.signal.addEventListener("abort", () => clearInterval(timer), { once: true });
   }

@@ -144,6 +144,7 @@ const description: Field<NodeDescription> = shape<NodeDescription>(
     listening: list(portNumber),
     networks: list(subnet),
     pathMtu: count,
+    fullDisks: list(words),
     canLock: flag,
     hasIpv6: kept(flag),
     encryption: kept(

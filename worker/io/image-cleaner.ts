@@ -1,9 +1,9 @@
-import { statfs } from "node:fs/promises";
 import type { Instant } from "../../base/clock.ts";
 import { messageOf } from "../../base/error.ts";
 import { wait } from "../../base/io/wait.ts";
 import { type Engine, isEngineError } from "../engine/engine.ts";
 import type { Log } from "./log.ts";
+import { diskSpaceOf } from "./usage/disk-space.ts";
 
 export interface ImageCleanerOptions {
   readonly engine: Pick<Engine, "info" | "imageId" | "removeImage">;
@@ -80,9 +80,7 @@ export class ImageCleaner {
   }
 }
 
-/** As `df` computes it: space that is reserved for root counts neither as used nor as free. */
 async function diskUsageOf(folder: string): Promise<number> {
-  const { blocks, bfree, bavail } = await statfs(folder);
-  const used = blocks - bfree;
-  return used / (used + bavail);
+  const { used, size } = await diskSpaceOf(folder);
+  return used / size;
 }

@@ -25,6 +25,8 @@ import { Session } from "./session.ts";
 import { shelvesOf } from "./shelves.ts";
 import type { TaskRecord } from "./task-record.ts";
 import { TunnelDesk } from "./tunnel-desk.ts";
+import { UsageRecorder } from "./usage/recorder.ts";
+import { runningIn } from "./usage/sampler.ts";
 import { Watcher } from "./watcher.ts";
 
 export interface WorkerOptions {
@@ -102,6 +104,8 @@ class Running implements Worker {
   readonly #logs: LogDesk;
   readonly #session: Session;
   readonly #fitness: Fitness;
+  readonly #usage: UsageRecorder;
+  #recording: Promise<void> | undefined;
   #assignments: Assignments = new Map();
   #version = 0;
   /**
@@ -154,6 +158,13 @@ class Running implements Worker {
     });
     this.#watcher = new Watcher({ ...common, watched: this.#watched() });
     this.#logs = new LogDesk(engine, (task) => this.#executor.records.get(task)?.containerId, signal);
+    this.#usage = new UsageRecorder({
+      ...common,
+      stateDir: options.stateDir,
+      kernel: { proc: options.processes ?? "/proc", sys: "/sys" },
+      running: () => runningIn(this.#executor.records.values()),
+      engineFolder: async () => (await engine.info()).directory,
+    });
     this.#session = new Session({
       ...{
         ...common,
@@ -162,7 +173,7 @@ class Running implements Worker {
         dataPathAddress: options.dataPathAddress,
       },
       credentials: () => options.credentials(),
-      describe: () => options.describe(),
+      describe: async () => ({ ...(await options.describe()), ...this.#usage.described }),
       assignments: () => this.#assignments,
       shelves: shelvesOf,
       // A remembered task may have ended while this process was down. If it were reported as running, the leader would
@@ -172,6 +183,7 @@ class Running implements Worker {
       onManagers: () => this.#save(),
       onStranger: () => options.onStranger?.(),
       logs: this.#logs,
+      topics: this.#usage.topics,
       tunnels: new TunnelDesk(options.engineSocket, signal),
     });
     this.#fitness = new Fitness(this.#session);
@@ -253,7 +265,7 @@ class Running implements Worker {
 
   async #halt(): Promise<void> {
     this.#abort.abort(new Error("this node stops"));
-    await Promise.all([this.#ended, this.#executor.idle(), this.#dataPath.idle(), this.#logs.idle()]);
+    await Promise.all([this.#ended, this.#recording, this.#executor.idle(), this.#dataPath.idle(), this.#logs.idle()]);
     clearTimeout(this.#saving);
   }
 
@@ -316,6 +328,7 @@ class Running implements Worker {
         if (isFirst) for (const report of this.#reports()) this.#session.report(report);
         this.#fitness.found("engine"); // Only after the check: earlier reports may be out of date.
         this.#quietly(this.#tidy());
+        this.#recording ??= this.#usage.run().catch((error: unknown) => this.#options.onFatal(error));
       },
       onLost: (reason) => this.#fitness.lost("engine", reason),
     };

@@ -9,6 +9,7 @@ import { isTerminal, isWanted, type Task } from "../../../model/task.ts";
 import type { View } from "../../../model/view.ts";
 import { countTasks } from "../convert-service.ts";
 import { problemsOfCertificates } from "./certificate-problem.ts";
+import { fullDiskOf } from "./full-disk.ts";
 import { problemsOfJob } from "./job-problem.ts";
 
 /** How long a task may take to run before that is a problem, unless it says itself what is wrong. */
@@ -36,7 +37,7 @@ export function problemsOfNodes(view: View, now: Instant): readonly Problem[] {
 
 function ofNode(node: Node): readonly Problem[] {
   const { status, meta } = node;
-  if (status.state === "ready" || status.state === "unknown") return [];
+  if (status.state === "ready" || status.state === "unknown") return fullDiskOf(node);
   const name = hostnameOf(node);
   const about = { kind: "node", id: node.id, name } as const;
   const cause = status.message === "" ? "it gives no sign of life" : status.message;

@@ -15,9 +15,11 @@ import type { ServiceSpec } from "../../../model/service-spec.ts";
 import type { Task } from "../../../model/task.ts";
 import type { Rows, TableName, View } from "../../../model/view.ts";
 import type { CommittedChange, LogRecord, LogsRequest, ManagerPort, SwarmEvent } from "../port.ts";
+import { fakeUsage } from "./fake-usage.ts";
 
 /** A ManagerPort in memory: its rows are in Maps, it records commands, and the test feeds its streams. */
 export class FakeManager implements ManagerPort {
+  readonly usage = fakeUsage(this);
   readonly tables: { readonly [Table in TableName]: Map<string, Rows[Table]> } = {
     cluster: new Map(),
     node: new Map(),

@@ -1,0 +1,56 @@
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { asId } from "../../base/id.ts";
+import { stackLabel } from "../../model/affinity.ts";
+import { parseDescription } from "../../model/parse/node-message.ts";
+import { problemsOf } from "./overview/problem.ts";
+import { FakeEndpoint } from "./test/fake-endpoint.ts";
+import { sample } from "./test/fake-manager.ts";
+
+let endpoint: FakeEndpoint;
+beforeEach(async () => {
+  endpoint = await FakeEndpoint.start();
+  const { manager } = endpoint;
+  manager.put("node", sample.node("n1", "w1"));
+  for (const name of ["shop", "bank"]) {
+    const service = sample.service(name, sample.spec(`${name}_web`, { Labels: { [stackLabel]: name } }));
+    manager.put("service", service);
+    manager.put("task", sample.task(`${name}1`, service, { nodeId: asId("n1") }));
+  }
+});
+afterEach(() => endpoint.stop());
+
+const get = (path: string) => endpoint.get(`/skein/v1/${path}`);
+
+test("the tasks of all services are listed, or of some", async () => {
+  expect((await get("usage/tasks")).value).toHaveLength(2);
+  expect((await get("usage/tasks?services=bank_web")).value).toMatchObject([
+    { id: "bank1", cpu: 0.25, memoryLimit: 4e9 },
+  ]);
+});
+
+test("a caller of one stack sees what its own tasks use, and no other's", async () => {
+  endpoint.caller = { name: "ann", role: "view", stacks: ["shop"] };
+  expect((await get("usage/tasks")).value).toMatchObject([{ id: "shop1" }]);
+  for (const path of ["services/shop/usage", "tasks/shop1/usage", "usage/tasks?services=shop"]) {
+    expect((await get(path)).text, path).toContain('"cpu":0.25');
+    expect((await get(path.replace("shop", "bank"))).status, path).toBe(404);
+  }
+});
+
+test("a span that is not kept is refused", async () => {
+  expect(await get("nodes/w1/usage?span=week")).toMatchObject({
+    status: 400,
+    value: { message: 'invalid span "week": write hour or day' },
+  });
+});
+
+test("a node that tells of a full disk is a problem", () => {
+  const said = { hostname: "w1", fullDisks: ["/var/lib/docker"] };
+  endpoint.manager.put(
+    "node",
+    sample.node("n1", "w1", { description: parseDescription(Buffer.from(JSON.stringify(said))) }),
+  );
+  expect(problemsOf(endpoint.manager.view(), sample.at)).toMatchObject([
+    { title: "The disk of w1 is nearly full", cause: expect.stringContaining("/var/lib/docker") },
+  ]);
+});

@@ -1,0 +1,62 @@
+import { SkeinError } from "../../base/error.ts";
+import { asId } from "../../base/id.ts";
+import type { NodeUse, TaskUse } from "../../model/usage.ts";
+import type { View } from "../../model/view.ts";
+import { type Answer, type Call, type ClusterRoute, json } from "./call.ts";
+import type { ManagerPort } from "./port.ts";
+import { findNode, findService, findTask } from "./rows.ts";
+import type { UsageSubject } from "./usage-port.ts";
+
+/** What nodes, services and tasks use of processor, memory, disk and network: now, and over the last hour or day. */
+export function usageRoutes(): readonly ClusterRoute[] {
+  return [
+    { method: "GET", path: "/skein/v1/usage/nodes", handle: listNodes },
+    { method: "GET", path: "/skein/v1/usage/tasks", handle: listTasks },
+    chartRoute("nodes", (view, key) => ({ node: findNode(view, key).id })),
+    chartRoute("services", (view, key) => ({ service: findService(view, key).id })),
+    chartRoute("tasks", (view, key) => {
+      const { id, nodeId = asId("") } = findTask(view, key);
+      return { node: nodeId, task: id };
+    }),
+  ];
+}
+
+function chartRoute(noun: string, find: (view: View, key: string) => UsageSubject): ClusterRoute {
+  const handle = async (manager: ManagerPort, { params, query }: Call): Promise<Answer> => {
+    const span = query.get("span") ?? "hour";
+    if (span !== "hour" && span !== "day") {
+      throw new SkeinError("BAD_REQUEST", { reason: `invalid span ${JSON.stringify(span)}: write hour or day` });
+    }
+    return json(200, await manager.usage.chart(find(manager.view(), params["id"] ?? ""), span));
+  };
+  return { method: "GET", path: `/skein/v1/${noun}/:id/usage`, handle };
+}
+
+async function listNodes(manager: ManagerPort): Promise<Answer> {
+  const machines = [...(await manager.usage.machines())];
+  return json(
+    200,
+    machines.map(([id, { usage, diskSize }]): NodeUse => ({ id, ...usage, diskSize })),
+  );
+}
+
+/** The running tasks of the `services` in the query, which commas separate, or of all. */
+async function listTasks(manager: ManagerPort, { query }: Call): Promise<Answer> {
+  const view = manager.view();
+  const keys = query.get("services")?.match(/[^,]+/g) ?? [];
+  const services = new Set(keys.map((key) => findService(view, key).id));
+  const tasks = services.size === 0 ? [...view.tasks()] : [...services].flatMap((id) => [...view.tasksOfService(id)]);
+  const running = new Map(tasks.filter(({ status }) => status.state === "running").map((task) => [task.id, task]));
+  const nodes = new Set([...running.values()].flatMap(({ nodeId }) => nodeId ?? []));
+  const found: TaskUse[] = [];
+  for (const [node, reply] of await manager.usage.current([...nodes])) {
+    for (const { id, usage } of reply.tasks) {
+      const task = running.get(asId(id));
+      if (task?.nodeId !== node) continue;
+      const { disk: _, ...used } = usage;
+      const memoryLimit = task.spec.Resources?.Limits?.MemoryBytes || (view.node(node)?.description?.memoryBytes ?? 0);
+      found.push({ id, ...used, memoryLimit });
+    }
+  }
+  return json(200, found);
+}

@@ -1,0 +1,92 @@
+import type { Instant } from "../base/clock.ts";
+import type { PackedSeries, Span, Usage } from "./usage.ts";
+import { UsageTrack, usageBy } from "./usage-track.ts";
+
+export const minuteMs = 60_000;
+
+/** The last hour is kept by the minute, the last day by the quarter of an hour. */
+export const spans = {
+  hour: { stepMs: minuteMs, steps: 60 },
+  day: { stepMs: 15 * minuteMs, steps: 96 },
+} as const satisfies Record<Span, object>;
+const spanNames = ["hour", "day"] as const;
+
+/** The most tasks in one node's history. Those that ended first are dropped first. */
+export const seriesMax = 3_000;
+
+type Subject = Pick<PackedSeries, "task" | "service">;
+export type Series = Subject & Readonly<Record<Span, UsageTrack>>;
+
+/** A day of what one machine and its tasks have used. The node keeps it, and the leader a copy. */
+export class UsageHistory {
+  readonly #series = new Map<string, Series>();
+
+  series(): Iterable<Series> {
+    return this.#series.values();
+  }
+
+  /** Adds what was used in the minute that ended last before `now`. */
+  record(now: Instant, used: readonly (Subject & { readonly usage: Usage })[]): void {
+    this.expire(now);
+    const minute = stepAt("hour", now - minuteMs);
+    const quarter = stepAt("day", now - minuteMs);
+    for (const one of used) {
+      const { hour, day } = this.#of(one);
+      hour.set(minute, { usage: one.usage, minutes: 1 });
+      const { usage: mean, minutes } = day.get(quarter) ?? { usage: one.usage, minutes: 0 };
+      const usage = usageBy((measure) => (mean[measure] * minutes + one.usage[measure]) / (minutes + 1));
+      day.set(quarter, { usage, minutes: minutes + 1 });
+    }
+    this.#limit();
+  }
+
+  /** Everything that may have been recorded at `since` or later. */
+  pack(since: Instant): readonly PackedSeries[] {
+    const minute = stepAt("hour", since - minuteMs);
+    const quarter = stepAt("day", since - minuteMs);
+    return [...this.#series.values()]
+      .filter(({ day }) => day.end > quarter)
+      .map(({ task, service, hour, day }) => ({ task, service, hour: hour.pack(minute), day: day.pack(quarter) }));
+  }
+
+  merge(now: Instant, packed: readonly PackedSeries[]): void {
+    this.expire(now);
+    for (const one of packed) {
+      const series = this.#of(one);
+      for (const span of spanNames) series[span].merge(one[span], ...windowAt(span, now));
+    }
+    this.#limit();
+  }
+
+  /** Forgets what is too old, and what lies in the future after the clock was set back. */
+  expire(now: Instant): void {
+    const [hour, day] = [windowAt("hour", now), windowAt("day", now)];
+    for (const series of this.#series.values()) {
+      series.hour.keep(...hour);
+      series.day.keep(...day);
+      if (series.day.isEmpty) this.#series.delete(series.task);
+    }
+  }
+
+  #limit(): void {
+    if (this.#series.size <= seriesMax) return;
+    const latestFirst = [...this.#series.values()].sort((left, right) => right.day.end - left.day.end);
+    for (const { task } of latestFirst.slice(seriesMax)) this.#series.delete(task);
+  }
+
+  #of({ task, service }: Subject): Series {
+    const series = this.#series.get(task) ?? { task, service, hour: new UsageTrack(), day: new UsageTrack() };
+    this.#series.set(task, series);
+    return series;
+  }
+}
+
+export function stepAt(span: Span, at: Instant): number {
+  return Math.floor(at / spans[span].stepMs);
+}
+
+/** The finished steps of the span, and the one that is under way. */
+function windowAt(span: Span, now: Instant): [from: number, to: number] {
+  const step = stepAt(span, now);
+  return [step - spans[span].steps, step + 1];
+}

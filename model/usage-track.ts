@@ -1,0 +1,109 @@
+import type { PackedTrack, Usage } from "./usage.ts";
+
+/** The order of a sample's values, which are followed by the number of minutes that they are the mean of. */
+const measures = ["cpu", "memory", "disk", "read", "written", "received", "sent"] as const;
+const sampleBytes = (measures.length + 1) * 2;
+/** Values are kept as logarithms in 16 bits, which reach an exabyte and are exact to about 0.03 %. */
+const logScale = 1_560;
+const nothing = Buffer.alloc(0);
+
+export interface Sample {
+  readonly usage: Usage;
+  readonly minutes: number;
+}
+
+export function usageBy(value: (measure: keyof Usage) => number): Usage {
+  return {
+    cpu: value("cpu"),
+    memory: value("memory"),
+    disk: value("disk"),
+    read: value("read"),
+    written: value("written"),
+    received: value("received"),
+    sent: value("sent"),
+  };
+}
+
+/** Samples of consecutive steps. It takes memory only from its first sample to its last, because many tasks live shortly. */
+export class UsageTrack {
+  #first = 0;
+  #bytes = nothing;
+
+  get isEmpty(): boolean {
+    return this.#bytes.length === 0;
+  }
+
+  /** The step after the last sample. */
+  get end(): number {
+    return this.#first + this.#bytes.length / sampleBytes;
+  }
+
+  get(step: number): Sample | undefined {
+    if (step < this.#first || step >= this.end) return undefined;
+    const at = (step - this.#first) * sampleBytes;
+    const minutes = minutesAt(this.#bytes, at);
+    if (minutes === 0) return undefined;
+    const code = (measure: keyof Usage): number => this.#bytes.readUInt16LE(at + measures.indexOf(measure) * 2);
+    return { minutes, usage: usageBy((measure) => Math.expm1(code(measure) / logScale) * unitOf(measure)) };
+  }
+
+  set(step: number, { usage, minutes }: Sample): void {
+    this.#include(step, step + 1);
+    let at = (step - this.#first) * sampleBytes;
+    for (const measure of measures) {
+      const code = Math.round(Math.log1p(Math.max(0, usage[measure]) / unitOf(measure)) * logScale);
+      at = this.#bytes.writeUInt16LE(Math.min(code, 0xffff), at);
+    }
+    this.#bytes.writeUInt16LE(minutes, at);
+  }
+
+  /** Forgets the steps before `from`, and those from `to` on. */
+  keep(from: number, to: number): void {
+    const first = Math.max(from, this.#first);
+    const end = Math.min(to, this.end);
+    if (first === this.#first && end === this.end) return;
+    this.#bytes = first >= end ? nothing : this.#bytes.subarray(this.#offset(first), this.#offset(end));
+    this.#first = first;
+  }
+
+  pack(from: number): PackedTrack {
+    const first = Math.max(from, this.#first);
+    return { first, samples: first >= this.end ? "" : this.#bytes.toString("base64", this.#offset(first)) };
+  }
+
+  /** Takes the samples between these steps. Its own stay where they cover more minutes: the node may have lost some. */
+  merge({ first, samples }: PackedTrack, from: number, to: number): void {
+    const bytes = Buffer.from(samples, "base64");
+    const start = Math.max(from, first);
+    const end = Math.min(to, first + Math.floor(bytes.length / sampleBytes));
+    if (start >= end) return;
+    this.#include(start, end);
+    for (let step = start; step < end; step += 1) {
+      const at = (step - first) * sampleBytes;
+      if (minutesAt(bytes, at) < minutesAt(this.#bytes, this.#offset(step))) continue;
+      bytes.copy(this.#bytes, this.#offset(step), at, at + sampleBytes);
+    }
+  }
+
+  #offset(step: number): number {
+    return (step - this.#first) * sampleBytes;
+  }
+
+  #include(from: number, to: number): void {
+    if (this.isEmpty) this.#first = from;
+    if (from >= this.#first && to <= this.end) return;
+    const first = Math.min(from, this.#first);
+    const bytes = Buffer.alloc((Math.max(to, this.end) - first) * sampleBytes);
+    bytes.set(this.#bytes, (this.#first - first) * sampleBytes);
+    this.#bytes = bytes;
+    this.#first = first;
+  }
+}
+
+function minutesAt(bytes: Buffer, sample: number): number {
+  return bytes.readUInt16LE(sample + sampleBytes - 2);
+}
+
+function unitOf(measure: keyof Usage): number {
+  return measure === "cpu" ? 1e-6 : 1;
+}

@@ -1,0 +1,89 @@
+import { readlinkSync } from "node:fs";
+import { kernelText, numberIn, type Reading, ticksPerSecond, trafficIn } from "./kernel-files.ts";
+
+/** Where the kernel shows processes and everything else: "/proc" and "/sys". */
+export interface KernelFolders {
+  readonly proc: string;
+  readonly sys: string;
+}
+
+/** Reads what one container uses from its control groups. Asking the engine would cost many times as much. */
+export interface ContainerMeter {
+  /** In seconds since the machine started. */
+  readonly startedAt: number;
+  /** Undefined once the container has ended. */
+  read(): Reading | undefined;
+  oomKills(): number;
+}
+
+/** What differs between the two versions of control groups. */
+const versions = {
+  1: {
+    cpu: { file: "cpuacct.usage", pattern: /^(\d+)/, perSecond: 1e9 },
+    memory: "memory.usage_in_bytes",
+    cache: /^total_inactive_file (\d+)/m,
+    oom: "memory.oom_control",
+    io: { file: "blkio.throttle.io_service_bytes_recursive", read: / Read (\d+)/g, written: / Write (\d+)/g },
+  },
+  2: {
+    cpu: { file: "cpu.stat", pattern: /^usage_usec (\d+)/m, perSecond: 1e6 },
+    memory: "memory.current",
+    cache: /^inactive_file (\d+)/m,
+    oom: "memory.events",
+    io: { file: "io.stat", read: / rbytes=(\d+)/g, written: / wbytes=(\d+)/g },
+  },
+} as const;
+
+/** Undefined if the process is not the container's any more. */
+export function containerMeter({ proc, sys }: KernelFolders, id: string, pid: number): ContainerMeter | undefined {
+  const groups = groupsIn(kernelText(`${proc}/${pid}/cgroup`), id);
+  if (groups.size === 0) return undefined;
+  const isUnified = !groups.has("cpuacct");
+  const { cpu, memory, cache, oom, io } = versions[isUnified ? 2 : 1];
+  const text = (controller: string, file: string): string => {
+    const group = isUnified ? groups.get("") : `/${controller}${groups.get(controller)}`;
+    return kernelText(`${sys}/fs/cgroup${group}/${file}`);
+  };
+  // On the host's network a container would count all of the machine's traffic as its own.
+  const hasOwnNetwork = networkOf(`${proc}/${pid}`) !== networkOf(`${proc}/self`);
+  return {
+    startedAt: numberIn(kernelText(`${proc}/${pid}/stat`), /^.*\)(?: \S+){19} (\d+)/s) / ticksPerSecond,
+    oomKills: () => numberIn(text("memory", oom), /^oom_kill (\d+)/m),
+    read() {
+      const disks = text("blkio", io.file);
+      const traffic = trafficIn(hasOwnNetwork ? kernelText(`${proc}/${pid}/net/dev`) : "", (name) => name !== "lo");
+      const bytes = Number(text("memory", memory)) - numberIn(text("memory", "memory.stat"), cache);
+      // Read last: if the group is still there, so it was for the other files.
+      const time = text("cpuacct", cpu.file);
+      if (time === "") return undefined;
+      const seconds = numberIn(time, cpu.pattern) / cpu.perSecond;
+      const counters = { cpu: seconds, read: sumIn(disks, io.read), written: sumIn(disks, io.written), ...traffic };
+      return { counters, memory: Math.max(0, bytes) };
+    },
+  };
+}
+
+/** The container's group for each controller, "" being version 2. A process such as systemd moves to a group below it. */
+function groupsIn(text: string, id: string): ReadonlyMap<string, string> {
+  const groups = new Map<string, string>();
+  for (const [, controllers = "", path = ""] of text.matchAll(/^\d+:([^:]*):(.*)$/gm)) {
+    const parts = path.split("/");
+    const own = parts.findIndex((part) => part.includes(id));
+    if (own >= 0) for (const name of controllers.split(",")) groups.set(name, parts.slice(0, own + 1).join("/"));
+  }
+  return groups;
+}
+
+function networkOf(process: string): string | undefined {
+  try {
+    return readlinkSync(`${process}/ns/net`);
+  } catch {
+    return undefined; // The process has just ended.
+  }
+}
+
+function sumIn(text: string, pattern: RegExp): number {
+  let sum = 0;
+  for (const match of text.matchAll(pattern)) sum += Number(match[1]);
+  return sum;
+}

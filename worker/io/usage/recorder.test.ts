@@ -1,0 +1,161 @@
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { parsePastUsage } from "../../../model/parse/usage-message.ts";
+import type { Usage } from "../../../model/usage.ts";
+import { minuteMs, stepAt, UsageHistory } from "../../../model/usage-history.ts";
+import { usageBy } from "../../../model/usage-track.ts";
+import { UsageRecorder } from "./recorder.ts";
+
+let root: string;
+let now: number;
+let disk = { used: 0, size: 0, inodes: 0 };
+beforeEach(() => {
+  root = mkdtempSync(join(tmpdir(), "skein-usage-"));
+  now = 1_800_000_000_250;
+  disk = { used: 50, size: 100, inodes: 0 };
+  for (const process of ["self", "7"]) inNetwork(process, process);
+});
+afterEach(() => rmSync(root, { recursive: true }));
+
+function inNetwork(process: string, network: string): void {
+  rmSync(`${root}/proc/${process}/ns`, { recursive: true, force: true });
+  mkdirSync(`${root}/proc/${process}/ns`, { recursive: true });
+  symlinkSync(`net:[${network}]`, `${root}/proc/${process}/ns/net`);
+}
+
+function write(files: Readonly<Record<string, string>>): void {
+  for (const [path, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(root, path)), { recursive: true });
+    writeFileSync(join(root, path), `${text}\n`);
+  }
+}
+
+const traffic = (bytes: number): string =>
+  ["lo", "eth0", "eth1"].map((name) => `  ${name}: ${bytes} 1 0 0 0 0 0 0  ${bytes * 2} 1 0 0 0 0 0 0`).join("\n");
+
+/** The machine's files, so many seconds after its start. */
+const machine = (seconds: number) => ({
+  "proc/uptime": `${seconds}.00 1.00`,
+  "proc/stat": `cpu  ${seconds * 100} 0 ${seconds * 50} ${seconds * 250} ${seconds} 0 0 0 0 0`,
+  "proc/meminfo": "MemTotal:   9 kB\nMemFree:  1 kB\nMemAvailable:   8 kB",
+  "proc/vmstat": `pgpgin 5\npgpgout ${seconds}`,
+  "proc/net/dev": traffic(seconds * 100),
+  "sys/class/net/eth1/device": "",
+  "proc/7/stat": `7 (a) b) S ${"0 ".repeat(18)}3000 9`,
+  "proc/7/net/dev": traffic(seconds * 10),
+});
+
+const scope = "system.slice/docker-c0ffee.scope";
+const groups = {
+  1: (seconds: number) => ({
+    "proc/7/cgroup": "4:memory:/docker/c0ffee\n3:blkio:/docker/c0ffee\n2:cpu,cpuacct:/docker/c0ffee\n0::/docker/c0ffee",
+    "sys/fs/cgroup/cpuacct/docker/c0ffee/cpuacct.usage": `${seconds * 5e8}`,
+    "sys/fs/cgroup/memory/docker/c0ffee/memory.usage_in_bytes": "300",
+    "sys/fs/cgroup/memory/docker/c0ffee/memory.stat": "inactive_file 1\ntotal_inactive_file 100",
+    "sys/fs/cgroup/blkio/docker/c0ffee/blkio.throttle.io_service_bytes_recursive": `8:0 Read ${seconds}\n8:0 Write ${seconds * 3}\n8:16 Read ${seconds}\nTotal 9`,
+  }),
+  2: (seconds: number) => ({
+    "proc/7/cgroup": `0::/${scope}/init.scope`,
+    [`sys/fs/cgroup/${scope}/cpu.stat`]: `usage_usec ${seconds * 5e5}\nuser_usec 1`,
+    [`sys/fs/cgroup/${scope}/memory.current`]: "300",
+    [`sys/fs/cgroup/${scope}/memory.stat`]: "active_file 7\ninactive_file 100",
+    [`sys/fs/cgroup/${scope}/io.stat`]: `8:0 rbytes=${seconds} wbytes=${seconds * 3} rios=1\n8:16 rbytes=${seconds} wbytes=0`,
+  }),
+};
+
+function newRecorder(signal = new AbortController().signal): UsageRecorder {
+  return new UsageRecorder({
+    stateDir: root,
+    kernel: { proc: `${root}/proc`, sys: `${root}/sys` },
+    running: () => [{ task: "t1", service: "web", container: "c0ffee", pid: 7 }],
+    engineFolder: async () => "/engine",
+    spaceOf: async (folder) => (folder === "/engine" ? disk : { used: 1, size: 9, inodes: 0 }),
+    clock: { now: () => now, monotonic: () => now },
+    log: () => undefined,
+    signal,
+  });
+}
+
+/** Samples each of these states of the kernel, a minute apart. */
+async function recorded(states: readonly Record<string, string>[], recorder = newRecorder()): Promise<UsageRecorder> {
+  for (const files of states) {
+    now += minuteMs;
+    write(files);
+    await recorder.sample();
+    await new Promise(setImmediate);
+  }
+  return recorder;
+}
+
+async function lastMinute(recorder: UsageRecorder, task: string): Promise<Usage | undefined> {
+  const history = new UsageHistory();
+  history.merge(now, parsePastUsage(await recorder.topics["usage-history"]?.(0)).series);
+  const sample = [...history.series()].find((series) => series.task === task)?.hour.get(stepAt("hour", now) - 1);
+  return sample && usageBy((measure) => Number(sample.usage[measure].toPrecision(3)));
+}
+
+const twoMinutes = (version: 1 | 2) => [600, 660].map((at) => ({ ...machine(at), ...groups[version](at) }));
+
+test.each([1, 2] as const)(
+  "a minute of a task and of its machine, with control groups of version %i",
+  async (version) => {
+    const recorder = await recorded(twoMinutes(version));
+    expect(await lastMinute(recorder, "t1")).toEqual({
+      cpu: 0.5,
+      memory: 200,
+      disk: 0,
+      read: 2,
+      written: 3,
+      received: 20,
+      sent: 40,
+    });
+    expect(await lastMinute(recorder, "")).toEqual({
+      cpu: 1.5,
+      memory: 1_020,
+      disk: 50,
+      read: 0,
+      written: 1_020,
+      received: 100,
+      sent: 200,
+    });
+  },
+);
+
+test("a task on the host's network is not charged with the machine's traffic", async () => {
+  inNetwork("7", "self");
+  expect(await lastMinute(await recorded(twoMinutes(2)), "t1")).toMatchObject({ cpu: 0.5, received: 0 });
+});
+
+test("a new task counts from its start", async () => {
+  const recorder = await recorded([machine(0), { ...machine(60), ...groups[2](30) }]);
+  expect(await lastMinute(recorder, "t1")).toMatchObject({ cpu: 0.5 });
+});
+
+test("an old task that is seen for the first time makes no peak", async () => {
+  const recorder = await recorded([machine(600), { ...machine(660), ...groups[2](630) }]);
+  expect(await lastMinute(recorder, "t1")).toBeUndefined();
+});
+
+test("another process with the container's former pid is not measured", async () => {
+  const other = { "proc/7/cgroup": "0::/other", "sys/fs/cgroup/other/cpu.stat": "usage_usec 1" };
+  const recorder = await recorded(twoMinutes(2).map((files) => ({ ...files, ...other })));
+  expect(await lastMinute(recorder, "t1")).toBeUndefined();
+});
+
+test("the history outlasts a restart, and a damaged file is replaced", async () => {
+  write({ "usage.json": '[{"task":' });
+  await (await recorded(twoMinutes(2), newRecorder(AbortSignal.abort()))).run();
+  expect(await lastMinute(newRecorder(), "t1")).toMatchObject({ cpu: 0.5 });
+});
+
+test("a disk is full from 90 % of space or inodes, and until it is clearly emptier", async () => {
+  const recorder = newRecorder();
+  const said: unknown[] = [];
+  for (const change of [{ used: 89 }, { used: 90 }, { used: 89 }, { used: 87 }, { inodes: 0.95 }]) {
+    disk = { ...disk, ...change };
+    said.push((await recorded([{}], recorder)).described.fullDisks?.join());
+  }
+  expect(said).toEqual([undefined, "/engine", "/engine", undefined, "/engine"]);
+});

@@ -1,0 +1,165 @@
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import type { Clock, Instant } from "../../../base/clock.ts";
+import { messageOf } from "../../../base/error.ts";
+import { replaceFile } from "../../../base/io/replace-file.ts";
+import { wait } from "../../../base/io/wait.ts";
+import type { NodeDescription } from "../../../model/node.ts";
+import type { CurrentUsage, MachineUsage, PackedSeries, PastUsage, Usage } from "../../../model/usage.ts";
+import { minuteMs, UsageHistory } from "../../../model/usage-history.ts";
+import type { Log } from "../log.ts";
+import type { Topics } from "../reply.ts";
+import type { KernelFolders } from "./container-meter.ts";
+import { type DiskSpace, diskSpaceOf, isFull } from "./disk-space.ts";
+import { type RunningTask, type Snapshot, takeSnapshot, usageBetween } from "./sampler.ts";
+
+export interface RecorderOptions {
+  readonly stateDir: string;
+  readonly kernel: KernelFolders;
+  readonly running: () => readonly RunningTask[];
+  /** Where the engine keeps images and containers. */
+  readonly engineFolder: () => Promise<string>;
+  readonly spaceOf?: typeof diskSpaceOf;
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly signal: AbortSignal;
+}
+
+/** A crash loses at most so many minutes here. The leader's copy still has them. */
+const saveMinutes = 30;
+/** The current use is the mean since the former question, if that lies between these times; otherwise of the next second. */
+const currentMs = { least: 1_000, most: 20_000 } as const;
+
+/** Measures this machine and its tasks at the end of each minute, keeps a day of it, and answers the leader's questions. */
+export class UsageRecorder {
+  readonly topics: Topics = {
+    usage: () => this.#current(),
+    "usage-history": (since) => this.#past(Number(since)),
+  };
+  readonly #options: RecorderOptions;
+  readonly #path: string;
+  readonly #history = new UsageHistory();
+  readonly #loaded: Promise<void>;
+  #snapshot: Snapshot | undefined;
+  #lastMinute: MachineUsage | undefined;
+  #asked: { readonly at: number; readonly snapshot: Snapshot; readonly reply: CurrentUsage } | undefined;
+  #engineDisk: DiskSpace | undefined;
+  #fullDisks: readonly string[] = [];
+  #disksChecked: Promise<void> | undefined;
+  #unsaved = 0;
+
+  constructor(options: RecorderOptions) {
+    this.#options = options;
+    this.#path = join(options.stateDir, "usage.json");
+    this.#loaded = this.#load();
+  }
+
+  /** Runs until the signal, and then saves. To be called once the running tasks are known. */
+  async run(): Promise<void> {
+    const { clock, signal } = this.#options;
+    while (!signal.aborted) {
+      await this.sample();
+      if (this.#unsaved >= saveMinutes) await this.#save();
+      // A little late, because timers and the clock drift apart. It rejects on the signal, which ends the loop.
+      await wait(minuteMs - (clock.now() % minuteMs) + 250, signal).catch(() => undefined);
+    }
+    if (this.#unsaved > 0) await this.#save();
+  }
+
+  /** Records what was used since the former call. */
+  async sample(): Promise<void> {
+    await this.#loaded;
+    const before = this.#snapshot;
+    this.#snapshot = await this.#take();
+    // Not waited for: neither an engine nor a disk that hangs may keep this node from stopping.
+    void this.#checkDisks();
+    if (before === undefined) return;
+    const { machine, tasks } = usageBetween(before, this.#snapshot);
+    this.#lastMinute = this.#machine(machine, this.#snapshot);
+    this.#history.record(this.#options.clock.now(), [
+      { task: "", service: "", usage: this.#lastMinute.usage },
+      ...tasks,
+    ]);
+    this.#unsaved += 1;
+  }
+
+  /** What the node's description says about its disks. */
+  get described(): Pick<NodeDescription, "fullDisks"> {
+    return this.#fullDisks.length > 0 ? { fullDisks: this.#fullDisks } : {};
+  }
+
+  async #past(since: Instant): Promise<PastUsage> {
+    await this.#loaded;
+    const machine = this.#lastMinute ?? (await this.#current()).machine;
+    const now = this.#options.clock.now();
+    return { now, machine, series: this.#history.pack(since <= now ? since : 0) };
+  }
+
+  async #current(): Promise<CurrentUsage> {
+    const { clock, signal } = this.#options;
+    const asked = this.#asked;
+    const age = clock.monotonic() - (asked?.at ?? 0);
+    if (asked !== undefined && age < currentMs.least) return asked.reply;
+    let before = asked?.snapshot;
+    if (before === undefined || age > currentMs.most) {
+      before = await this.#take();
+      await wait(currentMs.least, signal);
+    }
+    const snapshot = await this.#take();
+    const { machine, tasks } = usageBetween(before, snapshot);
+    const reply = {
+      machine: this.#machine(machine, snapshot),
+      tasks: tasks.map(({ task, usage, counters, meter }) => ({
+        id: task,
+        usage,
+        counters,
+        oomKills: meter.oomKills(),
+      })),
+    };
+    this.#asked = { at: clock.monotonic(), snapshot, reply };
+    return reply;
+  }
+
+  #take(): Promise<Snapshot> {
+    return takeSnapshot(this.#options.kernel, this.#options.running(), this.#snapshot);
+  }
+
+  #machine(usage: Usage, { machine }: Snapshot): MachineUsage {
+    const { used = 0, size = 0 } = this.#engineDisk ?? {};
+    return { usage: { ...usage, disk: used }, counters: machine.counters, diskSize: size };
+  }
+
+  #checkDisks(): Promise<void> {
+    const { engineFolder, stateDir, spaceOf = diskSpaceOf, log } = this.#options;
+    const check = async (): Promise<void> => {
+      const folders = [await engineFolder(), stateDir];
+      const disks = await Promise.all(folders.map(async (folder) => ({ folder, ...(await spaceOf(folder)) })));
+      [this.#engineDisk] = disks;
+      this.#fullDisks = disks
+        .filter((disk) => isFull(disk, this.#fullDisks.includes(disk.folder)))
+        .map(({ folder }) => folder);
+    };
+    this.#disksChecked ??= check()
+      .catch((error: unknown) => log("debug", "the disks cannot be measured now", { reason: messageOf(error) }))
+      .finally(() => {
+        this.#disksChecked = undefined;
+      });
+    return this.#disksChecked;
+  }
+
+  async #load(): Promise<void> {
+    try {
+      const series = JSON.parse(await readFile(this.#path, "utf8")) as PackedSeries[]; // This class wrote it.
+      this.#history.merge(this.#options.clock.now(), series);
+    } catch {
+      // Without the file, or with a damaged one, the history begins now.
+    }
+  }
+
+  async #save(): Promise<void> {
+    this.#unsaved = 0;
+    await replaceFile(this.#path, JSON.stringify(this.#history.pack(0))).catch((error: unknown) => {
+      this.#options.log("warn", "the history of use could not be saved", { reason: messageOf(error) });
+    });
+  }
+}

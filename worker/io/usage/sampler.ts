@@ -1,0 +1,91 @@
+import { setImmediate } from "node:timers/promises";
+import type { Counters, Usage } from "../../../model/usage.ts";
+import type { TaskRecord } from "../task-record.ts";
+import { type ContainerMeter, containerMeter, type KernelFolders } from "./container-meter.ts";
+import { kernelText, numberIn, type Reading } from "./kernel-files.ts";
+import { readMachine } from "./machine-meter.ts";
+
+export interface RunningTask {
+  readonly task: string;
+  readonly service: string;
+  readonly container: string;
+  readonly pid: number;
+}
+
+export function runningIn(records: Iterable<TaskRecord>): readonly RunningTask[] {
+  return [...records].flatMap(({ facts: { item, container } }) =>
+    item !== undefined && container?.state === "running"
+      ? { task: item.id, service: item.serviceId, container: container.id, pid: container.pid }
+      : [],
+  );
+}
+
+interface TaskReading extends RunningTask, Reading {
+  readonly meter: ContainerMeter;
+}
+
+/** The machine and its tasks at one moment. */
+export interface Snapshot {
+  /** In seconds since the machine started, which no setting of the clock changes. */
+  readonly uptime: number;
+  readonly machine: Reading;
+  readonly tasks: ReadonlyMap<string, TaskReading>;
+}
+
+/** After so many tasks other work gets its turn, such as containers' questions for names. */
+const tasksAtOnce = 32;
+
+/** `before` saves looking for the control groups again. */
+export async function takeSnapshot(
+  folders: KernelFolders,
+  running: readonly RunningTask[],
+  before: Snapshot | undefined,
+): Promise<Snapshot> {
+  const uptime = numberIn(kernelText(`${folders.proc}/uptime`), /^([\d.]+)/);
+  const machine = readMachine(folders);
+  const tasks = new Map<string, TaskReading>();
+  for (const one of running) {
+    const known = before?.tasks.get(one.task);
+    const meter = known?.pid === one.pid ? known.meter : containerMeter(folders, one.container, one.pid);
+    const reading = meter?.read();
+    if (meter === undefined || reading === undefined) continue;
+    tasks.set(one.task, { ...one, ...reading, meter });
+    if (tasks.size % tasksAtOnce === 0) await setImmediate();
+  }
+  return { uptime, machine, tasks };
+}
+
+const zero: Counters = { cpu: 0, read: 0, written: 0, received: 0, sent: 0 };
+
+interface Between {
+  readonly machine: Usage;
+  readonly tasks: readonly (TaskReading & { readonly usage: Usage })[];
+}
+
+/** What was used between two snapshots. A task that only the second has is left out, unless it is new. */
+export function usageBetween(before: Snapshot, after: Snapshot): Between {
+  const seconds = after.uptime - before.uptime;
+  const tasks = [...after.tasks.values()].flatMap((task) => {
+    const known = before.tasks.get(task.task);
+    if (known?.pid === task.pid) return { ...task, usage: usageOf(known.counters, task, seconds) };
+    // A container runs for a moment before the worker learns of it.
+    const age = after.uptime - task.meter.startedAt;
+    return age <= 2 * seconds ? { ...task, usage: usageOf(zero, task, Math.max(age, 1)) } : [];
+  });
+  return { machine: usageOf(before.machine.counters, after.machine, seconds), tasks };
+}
+
+function usageOf(before: Counters, { counters, memory }: Reading, seconds: number): Usage {
+  // A sum falls when an interface or a disk is removed.
+  const rate = (name: keyof Counters): number =>
+    seconds > 0 ? Math.max(0, counters[name] - before[name]) / seconds : 0;
+  return {
+    cpu: rate("cpu"),
+    memory,
+    disk: 0,
+    read: rate("read"),
+    written: rate("written"),
+    received: rate("received"),
+    sent: rate("sent"),
+  };
+}
