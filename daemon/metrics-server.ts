@@ -14,7 +14,7 @@ export async function serveMetrics(address: string, node: NodePort, version: str
       response.writeHead(404).end("see /metrics\n");
       return;
     }
-    metrics.text().then(
+    metrics.text(new URLSearchParams(request.url.split("?")[1])).then(
       (text) => response.writeHead(200, { "content-type": "text/plain; version=0.0.4; charset=utf-8" }).end(text),
       (error: unknown) => response.writeHead(500).end(`${String(error)}\n`),
     );

@@ -31,6 +31,7 @@ export const requirements = {
     "prometheus",
     "prometheus",
   ]),
+  socat: need("socat", "the tests of the monitoring example", ["socat", "socat", "socat", "socat"]),
   dockerPy: {
     ...need("docker-py", "the tests of access", ["python3-docker", "python3-docker", "python-docker", "py3-docker-py"]),
     probe: ["/usr/bin/python3", "-c", "import docker"],

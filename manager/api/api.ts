@@ -10,6 +10,7 @@ import { requireRole } from "../rights/route-right.ts";
 import type { ApiLog } from "./api-log.ts";
 import type { Answer, Call, ClusterRoute, Here, LocalRoute } from "./call.ts";
 import { hasKey, isRepeatable, underKey } from "./change-key.ts";
+import { withClusterStats } from "./cluster-stats.ts";
 import { createEngine } from "./engine/engine.ts";
 import { Engines } from "./engine/engines.ts";
 import { guarded } from "./guarded-route.ts";
@@ -31,6 +32,7 @@ import { explainRoutes } from "./route-explain.ts";
 import { infoRoutes } from "./route-info.ts";
 import { liveRoutes } from "./route-live.ts";
 import { logRoutes } from "./route-log.ts";
+import { metricsRoutes } from "./route-metrics.ts";
 import { clusterNetworkRoutes, localNetworkRoutes } from "./route-network.ts";
 import { nodeRoutes } from "./route-node.ts";
 import { outageRoutes } from "./route-outage.ts";
@@ -78,7 +80,7 @@ export interface Api {
 export function createApi(options: ApiOptions): Api {
   const { node, log, clock, chance = realChance } = options;
   const clusterRoutes = clusterRoutesWith({ clock, chance });
-  const localRoutes = localRoutesWith({ clock, log });
+  const localRoutes = withClusterStats(localRoutesWith({ clock, log }), clock);
   const ofCluster = createMatcher<ClusterRoute>([...clusterRoutes, refusalsRoute]);
   const ofHere = createMatcher<LocalRoute>(localRoutes);
   const alone = {
@@ -121,6 +123,7 @@ export function localRoutesWith({ clock, log }: Pick<ApiOptions, "clock" | "log"
     ...volumeRoutes(),
     ...systemRoutes(clock, log),
     ...digestRoutes(),
+    ...metricsRoutes(),
     ...statusRoutes(),
     ...whoamiRoutes(),
     ...liveRoutes(clock),

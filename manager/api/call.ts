@@ -18,6 +18,8 @@ export interface Call {
   /** The requested API version is 1.<minor>. */
   readonly minor: number;
   readonly caller: Caller;
+  /** Whether no other call came on its connection before. Absent if a manager has handed it over. */
+  readonly opensConnection?: boolean;
   /** Aborts when the client is gone. */
   readonly signal: AbortSignal;
 }

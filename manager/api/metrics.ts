@@ -5,8 +5,10 @@ import { isStopped } from "../../model/service-stop.ts";
 import { taskStates } from "../../model/task.ts";
 import type { View } from "../../model/view.ts";
 import { countTasks } from "./convert-service.ts";
+import { laxFlag } from "./http/query.ts";
 import type { ManagerPort, NodePort } from "./port.ts";
 import { servicesOf } from "./rows.ts";
+import { usageMetrics } from "./usage-metrics.ts";
 
 const hourMs = 3_600_000;
 
@@ -42,8 +44,11 @@ export class Metrics {
     this.#gauges.build.set({ version }, 1);
   }
 
-  /** In the text format of https://prometheus.io/docs/instrumenting/exposition_formats/. */
-  async text(): Promise<string> {
+  /**
+   * In the text format of https://prometheus.io/docs/instrumenting/exposition_formats/. With `usage=1` the leader adds what
+   * all nodes and tasks use.
+   */
+  async text(query = new URLSearchParams()): Promise<string> {
     const { build: _, ...current } = this.#gauges;
     for (const gauge of Object.values(current)) gauge.reset();
     const { local, role, nodeId = "", clusterId = "" } = this.#node.state();
@@ -56,7 +61,8 @@ export class Metrics {
     countStates(current.nodes, nodeStates, view?.nodes() ?? []);
     countStates(current.tasks, Object.keys(taskStates), view?.tasks() ?? []);
     if (leader !== undefined && view !== undefined) this.#readCluster(leader.manager, view);
-    return await this.#registry.metrics();
+    const own = await this.#registry.metrics();
+    return leader !== undefined && laxFlag(query, "usage") ? own + (await usageMetrics(leader.manager)) : own;
   }
 
   /**

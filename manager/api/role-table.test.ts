@@ -24,7 +24,7 @@ const meant: Readonly<Record<AccessRole, string>> = {
     GET /images/json      GET /images/{}/json
     GET /volumes          GET /volumes/{}
     GET /plugins          GET /plugins/{}/json
-    GET /skein/v1/usage/nodes     GET /skein/v1/usage/tasks
+    GET /skein/v1/usage/nodes     GET /skein/v1/usage/tasks        GET /skein/v1/metrics
     GET /skein/v1/nodes/{}/usage  GET /skein/v1/services/{}/usage  GET /skein/v1/tasks/{}/usage
     GET /skein/v1/status  GET /skein/v1/live       GET /skein/v1/access/whoami
     GET /skein/v1/services/{}/runs                 GET /skein/v1/services/{}/history

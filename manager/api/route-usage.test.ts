@@ -37,6 +37,17 @@ test("a caller of one stack sees what its own tasks use, and no other's", async 
   }
 });
 
+test("metrics have the tasks' figures if they are asked for, and are not for callers of some stacks", async () => {
+  endpoint.node.presumed = { manager: endpoint.manager, confirm: async () => true };
+  endpoint.manager.put("node", sample.node("n1", 'w"1'));
+  expect((await get("metrics")).text).not.toContain("skein_task_");
+  expect((await get("metrics?usage=1")).text).toContain(
+    '\nskein_task_cpu_seconds_total{node="w\\"1",service="bank_web",task="bank_web.1.bank1"} 0.25\n',
+  );
+  endpoint.caller = { name: "ann", role: "view", stacks: ["shop"] };
+  expect((await get("metrics")).status).toBe(403);
+});
+
 test("a span that is not kept is refused", async () => {
   expect(await get("nodes/w1/usage?span=week")).toMatchObject({
     status: 400,

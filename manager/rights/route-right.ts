@@ -27,6 +27,7 @@ const routesOf = {
     "GET /configs/:id",
     "GET /containers/json",
     "GET /containers/:id/json",
+    "GET /skein/v1/metrics",
     "GET /skein/v1/usage/nodes",
     "GET /skein/v1/usage/tasks",
     "GET /skein/v1/nodes/:id/usage",

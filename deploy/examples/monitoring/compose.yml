@@ -1,9 +1,9 @@
-# Prometheus, which finds all that it asks by itself, container figures of every node, and Grafana with boards:
+# Prometheus, which finds all that it asks by itself, and Grafana with boards:
 #
 #   skein stack deploy -c deploy/examples/monitoring/compose.yml monitoring
 #
 # Grafana is then at http://127.0.0.1:3000 on every node, and Prometheus at http://127.0.0.1:9090. From another machine:
-# ssh -L 3000:127.0.0.1:3000 NODE. The cluster's own figures come from managers with SKEIND_METRICS_ADDR=127.0.0.1:9324.
+# ssh -L 3000:127.0.0.1:3000 NODE. Nothing has to be set on the nodes.
 services:
   prometheus:
     image: prom/prometheus:v3.12.0
@@ -63,49 +63,17 @@ services:
     networks: [monitoring]
     ports: ["127.0.0.1:3000:3000"]
 
-  # What containers and nodes use. Docker Hub has an old release only, which misses figures on newer systems: CADVISOR_IMAGE names
-  # the one that cAdvisor's makers publish now.
-  cadvisor:
-    image: ${CADVISOR_IMAGE:-google/cadvisor:v0.33.0}
-    command:
-      # Where newer engines keep images. Whoever sees a node's files could also use its sockets: the image is trusted with the node.
-      - --containerd=/rootfs/run/containerd/containerd.sock
-      - --docker_only=true
-      - --housekeeping_interval=15s
-      - --store_container_labels=false
-      - --whitelisted_container_labels=com.docker.swarm.service.name,com.docker.swarm.task.name
-      - --enable_metrics=cpu,memory,network,disk,oom_event
-    labels:
-      skein.docker-socket: view
-    # The kernel's log says which container ran out of memory.
-    devices: [/dev/kmsg]
-    volumes:
-      - /:/rootfs:ro
-      - /sys:/sys:ro
-      - /var/run/docker.sock:/var/run/docker.sock:ro
-    networks: [monitoring]
-    deploy:
-      mode: global
-      labels:
-        prometheus.job: cadvisor
-
-  # skeind serves its figures on 127.0.0.1 of its machine only, where no container on a network of its own gets to. These two
-  # hand them on to Prometheus, and to nobody else: the first is on the machine's network, the second on Prometheus', and what
-  # joins them is a socket in a volume.
-  skeind-here:
-    image: alpine/socat:1.8.0.3
-    command: ["UNIX-LISTEN:/relay/skeind.sock,fork,unlink-early", "TCP:127.0.0.1:9324"]
-    network_mode: host
-    volumes: ["relay:/relay"]
-    deploy:
-      mode: global
-      placement:
-        constraints: [node.role == manager]
-
+  # Hands each manager's metrics from its socket to Prometheus. The leader's include what all nodes and tasks use.
   skeind:
     image: alpine/socat:1.8.0.3
-    command: ["TCP-LISTEN:9324,fork,reuseaddr", "UNIX-CONNECT:/relay/skeind.sock"]
-    volumes: ["relay:/relay"]
+    command: ["TCP-LISTEN:9324,fork,reuseaddr", "EXEC:sh /relay.sh /var/run/docker.sock"]
+    labels:
+      skein.docker-socket: view
+    volumes:
+      - /var/run/docker.sock:/var/run/docker.sock:ro
+    configs:
+      - source: relay
+        target: /relay.sh
     networks: [monitoring]
     deploy:
       mode: global
@@ -121,9 +89,10 @@ networks:
 
 volumes:
   prometheus:
-  relay:
 
 configs:
+  relay:
+    file: relay.sh
   prometheus:
     file: prometheus.yml
   rules:

@@ -1,4 +1,4 @@
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
@@ -7,12 +7,12 @@ import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { parse } from "yaml";
 import { skein } from "../../../cli/test/session.ts";
-import { serveMetrics } from "../../../daemon/metrics-server.ts";
 import { RemoteEndpoint, sha256 } from "../../../daemon/test/remote-endpoint.ts";
+import { freePort } from "../../../daemon/test/world.ts";
 import type { Labels } from "../../../model/meta.ts";
 import { viewingContainer } from "../../../worker/docker-socket.ts";
 import { until } from "../../tools/until.ts";
-import { containerFigures, fillCluster } from "./test/cluster.ts";
+import { fillCluster } from "./test/cluster.ts";
 import { Prometheus } from "./test/prometheus.ts";
 
 /* A real Prometheus reads the example's own files, and finds a cluster in memory: on the socket that only reads, and over TLS. */
@@ -21,7 +21,9 @@ const folder = fileURLToPath(new URL(".", import.meta.url));
 const read = (name: string): string => readFileSync(`${folder}${name}`, "utf8");
 
 interface Compose {
-  readonly services: Readonly<Record<string, { readonly deploy?: { readonly labels?: Labels } }>>;
+  readonly services: Readonly<
+    Record<string, { readonly command?: readonly string[]; readonly deploy?: { readonly labels?: Labels } }>
+  >;
 }
 interface Board {
   readonly panels: readonly { readonly title: string; readonly targets: readonly { readonly expr: string }[] }[];
@@ -42,31 +44,39 @@ const queries = readdirSync(`${folder}boards`).flatMap((name) => {
 const cleanups: (() => unknown)[] = [];
 let prometheus: { readonly local: Prometheus; readonly remote: Prometheus };
 let port: number;
+let relayPort: number;
 
 beforeAll(async () => {
   const endpoint = await RemoteEndpoint.start();
   cleanups.push(() => endpoint.stop());
-  const { node, base } = endpoint;
-  node.presumed = { manager: base.manager, confirm: async () => true };
-  const skeind = await serveMetrics("127.0.0.1:0", node, "1.2.3");
-  const others = createServer((_, response) => response.end(containerFigures)).listen(0, "127.0.0.1");
+  const { base } = endpoint;
+  base.node.presumed = { manager: base.manager, confirm: async () => true };
+  const others = createServer((_, response) => response.end("queries_total 1\n")).listen(0, "127.0.0.1");
   await once(others, "listening");
-  for (const server of [skeind, others]) cleanups.push(() => server.close().closeAllConnections());
+  cleanups.push(() => others.close().closeAllConnections());
   port = portOf(others);
   // With the example's own labels, so that both files are tested together.
   const { services } = parse(read("compose.yml")) as Compose; // `stack config` checks it.
+  relayPort = await freePort();
+  const words = (services["skeind"]?.command ?? []).map((word) =>
+    word
+      .replace("9324", `${relayPort},bind=127.0.0.1`)
+      .replace("/relay.sh", "relay.sh")
+      .replace("/var/run/docker.sock", base.socketPath),
+  );
+  const relay = spawn("socat", words, { cwd: folder, stdio: "ignore" });
+  cleanups.push(() => relay.kill());
+  await once(relay, "spawn");
   const labelsOf = (name: string): Labels => services[name]?.deploy?.labels ?? {};
   fillCluster(base.manager, {
     skeind: labelsOf("skeind"),
-    cadvisor: labelsOf("cadvisor"),
     alertmanager: { "prometheus.job": "alertmanager" },
     db: { "prometheus.port": `${port}` },
     web: {},
   });
   const text = read("prometheus.yml")
-    .replaceAll("15s", "200ms")
-    .replace("port: 9324", `port: ${portOf(skeind)}`)
-    .replace("port: 8080", `port: ${port}`)
+    .replaceAll("15s", "1s")
+    .replace("port: 9324", `port: ${relayPort}`)
     .replace("port: 9093", `port: ${port}`);
   base.caller = viewingContainer;
   const start = async (name: string, config: string): Promise<Prometheus> => {
@@ -95,14 +105,25 @@ test("each alert is there when something is wrong, and only then", () => {
   expect(printed).toContain("SUCCESS");
 });
 
-test.each(["local", "remote"] as const)("managers, nodes and tasks are found, and nothing else: %s", async (access) => {
-  expect(await prometheus[access].targets(3)).toEqual([
-    { job: "cadvisor", instance: "m1", node: "m1" },
+test.each(["local", "remote"] as const)("managers and tasks are found, and nothing else: %s", async (access) => {
+  expect(await prometheus[access].targets(2)).toEqual([
     { job: "skeind", instance: "m1" },
     { job: "tasks", instance: `127.0.0.1:${port}`, node: "m1", service: "db" },
   ]);
   const { activeAlertmanagers } = (await prometheus[access].ask("alertmanagers")) as Record<string, unknown>; // Its API's form.
   expect(activeAlertmanagers).toEqual([{ url: `http://127.0.0.1:${port}/api/v2/alerts` }]);
+});
+
+test("the relay answers with metrics, whatever it is asked for", async () => {
+  await prometheus.local.targets(2);
+  expect(await (await fetch(`http://127.0.0.1:${relayPort}/services`)).text()).toMatch(/^# HELP /);
+});
+
+test("every alert in the manual's table has a rule", () => {
+  const table = /^\| alert .*?\n\n/ms.exec(read("../../../docs/OPERATIONS.md"))?.[0] ?? "";
+  const meant = [...table.matchAll(/^\| `(.+?)`/gm)].map(([, query = ""]) => query.replaceAll("\\|", "|"));
+  expect(meant).not.toEqual([]);
+  expect(meant.filter((query) => !read("rules.yml").includes(`expr: ${query}\n`))).toEqual([]);
 });
 
 test.each(queries)("%s, %s: the query finds something", async (_, __, query) => {

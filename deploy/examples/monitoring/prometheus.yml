@@ -44,33 +44,12 @@ scrape_configs:
         action: keep
       - source_labels: [__meta_dockerswarm_node_hostname]
         target_label: instance
-
-  # The nodes, with the containers on them.
-  - job_name: cadvisor
-    dockerswarm_sd_configs:
-      - host: unix:///var/run/docker.sock
-        role: tasks
-        port: 8080
-    relabel_configs:
-      - source_labels:
-          [
-            __meta_dockerswarm_service_label_prometheus_job,
-            __meta_dockerswarm_network_name,
-            __meta_dockerswarm_task_desired_state,
-          ]
-        regex: cadvisor;monitoring;running
-        action: keep
-      - source_labels: [__meta_dockerswarm_node_hostname]
-        target_label: instance
-      - source_labels: [__meta_dockerswarm_node_hostname]
-        target_label: node
     metric_relabel_configs:
-      - source_labels: [container_label_com_docker_swarm_service_name]
-        target_label: service
-      - source_labels: [container_label_com_docker_swarm_task_name]
-        target_label: task
-      - regex: container_label_.*
-        action: labeldrop
+      # What nodes and tasks use stays one series when another manager leads.
+      - source_labels: [__name__]
+        regex: skein_(machine|task)_.*
+        target_label: instance
+        replacement: leader
 
   # Tasks of all services that say, by labels under `deploy`, at which port they have figures, and perhaps at which path:
   #   prometheus.port: "9187"

@@ -15,15 +15,16 @@ tests:
       - { series: 'skein_manager_reachable{node="m2"}', values: 1x60 }
       - { series: 'skein_manager_reachable{node="m3"}', values: 1x60 }
       - { series: 'swarm_manager_nodes{state="down"}', values: 0x60 }
+      - { series: 'skein_node_locked{instance="m3"}', values: 0x60 }
       - { series: 'skein_service_tasks_running{service="web"}', values: 2x60 }
       - { series: 'skein_service_tasks_desired{service="web"}', values: 2x60 }
       - { series: 'skein_service_update_state{service="web", state="completed"}', values: 1x60 }
       - { series: 'skein_job_last_run{service="dump", outcome="complete"}', values: 1x60 }
-      - { series: 'container_oom_events_total{service="web", task="web.1", node="w1"}', values: 3x60 }
-      - { series: 'container_fs_usage_bytes{id="/", node="w1", device="/dev/sda1"}', values: 80x60 }
-      - { series: 'container_fs_limit_bytes{id="/", node="w1", device="/dev/sda1"}', values: 100x60 }
-      - { series: 'container_memory_working_set_bytes{id="/", node="w1"}', values: 80x60 }
-      - { series: 'machine_memory_bytes{node="w1"}', values: 100x60 }
+      - { series: 'skein_task_oom_kills_total{service="web", task="web.1", node="w1"}', values: 3x60 }
+      - { series: 'skein_machine_disk_used_bytes{node="w1"}', values: 80x60 }
+      - { series: 'skein_machine_disk_size_bytes{node="w1"}', values: 100x60 }
+      - { series: 'skein_machine_memory_bytes{node="w1"}', values: 80x60 }
+      - { series: 'skein_machine_memory_size_bytes{node="w1"}', values: 100x60 }
     promql_expr_test:
       - { expr: 'ALERTS{alertstate="firing"}', eval_time: 1h, exp_samples: [] }
 
@@ -38,15 +39,16 @@ tests:
       - { series: 'skein_manager_reachable{node="m2"}', values: 1x1500 }
       - { series: 'skein_manager_reachable{node="m3"}', values: 0x1500 }
       - { series: 'swarm_manager_nodes{state="down"}', values: 1x1500 }
+      - { series: 'skein_node_locked{instance="m3"}', values: 1x1500 }
       - { series: 'skein_service_tasks_running{service="web"}', values: 1x1500 }
       - { series: 'skein_service_tasks_desired{service="web"}', values: 2x1500 }
       - { series: 'skein_service_update_state{service="web", state="paused"}', values: 1x1500 }
       - { series: 'skein_job_last_run{service="dump", outcome="missed"}', values: 1x1500 }
-      - { series: 'container_oom_events_total{service="web", task="web.1", node="w1"}', values: 0+1x1500 }
-      - { series: 'container_fs_usage_bytes{id="/", node="w1", device="/dev/sda1"}', values: 95x1500 }
-      - { series: 'container_fs_limit_bytes{id="/", node="w1", device="/dev/sda1"}', values: 100x1500 }
-      - { series: 'container_memory_working_set_bytes{id="/", node="w1"}', values: 95x1500 }
-      - { series: 'machine_memory_bytes{node="w1"}', values: 100x1500 }
+      - { series: 'skein_task_oom_kills_total{service="web", task="web.1", node="w1"}', values: 0+1x1500 }
+      - { series: 'skein_machine_disk_used_bytes{node="w1"}', values: 95x1500 }
+      - { series: 'skein_machine_disk_size_bytes{node="w1"}', values: 100x1500 }
+      - { series: 'skein_machine_memory_bytes{node="w1"}', values: 95x1500 }
+      - { series: 'skein_machine_memory_size_bytes{node="w1"}', values: 100x1500 }
     promql_expr_test:
       - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
         eval_time: 25h
@@ -54,6 +56,7 @@ tests:
           - { labels: '{alertname="NoLeader"}', value: 1 }
           - { labels: '{alertname="NoManagerToSpare"}', value: 1 }
           - { labels: '{alertname="ManagerAway"}', value: 1 }
+          - { labels: '{alertname="ManagerLocked"}', value: 1 }
           - { labels: '{alertname="NodeDown"}', value: 1 }
           - { labels: '{alertname="VersionsDiffer"}', value: 1 }
           - { labels: '{alertname="FiguresMissing"}', value: 1 }

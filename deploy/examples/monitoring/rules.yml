@@ -26,6 +26,12 @@ groups:
         annotations:
           summary: "The manager {{ $labels.node }} is not reachable"
           remedy: "systemctl status skeind, on {{ $labels.node }}"
+      - alert: ManagerLocked
+        expr: skein_node_locked == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "The manager {{ $labels.instance }} waits for its unlock key"
+          remedy: "skein swarm unlock, on {{ $labels.instance }}"
       - alert: NodeDown
         expr: swarm_manager_nodes{state="down"} > 0
         for: 2m
@@ -46,7 +52,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.job }} on {{ $labels.instance }} does not answer Prometheus"
-          remedy: "Managers need SKEIND_METRICS_ADDR=127.0.0.1:9324; the page Targets of Prometheus has the error"
+          remedy: "The page Targets of Prometheus has the error"
 
   - name: services
     rules:
@@ -80,7 +86,7 @@ groups:
           summary: "The last run of {{ $labels.service }} was {{ $labels.outcome }}"
           remedy: "skein service logs {{ $labels.service }}"
       - alert: OutOfMemory
-        expr: sum by (service) (increase(container_oom_events_total{service!=""}[15m])) > 0
+        expr: sum by (service) (increase(skein_task_oom_kills_total[15m])) > 0
         labels: { severity: warning }
         annotations:
           summary: "The kernel has ended processes of {{ $labels.service }}, which had reached its memory limit"
@@ -91,17 +97,17 @@ groups:
       - alert: DiskFull
         # Skein removes images that no task needs at 85 %.
         expr: >-
-          max by (node, device) (container_fs_usage_bytes{id="/", device=~"/dev/.*"})
-          / max by (node, device) (container_fs_limit_bytes{id="/", device=~"/dev/.*"} > 0) > 0.9
+          max by (node) (skein_machine_disk_used_bytes)
+          / max by (node) (skein_machine_disk_size_bytes > 0) > 0.9
         for: 10m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.device }} of {{ $labels.node }} is {{ $value | humanizePercentage }} full"
+          summary: "The engine's disk on {{ $labels.node }} is {{ $value | humanizePercentage }} full"
           remedy: "docker system df, on {{ $labels.node }}"
       - alert: MemoryFull
         expr: >-
-          max by (node) (container_memory_working_set_bytes{id="/"})
-          / max by (node) (machine_memory_bytes) > 0.9
+          max by (node) (skein_machine_memory_bytes)
+          / max by (node) (skein_machine_memory_size_bytes) > 0.9
         for: 15m
         labels: { severity: warning }
         annotations:

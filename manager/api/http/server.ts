@@ -260,6 +260,8 @@ interface Asked {
   readonly signal: AbortSignal;
 }
 
+const usedConnections = new WeakSet<object>();
+
 async function answerOf({ request, caller, signal }: Asked, serve: EdgeOptions["serve"]): Promise<Answer> {
   const { path, query } = splitUrl(request.originalUrl);
   const version = splitVersion(path);
@@ -267,7 +269,10 @@ async function answerOf({ request, caller, signal }: Asked, serve: EdgeOptions["
   const { method, originalUrl: url } = request;
   const body = Buffer.isBuffer(request.body) ? request.body : Buffer.alloc(0);
   const { [callerHeader]: _, ...headers } = endToEnd(request.headers); // Only managers may send it, to each other.
+  const opensConnection = !usedConnections.has(request.raw.socket);
+  usedConnections.add(request.raw.socket);
   return serve({
+    opensConnection,
     method,
     url,
     body,

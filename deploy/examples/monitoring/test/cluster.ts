@@ -18,28 +18,10 @@ export function fillCluster(manager: FakeManager, services: Readonly<Record<stri
   const updateStatus = { state: "paused", startedAt: 0, message: "" } as const;
   const status = { state: "shutdown", timestamp: sample.at, message: "" } as const;
   for (const [name, Labels] of Object.entries(services)) {
-    const service = sample.service(name, sample.spec(name, { Labels }), { updateStatus });
+    const TaskTemplate = { ...sample.spec(name).TaskTemplate, Resources: { Limits: { MemoryBytes: 2e8 } } };
+    const service = sample.service(name, sample.spec(name, { Labels, TaskTemplate }), { updateStatus });
     manager.put("service", service);
     manager.put("task", sample.task(`${name}1`, service, { nodeId, attachments }));
     manager.put("task", sample.task(`${name}0`, service, { nodeId, attachments, status, desiredState: "shutdown" }));
   }
 }
-
-const container =
-  'id="/docker/1",container_label_com_docker_swarm_service_name="web",container_label_com_docker_swarm_task_name="web.1.t1"';
-
-/** What cAdvisor tells of a node and of a container on it, in the form that its documentation gives. */
-export const containerFigures = `
-machine_cpu_cores 2
-machine_memory_bytes 4e9
-container_cpu_usage_seconds_total{id="/",cpu="total"} 10
-container_memory_working_set_bytes{id="/"} 1e9
-container_fs_usage_bytes{id="/",device="/dev/sda1"} 1e9
-container_fs_limit_bytes{id="/",device="/dev/sda1"} 9e9
-container_cpu_usage_seconds_total{${container},cpu="total"} 5
-container_memory_working_set_bytes{${container}} 1e8
-container_spec_memory_limit_bytes{${container}} 2e8
-container_oom_events_total{${container}} 0
-container_network_receive_bytes_total{${container},interface="eth0"} 100
-container_network_transmit_bytes_total{${container},interface="eth0"} 100
-`;

@@ -1,0 +1,102 @@
+import { PassThrough } from "node:stream";
+import type { Clock } from "../../base/clock.ts";
+import type { Caller } from "../../model/access.ts";
+import { taskName } from "../../model/service.ts";
+import type { Task } from "../../model/task.ts";
+import { isVisible } from "../rights/visible-view.ts";
+import { type Answer, type Call, type Here, json, type LocalRoute, whole } from "./call.ts";
+import { listOf } from "./json.ts";
+import { mergeInto } from "./merge.ts";
+
+/** How long after its events `docker stats` may ask for the list. It does so at once. */
+const listMs = 2_000;
+/** The command holds a connection for each container, and all of them pass through the leader. */
+const othersMax = 200;
+
+/** A stream of events that may be that of `docker stats`. */
+interface Watch {
+  readonly at: number;
+  readonly call: Call;
+  readonly events: PassThrough;
+}
+
+/**
+ * Lets `docker stats` on a manager show other nodes' tasks, too. The command asks for the same list as `docker ps`, which must
+ * stay this node's: scripts remove what it names. They differ in their connections. Each of docker's commands pings first, and
+ * sends its next request on that connection. For `stats` that is the endless one for containers' events, so its list alone
+ * comes first on a new connection.
+ */
+export function withClusterStats(routes: readonly LocalRoute[], clock: Clock): LocalRoute[] {
+  const watches = new Set<Watch>();
+  const watch = async (route: LocalRoute, here: Here, call: Call): Promise<Answer> => {
+    const answer = await route.handle(here, call);
+    if (!mayBeStats(call) || answer.status !== 200 || answer.body instanceof Uint8Array || call.signal.aborted)
+      return answer;
+    const watched = { at: clock.monotonic(), call, events: new PassThrough() };
+    watches.add(watched);
+    call.signal.addEventListener("abort", () => watches.delete(watched), { once: true });
+    return { ...answer, body: mergeInto(answer.body, watched.events) };
+  };
+  const list = async (route: LocalRoute, here: Here, call: Call): Promise<Answer> => {
+    const watched = [...watches].findLast((one) => clock.monotonic() - one.at <= listMs && isListFor(one.call, call));
+    if (watched === undefined) return await route.handle(here, call);
+    watches.delete(watched);
+    const own = await whole(route.handle(here, call));
+    const others = [...(here.node.appliedRows()?.tasks() ?? [])].filter((task) =>
+      runsElsewhere(task, here, call.caller),
+    );
+    if (own.status !== 200 || others.length > othersMax) return own;
+    follow(here, watched, others);
+    return json(200, [...listOf(JSON.parse(own.body.toString())), ...others.map(containerOf)]);
+  };
+  return routes.map((route) => {
+    const wrap = { "/events": watch, "/containers/json": list }[route.path];
+    return wrap === undefined ? route : { ...route, handle: (here, call) => wrap(route, here, call) };
+  });
+}
+
+function mayBeStats({ headers, query, opensConnection }: Call): boolean {
+  const isDocker = headers["user-agent"]?.startsWith("Docker-Client/") === true;
+  return (
+    isDocker && opensConnection === false && query.size === 1 && query.get("filters") === '{"type":{"container":true}}'
+  );
+}
+
+function isListFor(events: Call, { opensConnection, query, headers, caller }: Call): boolean {
+  if (opensConnection !== true || query.has("filters")) return false;
+  return headers["user-agent"] === events.headers["user-agent"] && caller.name === events.caller.name;
+}
+
+function runsElsewhere(task: Task, { node }: Here, caller: Caller): boolean {
+  const { status, away, nodeId } = task;
+  if (status.state !== "running" || status.containerId === undefined || away !== undefined) return false;
+  return nodeId !== node.state().nodeId && (caller.role === "admin" || isVisible(caller, "task", task));
+}
+
+function containerOf({ serviceName, slot, nodeId, id, status, spec }: Task): object {
+  const Names = [`/${taskName(serviceName, slot, nodeId, id)}`];
+  return { Id: status.containerId, Names, Image: spec.ContainerSpec.Image, State: "running" };
+}
+
+/** Tells the command of other nodes' containers that start and end. */
+function follow(here: Here, { call, events }: Watch, listed: readonly Task[]): void {
+  if (call.signal.aborted) return;
+  const shown = new Map<string, string | undefined>(listed.map(({ id, status }) => [id, status.containerId]));
+  const tell = (Action: "start" | "die", id: string | undefined): void => {
+    events.write(`${JSON.stringify({ Type: "container", Action, id, Actor: { ID: id } })}\n`);
+  };
+  const stop = here.node.onCommit((changes) => {
+    for (const { change } of changes) {
+      if (change.table !== "task") continue;
+      const { id, row } = change;
+      if (row === undefined || !runsElsewhere(row, here, call.caller)) {
+        if (shown.has(id)) tell("die", shown.get(id));
+        shown.delete(id);
+      } else if (!shown.has(id) && shown.size < othersMax && !events.writableNeedDrain) {
+        shown.set(id, row.status.containerId);
+        tell("start", row.status.containerId);
+      }
+    }
+  });
+  call.signal.addEventListener("abort", stop, { once: true });
+}

@@ -1,0 +1,19 @@
+import { SkeinError } from "../../base/error.ts";
+import type { Answer, Call, Here, LocalRoute } from "./call.ts";
+import type { Metrics } from "./metrics.ts";
+
+/** `GET /skein/v1/metrics`: what `--metrics-addr` serves, for those who reach the API and not that address. */
+export function metricsRoutes(): readonly LocalRoute[] {
+  let metrics: Promise<Metrics> | undefined;
+  const handle = async ({ node, version }: Here, { caller, query }: Call): Promise<Answer> => {
+    if (caller.stacks !== undefined) {
+      const reason = `${caller.name} sees only some stacks: metrics name all services, and need a grant without --stack`;
+      throw new SkeinError("FORBIDDEN", { reason });
+    }
+    // Imported on first use, because its library takes time and memory.
+    metrics ??= import("./metrics.ts").then((module) => new module.Metrics(node, version));
+    const body = Buffer.from(await (await metrics).text(query));
+    return { status: 200, headers: { "content-type": "text/plain; version=0.0.4; charset=utf-8" }, body };
+  };
+  return [{ method: "GET", path: "/skein/v1/metrics", handle }];
+}
