@@ -86,7 +86,7 @@ function overlayNetworking(task: TaskItem, attached: readonly AttachedNetwork[],
   const gateway = { network: gatewayNetworkOf(task, self), address: mesh };
   if (attached.length === 0 && task.ports.length === 0) return { attachments: [enginesBridge], dns: [], gateway };
   const open = attached.filter(({ network }) => !network.internal);
-  // The engine takes the gateways of both families from one network.
+  // A dual-stack network is preferred, because the engine takes the gateways of both families from one network.
   const exit = open.find(({ network }) => network.ipv6 !== undefined) ?? open[0];
   const overlays = attached.map((one, index): EngineAttachment => {
     const prefix = index === 0 ? interfacePrefix.first : interfacePrefix.other;

@@ -1,0 +1,102 @@
+import { expect, test } from "vitest";
+import { present } from "../base/assert.ts";
+import { asId } from "../base/id.ts";
+import { type AssignmentItem, keyOf, type NetworkItem, type PortItem, type SelfItem } from "../model/assignment.ts";
+import { type Desired, desiredOf } from "./desired.ts";
+import { ipv4Of, ipv6In, onMesh6 } from "./dual-stack.ts";
+import { hostRules6 } from "./host-rules6.ts";
+import { meshMtuForIpv6, routesIpv6 } from "./mesh6.ts";
+import { relayedPorts } from "./relayed-ports.ts";
+
+const self: SelfItem = {
+  kind: "self",
+  nodeId: asId("n"),
+  hostname: "n",
+  wantedRole: "worker",
+  meshPool: "10.200.0.0/16",
+  slice: 1,
+  dataPathPort: 4_789,
+  dataPathAddress: "10.99.0.1",
+};
+const network: NetworkItem = {
+  kind: "network",
+  id: asId("net"),
+  name: "net",
+  vni: 4_097,
+  internal: false,
+  labels: {},
+  options: {},
+  subnet: "10.9.0.0/24",
+  gateway: "10.9.0.1",
+  morePools: [{ subnet: "10.1.0.0/29", gateway: "10.1.0.1" }],
+  ipv6: { subnet: "fd00::/64", gateway: "fd00::1", first: "fd00::1:0" },
+};
+const backend = { taskId: asId<"task">("t"), address: "10.200.2.2", port: 80 };
+const port: PortItem = {
+  kind: "port",
+  protocol: "tcp",
+  publishedPort: 80,
+  mode: "ingress",
+  serviceId: asId("s"),
+  backends: [backend],
+};
+
+function desired(items: readonly AssignmentItem[], mtu = 1_500): Desired {
+  return present(desiredOf(new Map([self, ...items].map((item) => [keyOf(item), item])), mtu), "a desired state");
+}
+
+test("addresses come in pairs, counted through all subnets", () => {
+  const [ipv4, ipv6] = [
+    ["10.9.0.255", "10.1.0.0", "10.1.0.7"],
+    ["fd00::1:ff", "fd00::1:100", "fd00::1:107"],
+  ];
+  expect(ipv4.map(ipv6In(network))).toEqual(ipv6);
+  expect(ipv6.map((address) => ipv4Of(network, address))).toEqual(ipv4);
+  for (const outside of ["fd00::ffff", "fd00::1:108", "fd01::1:5"]) expect(ipv4Of(network, outside)).toBeUndefined();
+});
+
+test("a node routes IPv6 only if something needs it", () => {
+  expect(
+    routesIpv6(
+      desired([
+        { ...port, ipv6: "relay" },
+        { ...network, internal: true },
+      ]),
+    ),
+  ).toBe(false);
+  expect(routesIpv6(desired([network]))).toBe(true);
+  expect(routesIpv6(desired([{ ...port, ipv6: "direct", backends: [] }]))).toBe(true);
+});
+
+test("interfaces with IPv6 keep an MTU of 1280 over a smaller path", () => {
+  expect(desired([network], 1_280).networks.get(network.id)?.mtu).toBe(1_280);
+  expect([desired([network]), desired([port])].map((one) => meshMtuForIpv6(one, 1_230))).toEqual([1_280, 1_230]);
+});
+
+test("while a service moves to a dual-stack network, IPv6 clients get only the tasks that have moved", () => {
+  const backends = [backend, { ...backend, address: "10.200.2.3", hasIpv6: true } as const];
+  expect(hostRules6(desired([{ ...port, ipv6: "direct", backends }]))).toContain(
+    "dnat to [fd73:6b65:696e::ac8:203]:80;",
+  );
+});
+
+const all = ["::1", "fd98::1", "fd99::1"];
+test.each<[Partial<PortItem>, string, readonly string[]]>([
+  [{}, "10.99.0.1", []],
+  [{}, "fd99::1", all],
+  [{ ipv6: "relay" }, "10.99.0.1", all],
+  [{ ipv6: "direct" }, "fd99::1", ["::1"]],
+  [{ on: ["10.0.0.0/8", "fd98::/64"] }, "10.99.0.1", ["fd98::1"]],
+  [{ ipv6: "relay", on: ["127.0.0.1"] }, "fd99::1", []],
+  [{ ipv6: "relay", backends: [] }, "fd99::1", []],
+  [{ ipv6: "relay", protocol: "sctp" }, "fd99::1", []],
+])("a port with %j on the node %s is relayed on %j", (more, dataPathAddress, addresses) => {
+  const relayed = relayedPorts(
+    desired([
+      { ...self, dataPathAddress },
+      { ...port, ...more },
+    ]),
+    () => [...all, onMesh6("10.200.1.1")],
+  );
+  expect(relayed.map(({ address }) => address)).toEqual(addresses);
+});
