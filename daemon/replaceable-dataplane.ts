@@ -1,6 +1,7 @@
 import type { Assignments, TaskItem } from "../model/assignment.ts";
 import type { ContainerNetworking } from "../model/dataplane.ts";
 import type { NodeEncryption } from "../model/encryption.ts";
+import { pathMtuMax } from "../model/node.ts";
 import { createDataplane, type Dataplane, type DataplaneOptions } from "../overlay-net/io/dataplane.ts";
 
 /**
@@ -22,8 +23,14 @@ export class ReplaceableDataplane {
     networkingOf: (task: TaskItem, assignments: Assignments): ContainerNetworking =>
       this.#dataplane.networkingOf(task, assignments),
     onEncryption: (listener: (state: NodeEncryption) => void): void => this.#dataplane.encryption.onState(listener),
+    onPathMtu: (listener: (mtu: number) => void): void => this.#dataplane.underlay.onOwnMtu(listener),
     onCutOff: (listener: (reason: string | undefined) => void): void => this.#dataplane.onCutOff(listener),
   };
+
+  /** A node that is still joining has no address. */
+  pathMtu(address: string | undefined): number {
+    return address === undefined ? pathMtuMax : this.#dataplane.underlay.ownMtu(address);
+  }
 
   encryption(): NodeEncryption {
     return this.#dataplane.encryption.state();

@@ -60,7 +60,14 @@ export async function startDaemon({ settings, activatedSocket, log, onFatal }: D
   const describeMachine = async (identity?: Identity): Promise<NodeDescription> => {
     const [description, listening] = await Promise.all([describe(engine), listeningPorts()]);
     const engineLabels = { ...description.engineLabels, ...remoteLabel(settings, identity) };
-    return { ...description, engineLabels, listening, networks: machineNetworks(), encryption: dataplane.encryption() };
+    return {
+      ...description,
+      engineLabels,
+      listening,
+      networks: machineNetworks(),
+      encryption: dataplane.encryption(),
+      pathMtu: dataplane.pathMtu(identity?.dataPathAddress),
+    };
   };
   const basis = { stateDir, engineSocket, log, clock: realClock, chance: realChance, onFatal };
   const parts: { api?: Api } = {};

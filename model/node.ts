@@ -112,6 +112,11 @@ export interface NodeDescription {
 /** The `pathMtu` of a node that knows of no limit yet. */
 export const pathMtuMax = 65_535;
 
+/** Undefined only for a node that is known to run a former version. */
+export function pathMtuOf({ description }: Pick<Node, "description">): number | undefined {
+  return description === undefined ? pathMtuMax : description.pathMtu;
+}
+
 /** `trustRoot` are the root certificates that a node trusts (PEM); the first has issued its own certificate. */
 export interface TlsDescription {
   readonly trustRoot: string;

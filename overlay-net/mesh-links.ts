@@ -8,7 +8,7 @@ import type { Peer, PeerLinks } from "./peer-table.ts";
 import { replyRule } from "./reply-mark.ts";
 import { isSlice, sliceGateway, sliceSubnet } from "./slice.ts";
 import { meshVni } from "./vni.ts";
-import { isVxlan, type Vxlan } from "./vxlan.ts";
+import { isVxlan, resized, type Vxlan } from "./vxlan.ts";
 import { vxlanEnd } from "./wireguard.ts";
 
 export const meshLinks: PeerLinks = { vxlan: linkNames.mesh };
@@ -68,7 +68,7 @@ export function meshSetup({ self, peers }: Desired, mtu: number, observed: Obser
   ];
   return [
     ...(observed.link === undefined || isRight ? [] : [{ do: "deleteLink", link } as const]),
-    ...(isRight ? [] : newLink),
+    ...(isRight ? resized(observed.link, mtu) : newLink),
     // Before the other routes, which need the link to be up. If somebody takes the link down, this route is lost together with the others.
     ...(isRight && observed.hasWayBack ? [] : wayBack(self)),
     ...stale.map(({ to }) => ({ do: "deleteBlackhole", to }) as const),

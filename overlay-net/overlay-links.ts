@@ -5,7 +5,7 @@ import { bridgeMac, linkNames } from "./link-name.ts";
 import type { KernelChange } from "./netlink/change.ts";
 import type { Link } from "./netlink/observed.ts";
 import type { Peer, PeerLinks } from "./peer-table.ts";
-import { isVxlan, type Vxlan } from "./vxlan.ts";
+import { isVxlan, resized, type Vxlan } from "./vxlan.ts";
 import { vxlanEnd } from "./wireguard.ts";
 
 export const overlayLinks: PeerLinks = { vxlan: linkNames.vxlan, bridge: linkNames.bridge };
@@ -37,6 +37,7 @@ export function overlaySetup(
     port: self.dataPathPort,
   };
   const current = links.find((link) => link.name === vxlan);
+  const currentBridge = links.find((link) => link.name === bridge);
   const isRight = isVxlan(current, wanted);
   const mac = bridgeMac(network.vni, self.slice);
   const newBridge: readonly KernelChange[] = [
@@ -46,12 +47,12 @@ export function overlaySetup(
   ];
   return {
     before: [
-      ...(links.some((link) => link.name === bridge) ? [] : newBridge),
+      ...(currentBridge === undefined ? newBridge : resized(currentBridge, network.mtu)),
       ...(current === undefined || isRight ? [] : [{ do: "deleteLink", link: vxlan } as const]),
     ],
     host: isRight ? [] : [{ do: "addVxlan", link: vxlan, namespace, ...wanted }],
     after: isRight
-      ? []
+      ? resized(current, network.mtu)
       : [
           { do: "up", link: vxlan, master: bridge },
           { do: "suppressPort", link: vxlan },

@@ -8,6 +8,7 @@ import type { Link } from "./netlink/observed.ts";
 import { defineTable, elements, replaceTable } from "./rule-text.ts";
 import { joined, type Script, script, word } from "./script.ts";
 import { sliceGateway } from "./slice.ts";
+import { resized } from "./vxlan.ts";
 
 /*
  * A task has one interface for each of its networks. The namespace of the one that leads outside is joined to the host by a pair of
@@ -57,7 +58,9 @@ export function uplinkSetup(
   const addresses = [gateway, ...moreGateways].map(
     (address) => ({ do: "addAddress", link: linkNames.bridge, address }) as const,
   );
-  if (current?.mac === mac && current.mtu === mtu) return { host: [], namespace: addresses };
+  if (current?.mac === mac) {
+    return { host: resized(current, mtu), namespace: [{ do: "setMtu", link: exit, mtu }, ...addresses] };
+  }
   return {
     host: [
       ...(current === undefined ? [] : [{ do: "deleteLink", link } as const]),

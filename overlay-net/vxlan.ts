@@ -1,6 +1,7 @@
+import type { KernelChange } from "./netlink/change.ts";
 import type { Link } from "./netlink/observed.ts";
 
-/** The settings of a VXLAN interface that cannot be changed after its creation. */
+/** The settings of a VXLAN interface. Only the MTU can be changed after its creation. */
 export interface Vxlan {
   readonly vni: number;
   readonly local: string;
@@ -8,8 +9,13 @@ export interface Vxlan {
   readonly mtu: number;
 }
 
-/** Whether the interface exists and has exactly these settings. */
-export function isVxlan(link: Link | undefined, { vni, local, port, mtu }: Vxlan): boolean {
+/** Whether the interface exists and has these settings, whatever its MTU. */
+export function isVxlan(link: Link | undefined, { vni, local, port }: Vxlan): boolean {
   const data = link?.vxlan;
-  return data?.vni === vni && data.local === local && data.port === port && link?.mtu === mtu;
+  return data?.vni === vni && data.local === local && data.port === port;
+}
+
+/** The change that gives an existing interface this MTU, if it has another. Its traffic goes on. */
+export function resized(link: Link | undefined, mtu: number): readonly KernelChange[] {
+  return link === undefined || link.mtu === mtu ? [] : [{ do: "setMtu", link: link.name, mtu }];
 }

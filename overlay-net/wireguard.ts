@@ -44,3 +44,8 @@ export function withKnownEncryption(assignments: Assignments, known: SelfItem | 
   if (known.nodeId !== self.nodeId) return assignments;
   return new Map(assignments).set("self", { ...self, encryption: known.encryption });
 }
+
+/** Where WireGuard's namespace is mounted, in the folder of its files. */
+export function tunnelNamespace(folder: string): string {
+  return `${folder}/tunnel`;
+}

@@ -21,6 +21,8 @@ export interface Dataplane {
   onCutOff?(listener: (reason: string | undefined) => void): void;
   /** Calls the listener when this node's public key, or its ability to encrypt, may have changed. */
   onEncryption?(listener: (state: NodeEncryption) => void): void;
+  /** Calls the listener whenever this node has measured its paths to the others. */
+  onPathMtu?(listener: (mtu: number) => void): void;
 }
 
 /** Does nothing: for tests and simulations that need no network. */

@@ -1,6 +1,6 @@
 import { asId, type NetworkId, type NodeId, type ServiceId, type TaskId } from "../../base/id.ts";
 import type { Cluster } from "../../model/cluster.ts";
-import type { Node } from "../../model/node.ts";
+import { type Node, pathMtuOf } from "../../model/node.ts";
 import { trustedRoots } from "../../model/root.ts";
 import { isSame } from "../../model/same.ts";
 import type { Service } from "../../model/service.ts";
@@ -54,6 +54,7 @@ export class AssignmentChanges {
       case "node":
         this.own.add(asId(pair.id));
         if (faceOfNode(pair.row) !== faceOfNode(pair.before)) this.#moved(asId(pair.id));
+        if (pair.row && pair.before && pathMtuOf(pair.row) !== pathMtuOf(pair.before)) this.peers.add(pair.row.id);
         this.#keys(pair.row, pair.before);
         return;
       case "service":

@@ -3,7 +3,7 @@ import { moreSubnetsOf } from "../../model/addressing.ts";
 import type { EndpointItem, NetworkItem, PeerItem, PortItem, ServiceItem } from "../../model/assignment.ts";
 import { isExclusive } from "../../model/local-network.ts";
 import type { Network } from "../../model/network.ts";
-import type { Node } from "../../model/node.ts";
+import { type Node, pathMtuOf } from "../../model/node.ts";
 import { type Service, taskName } from "../../model/service.ts";
 import { settingsOf } from "../../model/service-settings.ts";
 import { isAssigned, isTerminal, isWanted, type Task } from "../../model/task.ts";
@@ -25,12 +25,14 @@ export function isBackend(task: Task): boolean {
 export function peerItem(peer: Node): PeerItem | undefined {
   if (peer.dataPathAddress === "") return undefined;
   const wireguard = peerEncryption(peer);
+  const pathMtu = pathMtuOf(peer);
   return {
     kind: "peer",
     nodeId: peer.id,
     slice: peer.slice,
     dataPathAddress: peer.dataPathAddress,
     ...(wireguard && { wireguard }),
+    ...(pathMtu !== undefined && { pathMtu }),
   };
 }
 

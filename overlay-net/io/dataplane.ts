@@ -9,7 +9,6 @@ import type { ContainerNetworking } from "../../model/dataplane.ts";
 import { containerNetworking, driverName, engineNetworkAt } from "../container-networking.ts";
 import { type Desired, desiredOf, innerMtu } from "../desired.ts";
 import { type Zone, zoneOf } from "../dns-zone.ts";
-import { mtuForIpv6 } from "../dual-stack.ts";
 import { gatewayEndpointLinks } from "../endpoint-links.ts";
 import { contains, parseAddress, parseSubnet } from "../ipv4.ts";
 import { linkNames } from "../link-name.ts";
@@ -19,14 +18,15 @@ import { dockerFallback } from "../resolv-conf.ts";
 import { sliceGateway } from "../slice.ts";
 import type { AddressMapping } from "../uplink.ts";
 import { type VirtualService, virtualServices } from "../vip-rules.ts";
-import { meshMtu, overlayMtu, withKnownEncryption } from "../wireguard.ts";
+import { meshMtu, tunnelNamespace, withKnownEncryption } from "../wireguard.ts";
 import { AttachmentStore, type EndpointRecord, type NetworkRecord, type OverlayRecord } from "./attachment-store.ts";
 import { Encryption } from "./encryption.ts";
+import { EndpointMtus } from "./endpoint-mtus.ts";
 import { removeEngineNetworks } from "./engine-networks.ts";
 import { disallowForwarding } from "./forward-rules.ts";
 import { Forwarding } from "./forwarding.ts";
 import { HostIpv6 } from "./host-ipv6.ts";
-import { hostLinks, Underlay } from "./host-links.ts";
+import { hostLinks } from "./host-links.ts";
 import { ipamDriver } from "./ipam-driver.ts";
 import { ChangeWatch } from "./kernel/change-watch.ts";
 import { NetworkStack } from "./kernel/network-stack.ts";
@@ -41,6 +41,7 @@ import { Resolver } from "./resolver.ts";
 import { Sandboxes } from "./sandboxes.ts";
 import { removeEndpointLinks, removeStaleEndpoints } from "./stale-endpoints.ts";
 import { setSysctls, taskLinkSettings } from "./sysctl.ts";
+import { Underlay } from "./underlay.ts";
 
 export interface DataplaneOptions {
   /** The folder for the engine's networks and endpoints, and for the mounts of network namespaces. */
@@ -59,6 +60,7 @@ export interface DataplaneOptions {
 /** The data path of this node: VXLANs, packet rules, the resolver and the Docker network driver. */
 export interface Dataplane {
   readonly encryption: Pick<Encryption, "state" | "onState">;
+  readonly underlay: Pick<Underlay, "ownMtu" | "onOwnMtu">;
   /** Starts to serve the engine as network and IPAM driver `skein`. Must be called before the engine starts any container. */
   start(): Promise<void>;
   /**
@@ -99,7 +101,8 @@ class KernelDataplane implements Dataplane {
   readonly #options: DataplaneOptions;
   readonly #store: AttachmentStore;
   readonly #host = new NetworkStack();
-  readonly #underlay = new Underlay();
+  readonly underlay: Underlay;
+  readonly #endpointMtus: EndpointMtus;
   readonly #overlays: Overlays;
   readonly #mesh: Mesh;
   readonly #ipv6: HostIpv6;
@@ -154,6 +157,9 @@ class KernelDataplane implements Dataplane {
     // A failure is logged and repeated by #repair.
     const onChange = (): void => void this.#reconciler.request().catch(() => {});
     this.#prober = new Prober({ log: options.log, onChange });
+    const tunnel = tunnelNamespace(`${options.stateDir}/wireguard`);
+    this.underlay = new Underlay({ log: options.log, signal: this.#ended.signal, tunnel, onChange });
+    this.#endpointMtus = new EndpointMtus(this.#store, this.#overlays, this.underlay);
     this.#resolver = new Resolver({
       resolvConf: options.resolvConf ?? "/etc/resolv.conf",
       fallback: dockerFallback,
@@ -199,6 +205,7 @@ class KernelDataplane implements Dataplane {
     await this.#closePlugin(); // First, because the calls under way need the other parts.
     await this.#repairing;
     await this.#reconciler.idle();
+    await this.underlay.idle();
     this.#prober.stop();
     this.#ipv6.stop();
     await this.#sandboxes.stop();
@@ -256,16 +263,13 @@ class KernelDataplane implements Dataplane {
 
   async #addEndpoint(endpointId: string, endpoint: EndpointRecord, network: NetworkRecord): Promise<void> {
     const self = this.#joined();
-    const inner = innerMtu(this.#underlay.mtuOf(self.dataPathAddress), self);
+    const mtu = this.#endpointMtus.forNew(endpointId, network, self);
     await this.#removeLink(linkNames.container(endpointId)); // What an earlier attempt, which the engine gave up, has left.
     if (network.kind === "gateway") {
-      await this.#host.change(
-        gatewayEndpointLinks({ endpointId, address: endpoint.address, mtu: meshMtu(self, inner) }, network.slice),
-      );
+      await this.#host.change(gatewayEndpointLinks({ endpointId, address: endpoint.address, mtu }, network.slice));
       setSysctls(taskLinkSettings(linkNames.gateway(endpointId)));
       return;
     }
-    const mtu = network.mtu ?? mtuForIpv6(network, overlayMtu(inner, network.isEncrypted));
     await this.#mesh.guard(this.#desired ?? { self, peers: [], networks: new Map() });
     const overlay = this.#overlays.get(network.network);
     await overlay.ensure({ ...network, mtu }, self);
@@ -281,9 +285,7 @@ class KernelDataplane implements Dataplane {
           ? []
           : [[mesh, { mesh, address, ...(ipv6Address && { ipv6Address }) }]],
     );
-    const mtu =
-      network.mtu ??
-      mtuForIpv6(network, overlayMtu(innerMtu(this.#underlay.mtuOf(self.dataPathAddress), self), network.isEncrypted));
+    const mtu = this.#endpointMtus.of(network, self);
     const uplink = { ...network, mtu, gateway: this.#gatewayOf(network) };
     await this.#overlays.get(network.network).setMappings([...new Map(mappings).values()], uplink, self);
   }
@@ -315,8 +317,7 @@ class KernelDataplane implements Dataplane {
 
   async #reconcile(): Promise<void> {
     const assignments = this.#assignments;
-    const item = assignments.get("self");
-    const mtu = this.#underlay.mtuOf(item?.kind === "self" ? item.dataPathAddress : "");
+    const mtu = this.underlay.follow(assignments);
     const assigned = this.#read(mtu);
     if (assigned === undefined) return;
     const desired = this.#prober.heard(assigned);
@@ -402,14 +403,15 @@ class KernelDataplane implements Dataplane {
   async #reassert(watch: ChangeWatch): Promise<void> {
     if (this.#desired === undefined) return;
     await this.#recoverEndpoints();
+    await this.#endpointMtus.check(this.#desired);
     if (this.encryption.isDue()) await this.#reconciler.request();
-    const changes = await watch.changes();
+    const changes = await watch.changes(this.underlay.link.last);
+    this.underlay.check(this.#desired, changes.network);
     this.#forwarding.note(changes);
     const { network, rules } = changes;
     const now = performance.now();
     if (!network && !rules && this.#checkedAt !== undefined && now - this.#checkedAt < checkMs) return;
     this.#checkedAt = undefined;
-    if (network) this.#underlay.forget();
     await this.#forwarding.check();
     const isIntact = await this.#mesh.isIntact();
     if (!isIntact) this.#mesh.forget();

@@ -9,30 +9,40 @@ export function hostLinks(): readonly string[] {
 const usualMtu = 1_500;
 
 /** The interface by which this node reaches the others. */
-export class Underlay {
-  #found: { readonly address: string; readonly link: string } | undefined;
+export class UnderlayLink {
+  #address: string | undefined;
+  #name = "";
+  #mtu = usualMtu;
 
-  /** The MTU of the interface with this address; 1500 if no interface has it. */
+  /** The interface as it was last read. */
+  get last(): { readonly name: string; readonly mtu: number } {
+    return { name: this.#name, mtu: this.#mtu };
+  }
+
+  /** The MTU of the interface with this address. While there is none, or it has no carrier, the last one counts; at first 1500. */
   mtuOf(address: string): number {
     // Remembered, because the list of all interfaces takes milliseconds, and every change asks.
-    if (this.#found?.address !== address) this.#found = linkWith(address);
-    if (this.#found === undefined) return usualMtu;
+    if (this.#address !== address) {
+      const name = linkWith(address);
+      if (name === undefined) return this.#mtu;
+      [this.#address, this.#name] = [address, name];
+    }
     try {
-      return Number(readFileSync(`/sys/class/net/${this.#found.link}/mtu`, "utf8"));
+      this.#mtu = Number(readFileSync(`/sys/class/net/${this.#name}/mtu`, "utf8"));
     } catch {
       this.forget(); // The interface has gone since.
-      return usualMtu;
     }
+    return this.#mtu;
   }
 
   /** To be called when interfaces or addresses have changed. */
   forget(): void {
-    this.#found = undefined;
+    this.#address = undefined;
   }
 }
 
-function linkWith(address: string): { readonly address: string; readonly link: string } | undefined {
+function linkWith(address: string): string | undefined {
   const interfaces = Object.entries(networkInterfaces());
-  const link = interfaces.find(([, rows]) => rows?.some((row) => row.address === address))?.[0];
-  return link === undefined ? undefined : { address, link };
+  // An alias is listed as "eth0:1".
+  return interfaces.find(([, rows]) => rows?.some((row) => row.address === address))?.[0].split(":")[0];
 }

@@ -1,11 +1,13 @@
 import { randomInt } from "node:crypto";
 import { wait } from "../../base/io/wait.ts";
 import type { PeerItem, SelfItem } from "../../model/assignment.ts";
+import { isMeshEncrypted } from "../../model/encryption.ts";
 import { innerMtu } from "../desired.ts";
 import { linkNames } from "../link-name.ts";
 import { answeredProbe, probePacket } from "../mtu-probe.ts";
 import { searchMtu } from "../path-mtu.ts";
 import { unusedAddress } from "../reachability.ts";
+import { vxlanEnd } from "../wireguard.ts";
 import { closeLater, closeSocket, inside, receive } from "./kernel/foreign.ts";
 import { captureSocket, sendDatagram, unfragmentedSocket } from "./kernel/probe-sockets.ts";
 
@@ -18,8 +20,12 @@ export interface ProbeRequest {
   readonly before?: ReadonlyMap<number, number>;
   /** The node's network namespace; this process's own if absent. */
   readonly namespace?: string;
+  /** WireGuard's namespace. Without it, the nodes of an encrypted swarm do not answer. */
+  readonly tunnel?: string | undefined;
 }
 
+/** What an encrypted packet has more than a plain one: an IPv4 header, UDP's and WireGuard's. Its padding makes results up to 15 too small. */
+const wireguardBytes = 60;
 /** The pauses in which a burst is waited for; about half a second in all. */
 const pausesMs = [10, 20, 40, 80, 160, 200] as const;
 
@@ -43,17 +49,19 @@ async function search(
   answers: Answers,
   signal: AbortSignal,
 ): Promise<number | undefined> {
-  const { self, most, before, namespace } = request;
+  const { self, most, before, namespace, tunnel } = request;
+  const isEncrypted = tunnel !== undefined && isMeshEncrypted(self);
   const { slice } = peer;
   // One for each peer, because packets to a dead one stay in the socket's buffer.
-  const socket = inside(namespace, () => unfragmentedSocket(self.dataPathAddress));
+  const socket = inside(isEncrypted ? tunnel : namespace, () => unfragmentedSocket(vxlanEnd(self, isEncrypted)));
   try {
     const bursts = searchMtu(most, before?.get(slice));
     let burst = bursts.next();
     while (burst.done !== true) {
       for (const size of burst.value) {
-        const packet = probePacket(self, { slice, size, nonce: answers.nonce }, innerMtu(size, self));
-        sendDatagram(socket, packet, peer.dataPathAddress, self.dataPathPort);
+        const innerSize = innerMtu(size, self) - (isEncrypted ? wireguardBytes : 0);
+        const packet = probePacket(self, { slice, size, nonce: answers.nonce }, innerSize);
+        sendDatagram(socket, packet, vxlanEnd(peer, isEncrypted), self.dataPathPort);
       }
       burst = bursts.next(await answers.take(slice, Math.min(...burst.value), signal));
     }

@@ -2,7 +2,7 @@ import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { rmSync, writeFileSync } from "node:fs";
 import { newsGroups } from "../netlink/host-news.ts";
-import { wireguardLink as link, tunnelAddress } from "../wireguard.ts";
+import { wireguardLink as link, tunnelAddress, tunnelNamespace } from "../wireguard.ts";
 import { configChange, parseDump, type WireguardConfig } from "../wireguard-config.ts";
 import { run } from "./command.ts";
 import { closeSocket, inside, netlinkSocket, receive, subscribe } from "./kernel/foreign.ts";
@@ -31,7 +31,7 @@ export class WireguardDevice {
 
   constructor(options: DeviceOptions) {
     this.#options = options;
-    this.#path = `${options.folder}/tunnel`;
+    this.#path = tunnelNamespace(options.folder);
   }
 
   /** The connection to the namespace, which is created if it is missing. */

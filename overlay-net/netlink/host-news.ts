@@ -1,5 +1,6 @@
 import { gatewayGroup, linkNames } from "../link-name.ts";
 import { kernelFamily } from "./address.ts";
+import type { Link } from "./observed.ts";
 import { attributesIn, type Message, number32In, textIn, viewOf } from "./wire.ts";
 
 /** The groups of the kernel's news of addresses, routes, routing rules and interface settings, as bits. */
@@ -22,7 +23,7 @@ const types = {
 const ofKernel = 2;
 const ofAdvertisement = 9;
 const globalScope = 0;
-const linkAttribute = { name: 3, group: 27 } as const;
+const linkAttribute = { name: 3, mtu: 4, group: 27 } as const;
 const forwardingAttribute = 2;
 const isUp = 1;
 /** What the kernel says to have changed of a new link. */
@@ -55,6 +56,16 @@ export function isDisturbing(message: Message, ownPort: number | undefined): boo
     default:
       return true; // Routing rules.
   }
+}
+
+/** Whether the news is that the interface has another MTU than this. */
+export function isResized({ type, body }: Message, { name, mtu }: Pick<Link, "name" | "mtu">): boolean {
+  if (type !== types.newLink) return false;
+  const attributes = attributesIn(body, 16);
+  return (
+    (number32In(attributes.get(linkAttribute.mtu)) ?? mtu) !== mtu &&
+    textIn(attributes.get(linkAttribute.name)) === name
+  );
 }
 
 function wasTakenDown(link: Uint8Array): boolean {

@@ -20,6 +20,7 @@ const parts = {
     "the worker on a bare engine": worker,
     "the data path": dataPath,
     "a newer engine": newer,
+    "IPv6 and MTUs between nodes": () => vitest(["--config", "test/e2e/underlay.config.ts"], {}),
   }),
   "the whole cluster": cluster,
 };

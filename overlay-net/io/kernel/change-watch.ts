@@ -1,7 +1,8 @@
 import { existsSync, readFileSync } from "node:fs";
-import { isDisturbing, newsGroups } from "../../netlink/host-news.ts";
+import { isDisturbing, isResized, newsGroups } from "../../netlink/host-news.ts";
 import { entriesRequest, infoRequest, withoutCounters } from "../../netlink/legacy-table.ts";
-import { messagesIn } from "../../netlink/wire.ts";
+import type { Link } from "../../netlink/observed.ts";
+import { type Message, messagesIn } from "../../netlink/wire.ts";
 import { askLegacyTable, closeSocket, inside, netlinkSocket, receive, subscribe } from "./foreign.ts";
 import type { NetworkStack } from "./network-stack.ts";
 
@@ -36,9 +37,11 @@ export class ChangeWatch {
     subscribe(this.#news, newsGroups);
   }
 
-  /** The first answer says that the rules have changed. */
-  async changes(): Promise<HostChanges> {
-    const network = this.#hasNews();
+  /** The first answer says that the rules have changed. Another MTU of `underlay` is a change of the network. */
+  async changes(underlay?: Pick<Link, "name" | "mtu">): Promise<HostChanges> {
+    const network = this.#hasNews(
+      (message) => isDisturbing(message, this.#host.port) || (underlay !== undefined && isResized(message, underlay)),
+    );
     const rules = await this.#host.ruleChanges();
     const legacy = inside(this.#namespace, legacyRules);
     const isSame = isEqual(legacy, this.#legacy);
@@ -57,12 +60,12 @@ export class ChangeWatch {
   }
 
   /** Reads all news, so that the next question is about later ones. */
-  #hasNews(): boolean {
+  #hasNews(matters: (message: Message) => boolean): boolean {
     let found = false;
     for (;;) {
       const packet = receive(this.#news, this.#buffer);
       if (packet === undefined) return found;
-      found ||= packet === "lost" || messagesIn(packet).some((message) => isDisturbing(message, this.#host.port));
+      found ||= packet === "lost" || messagesIn(packet).some(matters);
     }
   }
 }

@@ -1,0 +1,115 @@
+import { messageOf } from "../../base/error.ts";
+import type { Assignments, PeerItem } from "../../model/assignment.ts";
+import { pathMtuMax } from "../../model/node.ts";
+import type { Desired } from "../desired.ts";
+import { probedPeers, sharedMtu } from "../path-mtu.ts";
+import { UnderlayLink } from "./host-links.ts";
+import { type ProbeRequest, probePathMtus } from "./mtu-probe.ts";
+
+export interface UnderlayOptions extends Pick<ProbeRequest, "tunnel"> {
+  readonly log: (message: string) => void;
+  readonly signal: AbortSignal;
+  /** Called when `ownMtu` may have changed. */
+  readonly onChange: () => void;
+}
+
+/** The time from one measurement to the next: while nothing is known to have changed, and at least. */
+const [calmMs, doubtMs] = [60_000, 3_000];
+
+/** The network between the nodes, and the size of the packets that it carries. */
+export class Underlay {
+  readonly link = new UnderlayLink();
+  readonly #options: UnderlayOptions;
+  #peers: readonly PeerItem[] = [];
+  /** The path MTUs that are below the interface's, by slice. A silent peer keeps its own. */
+  #narrow: ReadonlyMap<number, number> = new Map();
+  #measuring: Promise<void> | undefined;
+  #measuredAt = Number.NEGATIVE_INFINITY;
+  #isInDoubt = false;
+  /** The interface's MTU at the last measurement. */
+  #most: number | undefined;
+  #failure: string | undefined;
+  #onOwnMtu: (mtu: number) => void = () => {};
+
+  constructor(options: UnderlayOptions) {
+    this.#options = options;
+  }
+
+  /** What this node tells the others: the smallest MTU of its interface and its paths. */
+  ownMtu(address: string): number {
+    return Math.min(this.link.mtuOf(address), pathMtuMax, ...this.#narrow.values());
+  }
+
+  onOwnMtu(listener: (mtu: number) => void): void {
+    this.#onOwnMtu = listener;
+  }
+
+  /** The MTU that this node's tunnels have to fit into. */
+  mtuOf(address: string): number {
+    return sharedMtu(this.ownMtu(address), this.#peers) ?? this.link.mtuOf(address);
+  }
+
+  /** Takes note of what the other nodes have found, and returns `mtuOf` this node. */
+  follow(assignments: Assignments): number {
+    const self = assignments.get("self");
+    const own = self?.kind === "self" ? self.nodeId : undefined;
+    const peers = [...assignments.values()].filter(
+      (item): item is PeerItem => item.kind === "peer" && item.nodeId !== own,
+    );
+    const before = this.#peers;
+    this.#isInDoubt ||=
+      peers.length !== before.length || peers.some(({ pathMtu }, at) => pathMtu !== before[at]?.pathMtu);
+    this.#peers = peers;
+    return this.mtuOf(self?.kind === "self" ? self.dataPathAddress : "");
+  }
+
+  /** Starts a measurement if one is due. `hasNews`: interfaces, addresses or routes have changed. */
+  check(desired: Desired, hasNews: boolean): void {
+    if (hasNews) this.link.forget();
+    this.#isInDoubt ||= hasNews;
+    const now = performance.now();
+    if (this.#measuring !== undefined || now - this.#measuredAt < (this.#isInDoubt ? doubtMs : calmMs)) return;
+    [this.#measuredAt, this.#isInDoubt] = [now, false];
+    this.#measuring = this.#measure(desired).finally(() => {
+      this.#measuring = undefined;
+    });
+  }
+
+  async idle(): Promise<void> {
+    await this.#measuring;
+  }
+
+  async #measure({ self, peers: all }: Desired): Promise<void> {
+    const { log, signal, tunnel, onChange } = this.#options;
+    const most = Math.min(this.link.mtuOf(self.dataPathAddress), pathMtuMax);
+    const peers = sharedMtu(most, all) === undefined ? [] : probedPeers(self.slice, all);
+    const before = this.#narrow;
+    const found = await this.#probe({ self, peers, most, before, tunnel });
+    if (signal.aborted) return;
+    const narrow = new Map<number, number>();
+    let isChanged = false;
+    for (const { slice, nodeId, dataPathAddress } of peers) {
+      const mtu = found.get(slice) ?? before.get(slice) ?? most;
+      if (mtu < most) narrow.set(slice, mtu);
+      if (narrow.get(slice) === before.get(slice)) continue;
+      log(`the path to node ${nodeId} (${dataPathAddress}) carries packets of ${mtu} bytes`);
+      isChanged = true;
+    }
+    this.#narrow = narrow;
+    if (isChanged || narrow.size !== before.size || most !== (this.#most ?? most)) onChange();
+    this.#most = most;
+    this.#onOwnMtu(this.ownMtu(self.dataPathAddress));
+  }
+
+  async #probe(request: ProbeRequest): Promise<ReadonlyMap<number, number>> {
+    const { log, signal } = this.#options;
+    try {
+      if (request.peers.length > 0) return await probePathMtus(request, signal);
+    } catch (error) {
+      const failure = `the path MTU cannot be measured: ${messageOf(error)}`;
+      if (!signal.aborted && failure !== this.#failure) log(failure);
+      this.#failure = failure;
+    }
+    return new Map();
+  }
+}

@@ -1,0 +1,14 @@
+import { defineConfig } from "vitest/config";
+
+/** Clusters on other networks than the usual lab's, each in a lab of its own. */
+export default defineConfig({
+  test: {
+    root: new URL("../../", import.meta.url).pathname,
+    include: ["test/e2e/underlay/*.e2e.ts"],
+    env: { SKEIN_LAB: process.env["SKEIN_LAB"] ?? "e2eunderlay" },
+    fileParallelism: false,
+    testTimeout: 180_000,
+    hookTimeout: 240_000,
+    reporters: ["verbose"],
+  },
+});

@@ -1,0 +1,86 @@
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { docker, dockerTry, lab, leader, linesOf } from "../world.ts";
+import {
+  containerOf,
+  expectMtus,
+  expectPublished,
+  expectReach,
+  freshLab,
+  narrowPath,
+  onHost,
+  patience,
+  serve,
+  touchRoutes,
+} from "./traffic.ts";
+
+beforeAll(() => freshLab({ managers: 3, workers: 2, ipv6Only: true }));
+afterAll(() => lab.down());
+
+async function expectReady(count: number): Promise<void> {
+  const states = async () => linesOf(await docker("m1", "node", "ls", "--format", "{{.Status}}"));
+  await expect.poll(states, patience).toEqual(Array(count).fill("Ready"));
+}
+
+test("nodes show their addresses as Docker does", async () => {
+  expect(await onHost("m2", "ip -4 address show eth0")).toBe("");
+  expect(await docker("m2", "info", "-f", "{{.Swarm.NodeAddr}}")).toBe("fd99::12");
+  expect(await docker("m2", "node", "inspect", "m3", "-f", "{{.Status.Addr}} {{.ManagerStatus.Addr}}")).toBe(
+    "fd99::13 [fd99::13]:2377",
+  );
+  expect(await docker("m1", "swarm", "join-token", "worker")).toContain(" [fd99::11]:2377");
+});
+
+test("tasks reach each other on plain and encrypted networks, and managers reach tasks", async () => {
+  await docker("m1", "network", "create", "-d", "overlay", "plain");
+  await docker("m1", "network", "create", "-d", "overlay", "--ipv6", "--opt", "encrypted", "secret");
+  await Promise.all([
+    serve("caller", "m2", "--network", "plain", "--network", "secret"),
+    serve("web", "w1", "--network", "plain", "-p", "8080:80"),
+    serve("vault", "w1", "--network", "secret", "-p", "8081:80"),
+  ]);
+  await expectMtus("caller", "m2", 1_350, 1_430);
+  for (const target of ["web", "vault"]) await expectReach("caller", "m2", target);
+  expect(await docker("m3", "exec", await containerOf("web", "w1"), "echo", "here")).toBe("here");
+});
+
+test("every node answers on published ports, and a task with IPv6 sees the client's address", async () => {
+  for (const { name } of lab.nodes) await Promise.all([expectPublished(name, 8_080), expectPublished(name, 8_081)]);
+  expect(await onHost("client", "curl -gs http://[fd99::13]:8081/cgi-bin/client")).toBe("[fd99::250]");
+});
+
+test("the guard against strangers' VXLAN packets comes back when it is removed", async () => {
+  await onHost("w1", "nft delete table ip6 skein");
+  await expect.poll(() => onHost("w1", "nft list table ip6 skein"), patience).toContain("ip6 saddr != @nodes drop");
+});
+
+test("a narrow path is found", async () => {
+  await narrowPath("m2", "w1", 1_440);
+  await touchRoutes("w1");
+  await expectMtus("caller", "m2", 1_290, 1_370);
+  for (const target of ["web", "vault"]) await expectReach("caller", "m2", target);
+  await Promise.all([expectPublished("m2", 8_080), expectPublished("m2", 8_081)]);
+});
+
+test("a node leaves no rules behind, is refused with an IPv4 address, and joins again by name", async () => {
+  await docker("w2", "swarm", "leave");
+  await docker("m1", "node", "rm", "-f", "w2");
+  expect(await onHost("w2", "nft list tables")).not.toContain("skein");
+  const join = ["swarm", "join", "--token", await docker("m1", "swarm", "join-token", "-q", "worker")];
+  const refused = await dockerTry("w2", ...join, "--advertise-addr", "10.99.0.102", "[fd99::11]:2377");
+  expect(refused.stderr).toContain("over IPv6, and so cannot use 10.99.0.102");
+  await docker("w2", ...join, "--advertise-addr", "eth0", "m2");
+  await expectReady(5);
+  await expectPublished("w2", 8_080);
+});
+
+test("the swarm outlives a cut of its leader and a power loss of a worker", async () => {
+  const first = await leader();
+  await Promise.all([lab.cut(first), lab.kill("w1")]);
+  const others = ["m1", "m2", "m3"].filter((host) => host !== first);
+  await expect.poll(() => leader(others), patience).not.toBe(first);
+  await Promise.all([lab.heal(first), lab.start("w1")]);
+  await onHost("w1", "ip link set eth0 gso_max_segs 1");
+  await expectReady(5);
+  for (const target of ["web", "vault"]) await expectReach("caller", "m2", target);
+  await Promise.all([expectPublished(first, 8_080), expectPublished(first, 8_081)]);
+});

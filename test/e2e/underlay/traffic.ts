@@ -1,0 +1,83 @@
+import { expect } from "vitest";
+import { demoImages } from "../../../deploy/images/build.ts";
+import type { UpOptions } from "../../../deploy/lab/lab.ts";
+import { addressWithPort, labPaths } from "../../../deploy/lab/plan.ts";
+import { run } from "../../../deploy/tools/command.ts";
+import { silentSteps } from "../../../deploy/tools/steps.ts";
+import { docker, engine, eventually, lab, linesOf } from "../world.ts";
+
+/* Services that send more than fits into one packet, and a network between the nodes that loses large packets. */
+
+const fileBytes = 200_000;
+export const patience = { timeout: 90_000, interval: 250 } as const;
+
+export async function freshLab(size: Pick<UpOptions, "managers" | "workers" | "ipv6Only">): Promise<void> {
+  const images = (await silentSteps.step("demo images", demoImages)).filter(({ name }) => name.startsWith("busybox"));
+  await lab.down();
+  await lab.up({ ...size, agents: true, images });
+  // Otherwise many TCP segments would cross the lab's cables as one packet.
+  for (const { name } of lab.hosts) await onHost(name, "ip link set eth0 gso_max_segs 1");
+}
+
+export async function onHost(host: string, line: string): Promise<string> {
+  return (await run(lab.inside(host, ["sh", "-ec", line]))).stdout.trim();
+}
+
+export async function onSwitch(...words: readonly string[]): Promise<void> {
+  await run(["ip", "netns", "exec", labPaths(lab.name).underlay, ...words]);
+}
+
+/** Makes the switch drop larger packets between two hosts, without an ICMP error. */
+export async function narrowPath(one: string, other: string, mtu: number): Promise<void> {
+  const rule = `iifname { ${one}, ${other} } oifname { ${one}, ${other} } meta length > ${mtu} drop`;
+  const table = "table bridge narrow";
+  await onSwitch(
+    "nft",
+    `add ${table}; delete ${table}; ${table} { chain c { type filter hook forward priority 0; ${rule}; }; }`,
+  );
+}
+
+/** A change of routes makes a node measure its paths now, and not within a minute. */
+export async function touchRoutes(host: string): Promise<void> {
+  await onHost(host, "ip route add blackhole 192.0.2.1; ip route delete 192.0.2.1");
+}
+
+/** Starts a web server on that host, with the pages /file and /cgi-bin/client. */
+export async function serve(name: string, host: string, ...flags: readonly string[]): Promise<void> {
+  const server = `mkdir -p /w/cgi-bin; cd /w; yes | head -c ${fileBytes} >file
+    printf '#!/bin/sh\\necho; echo $REMOTE_ADDR' >cgi-bin/client; chmod +x cgi-bin/client; exec httpd -f -p 80`;
+  const place = ["--name", name, "--constraint", `node.hostname==${host}`, "--no-resolve-image"];
+  await docker("m1", "service", "create", "-d", ...place, ...flags, "busybox", "sh", "-c", server);
+  await containerOf(name, host);
+}
+
+export function containerOf(service: string, host: string): Promise<string> {
+  const filter = `label=com.docker.swarm.service.name=${service}`;
+  return eventually(
+    `${service} on ${host}`,
+    async () => linesOf(await engine(host, "ps", "-q", "--filter", filter))[0],
+  );
+}
+
+export async function inTask(service: string, host: string, line: string): Promise<string> {
+  return engine(host, "exec", await containerOf(service, host), "sh", "-c", line);
+}
+
+/** Waits until the task's interfaces have these MTUs, the smallest first. */
+export async function expectMtus(service: string, host: string, ...mtus: readonly number[]): Promise<void> {
+  await expect
+    .poll(() => inTask(service, host, "cat /sys/class/net/eth*/mtu | sort -n"), patience)
+    .toBe(mtus.join("\n"));
+}
+
+/** Waits until a task gets the whole file from another service, and an answer to a ping that fills several packets. */
+export async function expectReach(service: string, host: string, target: string): Promise<void> {
+  const line = `ping -c 1 -W 2 -s 20000 tasks.${target} >/dev/null && timeout 5 wget -qO- http://${target}/file | wc -c`;
+  await expect.poll(() => inTask(service, host, line), patience).toBe(`${fileBytes}`);
+}
+
+/** Waits until the client gets the whole file from a published port of that node. */
+export async function expectPublished(host: string, port: number): Promise<void> {
+  const line = `curl -gs -m 5 http://${addressWithPort(lab.host(host), port)}/file | wc -c`;
+  await expect.poll(() => onHost("client", line), patience).toBe(`${fileBytes}`);
+}
