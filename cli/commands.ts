@@ -99,6 +99,7 @@ export const commands: Readonly<Record<string, Entry | Group>> = {
   },
   secret: storeGroup("secret", "Passwords and keys, mounted into tasks that ask for them"),
   config: storeGroup("config", "Configuration files, mounted into tasks that ask for them"),
+  doctor: entry("Test the network between the nodes", async () => (await import("./doctor.ts")).doctor),
   audit: entry("List who changed what", async () => (await import("./audit.ts")).audit),
   access: {
     summary: "Who may use the swarm from other machines",

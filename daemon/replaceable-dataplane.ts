@@ -1,5 +1,6 @@
 import type { Assignments, TaskItem } from "../model/assignment.ts";
 import type { ContainerNetworking } from "../model/dataplane.ts";
+import type { DoctorStep, ProbeResult } from "../model/doctor.ts";
 import type { NodeEncryption } from "../model/encryption.ts";
 import { pathMtuMax } from "../model/node.ts";
 import { createDataplane, type Dataplane, type DataplaneOptions } from "../overlay-net/io/dataplane.ts";
@@ -20,6 +21,7 @@ export class ReplaceableDataplane {
   /** Forwards calls to the current data path. */
   readonly current = {
     apply: (assignments: Assignments): Promise<void> => this.#dataplane.apply(assignments),
+    diagnose: (step: DoctorStep): Promise<readonly ProbeResult[]> => this.#dataplane.diagnose(step),
     networkingOf: (task: TaskItem, assignments: Assignments): ContainerNetworking =>
       this.#dataplane.networkingOf(task, assignments),
     onEncryption: (listener: (state: NodeEncryption) => void): void => this.#dataplane.encryption.onState(listener),

@@ -8,7 +8,7 @@ import { isMeshEncrypted } from "../model/encryption.ts";
 
 export const wireguardLink = "skein-wg";
 /** The bytes that WireGuard adds to a packet over IPv6. Over IPv4 it is 60 and up to 15 of padding. */
-const wireguardOverhead = 80;
+export const wireguardOverhead = 80;
 
 /** A node's address inside WireGuard. The range is reserved, so a VXLAN's local address tells whether it is encrypted. */
 export function tunnelAddress(slice: number): string {

@@ -1,5 +1,6 @@
 import type { Assignments, TaskItem } from "../model/assignment.ts";
 import type { ContainerNetworking } from "../model/dataplane.ts";
+import type { DoctorStep, ProbeResult } from "../model/doctor.ts";
 import type { NodeEncryption } from "../model/encryption.ts";
 
 /** The node's network as the worker uses it; overlay-net/io implements it. */
@@ -14,6 +15,8 @@ export interface Dataplane {
    * on.
    */
   networkingOf(task: TaskItem, assignments: Assignments): ContainerNetworking;
+  /** Takes one step of `skein doctor`. */
+  diagnose?(step: DoctorStep): Promise<readonly ProbeResult[]>;
   /**
    * Calls the listener with the reason when this node has been cut off from the others for a while and cannot be put
    * right, and with undefined when it is connected again.

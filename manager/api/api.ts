@@ -11,6 +11,7 @@ import type { ApiLog } from "./api-log.ts";
 import type { Answer, Call, ClusterRoute, Here, LocalRoute } from "./call.ts";
 import { hasKey, isRepeatable, underKey } from "./change-key.ts";
 import { withClusterStats } from "./cluster-stats.ts";
+import { doctorRoutes } from "./doctor/route.ts";
 import { createEngine } from "./engine/engine.ts";
 import { Engines } from "./engine/engines.ts";
 import { guarded } from "./guarded-route.ts";
@@ -141,6 +142,7 @@ export function clusterRoutesWith({ clock, chance }: Required<Pick<ApiOptions, "
     ...serviceHistoryRoutes(),
     ...auditRoutes(),
     ...rebalanceRoutes(),
+    ...doctorRoutes(clock, chance),
     ...explainRoutes(),
     ...outageRoutes(),
     ...logRoutes(),

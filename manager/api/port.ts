@@ -195,6 +195,8 @@ export interface ManagerPort extends ReadPort {
   explain(service: Service): readonly NodeVerdict[];
   /** For every service with tasks on the node, what would become of them if it failed. */
   outage(node: NodeId, cause: OutageCause): readonly ServiceOutage[];
+  /** Undefined while the node has no session. */
+  questionsOf(node: NodeId): NodeQuestions | undefined;
   /** A new join token for this cluster's root. */
   mintToken(): string;
   /**
@@ -261,4 +263,10 @@ export interface SwarmEvent {
   readonly scope: "swarm";
   readonly time: number;
   readonly timeNano: number;
+}
+
+/** The leader's questions to one node: see manager/io/questions.ts. */
+export interface NodeQuestions {
+  knows(topic: string): boolean;
+  ask(topic: string, body: unknown, signal: AbortSignal): Promise<unknown>;
 }

@@ -57,6 +57,7 @@ export function submittingBy(manager: ManagerPort, submit: ManagerPort["submit"]
     moves: (id) => manager.moves(id),
     explain: (service) => manager.explain(service),
     outage: (node, cause) => manager.outage(node, cause),
+    questionsOf: (node) => manager.questionsOf(node),
     mintToken: () => manager.mintToken(),
     prepareCa: (config) => manager.prepareCa(config),
     mintUnlockKey: () => manager.mintUnlockKey(),

@@ -17,7 +17,7 @@ import type { Task } from "../../model/task.ts";
 import type { View } from "../../model/view.ts";
 import type { skein } from "../../proto/gen/skein.js";
 import type { RaftNode } from "../../raft/io/types.ts";
-import type { CommittedChange, LogRecord, LogsRequest, ManagerPort, SwarmEvent } from "../api/port.ts";
+import type { CommittedChange, LogRecord, LogsRequest, ManagerPort, NodeQuestions, SwarmEvent } from "../api/port.ts";
 import { Assigner } from "../assign/assigner.ts";
 import type { Signer, SignerOptions } from "../ca/io/signer.ts";
 import { joinTokenFor, secretBytes } from "../ca/join-token.ts";
@@ -226,6 +226,10 @@ export class Leader implements ManagerPort {
 
   outage(node: NodeId, cause: OutageCause): readonly ServiceOutage[] {
     return outageOf(this.#options.store.state, node, this.#options.clock.now(), cause);
+  }
+
+  questionsOf(node: NodeId): NodeQuestions | undefined {
+    return this.sessions.get(node)?.questions;
   }
 
   /** Signs this cluster's certificates. */

@@ -6,6 +6,7 @@ import { CoalescedJob } from "../../base/io/coalesced-job.ts";
 import { wait } from "../../base/io/wait.ts";
 import type { Assignments, SelfItem, TaskItem } from "../../model/assignment.ts";
 import type { ContainerNetworking } from "../../model/dataplane.ts";
+import type { DoctorStep, ProbeResult } from "../../model/doctor.ts";
 import { containerNetworking, driverName, engineNetworkAt } from "../container-networking.ts";
 import { type Desired, desiredOf, innerMtu } from "../desired.ts";
 import { type Zone, zoneOf } from "../dns-zone.ts";
@@ -20,6 +21,7 @@ import type { AddressMapping } from "../uplink.ts";
 import { type VirtualService, virtualServices } from "../vip-rules.ts";
 import { meshMtu, tunnelNamespace, withKnownEncryption } from "../wireguard.ts";
 import { AttachmentStore, type EndpointRecord, type NetworkRecord, type OverlayRecord } from "./attachment-store.ts";
+import type { Doctor } from "./doctor/doctor.ts";
 import { Encryption } from "./encryption.ts";
 import { EndpointMtus } from "./endpoint-mtus.ts";
 import { removeEngineNetworks } from "./engine-networks.ts";
@@ -70,6 +72,8 @@ export interface Dataplane {
   apply(assignments: Assignments): Promise<void>;
   /** The networks that the engine must connect a task's container to. Throws SkeinError while one of them is not assigned. */
   networkingOf(task: TaskItem, assignments: Assignments): ContainerNetworking;
+  /** Takes one step of `skein doctor`. */
+  diagnose(step: DoctorStep): Promise<readonly ProbeResult[]>;
   /**
    * Calls the listener with the reason when the data path is broken, has been for a while and cannot be put right, and with undefined when it
    * works again. Only assignments that worked before count: new ones that cannot be applied are told by apply().
@@ -113,6 +117,7 @@ class KernelDataplane implements Dataplane {
   readonly #reconciler = new CoalescedJob(() => this.#reconcile());
   readonly #ended = new AbortController();
   #repairing: Promise<void> = Promise.resolve();
+  #doctor: Doctor | undefined;
   #plugin: Server | undefined;
   #assignments: Assignments = new Map();
   #desired: Desired | undefined;
@@ -200,6 +205,14 @@ class KernelDataplane implements Dataplane {
     this.#onCutOff = listener;
   }
 
+  async diagnose(step: DoctorStep): Promise<readonly ProbeResult[]> {
+    const { Doctor } = await import("./doctor/doctor.ts");
+    this.#ended.signal.throwIfAborted();
+    const parts = { ...this.#options, host: this.#host, store: this.#store };
+    this.#doctor ??= new Doctor({ ...parts, desired: () => this.#desired, isOurs: (address) => this.#isMesh(address) });
+    return await this.#doctor.take(step);
+  }
+
   async stop(): Promise<void> {
     this.#ended.abort();
     await this.#closePlugin(); // First, because the calls under way need the other parts.
@@ -208,6 +221,7 @@ class KernelDataplane implements Dataplane {
     await this.underlay.idle();
     this.#prober.stop();
     this.#ipv6.stop();
+    await this.#doctor?.close();
     await this.#sandboxes.stop();
     await this.#overlays.close();
     await this.encryption.close();

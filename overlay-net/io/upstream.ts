@@ -42,12 +42,7 @@ export async function askUpstream(
   signal: AbortSignal,
 ): Promise<Uint8Array | undefined> {
   signal.throwIfAborted();
-  // Read for every query, because DHCP clients and VPNs rewrite the files; they are small.
-  const host = parseResolvConf(read(options.resolvConf));
-  const systemd = isSystemdStub(host)
-    ? parseResolvConf(read(options.systemdResolvConf ?? "/run/systemd/resolve/resolv.conf"))
-    : undefined;
-  const servers = nameserversOf({ host, systemd, isOurs: options.isOurs, fallback: options.fallback ?? [] });
+  const { host, servers } = configuredNameservers(options);
   const memory = options.memory ?? new NameserverMemory();
   memory.keepOnly(servers);
   const inquiry = new Inquiry(host.rotate ? rotated(servers, request) : servers, memory);
@@ -58,6 +53,16 @@ export async function askUpstream(
   const { head, datagramMax } = request.question;
   const isBounded = request.protocol === "udp" && datagramMax !== undefined;
   return best !== undefined && isBounded ? fitted(best, { head, datagramMax }) : best;
+}
+
+export function configuredNameservers(options: UpstreamOptions): { host: ResolvConf; servers: readonly string[] } {
+  // Read for every query, because DHCP clients and VPNs rewrite the files; they are small.
+  const host = parseResolvConf(read(options.resolvConf));
+  const systemd = isSystemdStub(host)
+    ? parseResolvConf(read(options.systemdResolvConf ?? "/run/systemd/resolve/resolv.conf"))
+    : undefined;
+  const servers = nameserversOf({ host, systemd, isOurs: options.isOurs, fallback: options.fallback ?? [] });
+  return { host, servers };
 }
 
 interface Course {

@@ -1,9 +1,8 @@
 import { X509Certificate } from "node:crypto";
-import { globSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { demoImages } from "../../deploy/images/build.ts";
-import { startDaemons } from "../../deploy/lab/daemons.ts";
 import { Lab } from "../../deploy/lab/lab.ts";
+import { restartWithClock, startSmallLab } from "./small-lab.ts";
 import { eventually, labName, sleeper } from "./world.ts";
 
 /* Real daemons whose clocks libfaketime shifts. The lab is one of its own, because its certificates end up in the future. */
@@ -16,15 +15,7 @@ async function docker(host: string, ...words: readonly string[]): Promise<string
   return (stdout + stderr).trim();
 }
 
-async function restart(host: string, daysAhead: number): Promise<void> {
-  const [library] = globSync("/usr/lib{,64,/*}/faketime/libfaketimeMT.so.1");
-  if (library === undefined) throw new Error("libfaketime is not installed");
-  const shift = `FAKETIME=${daysAhead < 0 ? "" : "+"}${daysAhead}d`;
-  const agentEnvironment = [`LD_PRELOAD=${library}`, shift, "DONT_FAKE_MONOTONIC=1", "FAKETIME_FORCE_MONOTONIC_FIX=0"];
-  await lab.killAgent(host);
-  await startDaemons({ ...lab.host(host), ...(daysAhead !== 0 && { agentEnvironment }) }, true);
-}
-
+const restart = (host: string, daysAhead: number) => restartWithClock(lab, host, (daysAhead * dayMs) / 1_000);
 const stateOf = (host: string) => docker(host, "info", "--format", "{{.Swarm.LocalNodeState}}: {{.Swarm.Error}}");
 
 /** Shows that the worker has a session. */
@@ -34,11 +25,7 @@ async function workerStarts(name: string): Promise<void> {
   await eventually(`a container of ${name}`, async () => (await docker("w1", "ps")).includes(`${name}.1.`));
 }
 
-beforeAll(async () => {
-  await lab.down();
-  const images = (await demoImages(() => undefined)).filter(({ name }) => name.startsWith("busybox"));
-  await lab.up({ managers: 1, workers: 1, agents: true, images });
-});
+beforeAll(() => startSmallLab(lab, 1));
 afterAll(() => lab.down());
 
 test.each([-1_500, 1_500])(

@@ -13,6 +13,7 @@ import { type Engine, isEngineError } from "../engine/engine.ts";
 import { Actions } from "./actions.ts";
 import { DataPath } from "./data-path.ts";
 import { Disk, type Remembered } from "./disk.ts";
+import { doctorTopics } from "./doctor-topics.ts";
 import { Executor } from "./executor.ts";
 import { Fitness } from "./fitness.ts";
 import { ImageCleaner } from "./image-cleaner.ts";
@@ -183,7 +184,7 @@ class Running implements Worker {
       onManagers: () => this.#save(),
       onStranger: () => options.onStranger?.(),
       logs: this.#logs,
-      topics: this.#usage.topics,
+      topics: { ...this.#usage.topics, ...doctorTopics(options) },
       tunnels: new TunnelDesk(options.engineSocket, signal),
     });
     this.#fitness = new Fitness(this.#session);

@@ -14,7 +14,7 @@ import type { Service } from "../../../model/service.ts";
 import type { ServiceSpec } from "../../../model/service-spec.ts";
 import type { Task } from "../../../model/task.ts";
 import type { Rows, TableName, View } from "../../../model/view.ts";
-import type { CommittedChange, LogRecord, LogsRequest, ManagerPort, SwarmEvent } from "../port.ts";
+import type { CommittedChange, LogRecord, LogsRequest, ManagerPort, NodeQuestions, SwarmEvent } from "../port.ts";
 import { fakeUsage } from "./fake-usage.ts";
 
 /** A ManagerPort in memory: its rows are in Maps, it records commands, and the test feeds its streams. */
@@ -137,6 +137,12 @@ export class FakeManager implements ManagerPort {
   outage(node: NodeId): readonly ServiceOutage[] {
     const tasks = [...this.view().tasksOfNode(node)];
     return tasks.map(({ serviceId }) => ({ serviceId, tasks: 1, moves: new Map(), reasons: ["no room"] }));
+  }
+
+  readonly questions = new Map<string, NodeQuestions>();
+
+  questionsOf(node: NodeId): NodeQuestions | undefined {
+    return this.questions.get(node);
   }
 
   mintToken(): string {

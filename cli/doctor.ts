@@ -1,0 +1,63 @@
+import type { CheckSummary, DoctorCheck, DoctorReport, Finding } from "../model/doctor.ts";
+import { command } from "./command.ts";
+import { text } from "./flag.ts";
+import { nodeReference } from "./node/self.ts";
+import { printTemplate } from "./template/list.ts";
+import { alignColumns } from "./text/table.ts";
+import { visibleLine } from "./text/visible.ts";
+
+export const doctor = command({
+  usage: "doctor [OPTIONS] [NODE...]",
+  summary: "Test the network between the nodes",
+  about:
+    "Tests ports, MTU, clocks, names, virtual IPs, the mesh and the way outside with real packets, and says what is wrong " +
+    "between which nodes and what to do. With NODEs only those take part; a single one is tested with the managers. " +
+    "The exit code is 2 if an error was found, and 1 if the tests could not be run.",
+  examples: [
+    ["skein doctor", "test all nodes"],
+    ["skein doctor --egress registry.example.com:443 w1", "do tasks on w1 reach the registry?"],
+  ],
+  flags: {
+    egress: text("HOST:PORT that tasks should reach by TCP (default: each node's own nameserver is asked)"),
+    format: text("table, json, or a Go template such as '{{.Healthy}}'"),
+  },
+  arguments: { min: 0, max: Number.POSITIVE_INFINITY },
+  run: async ({ api, terminal }, { egress, format = "table" }, names) => {
+    const Nodes = await Promise.all(names.map((name) => nodeReference(api, name)));
+    const report = await api.post<DoctorReport>("/skein/v1/doctor", { body: { Nodes, Egress: egress } });
+    if (format === "table") terminal.print(reportText(report));
+    else printTemplate(terminal, format === "json" ? "{{json .}}" : format, report);
+    return report.Healthy ? 0 : 2;
+  },
+});
+
+function reportText({ Checks, Findings, Omitted, Nodes, Groups }: DoctorReport): string {
+  const table = alignColumns(["CHECK\tRESULT", ...Checks.map((check) => `${check.Check}\t${resultOf(check)}`)]);
+  const lines = [
+    ...findingLines(Findings),
+    ...(Omitted > 0 ? [`${Omitted} more findings are not shown.`] : []),
+    ...(Groups > 1 ? [`${Nodes} nodes were tested in ${Groups} random groups. Name nodes to test certain pairs.`] : []),
+  ];
+  return `${table}\n${lines.map((line) => `\n${visibleLine(line)}\n`).join("")}`;
+}
+
+const whyUntested: Partial<Record<DoctorCheck, string>> = {
+  "encryption-port": "no two nodes use encryption",
+  egress: "name a target with --egress HOST:PORT",
+};
+
+function resultOf({ Check, Passed, Warnings, Errors }: CheckSummary): string {
+  const all = Passed + Warnings + Errors;
+  if (all === 0) return whyUntested[Check] === undefined ? "not tested" : `not tested: ${whyUntested[Check]}`;
+  if (Errors > 0) return `FAILED (${Errors} of ${all})`;
+  return Warnings > 0 ? `warning (${Warnings} of ${all})` : `ok (${all})`;
+}
+
+/** Nodes with the same finding share a line. */
+function findingLines(findings: readonly Finding[]): readonly string[] {
+  const alike = Map.groupBy(
+    findings,
+    ({ To, Cause, Remedy }) => `${To === undefined ? "" : ` → ${To}`}: ${Cause}; ${Remedy}`,
+  );
+  return [...alike].map(([rest, same]) => `${same[0]?.Severity}: ${same.map(({ Node }) => Node).join(", ")}${rest}`);
+}

@@ -1,0 +1,27 @@
+import { waitText } from "../../../base/duration.ts";
+import type { Node } from "../../../model/node.ts";
+import { nameOf, type Report } from "./report.ts";
+
+export interface ClockReading {
+  readonly node: Node;
+  /** Ahead of the leader's clock, give or take `errorMs`. */
+  readonly aheadMs: number;
+  readonly errorMs: number;
+}
+
+const toleranceMs = 2_000;
+const remedy = "synchronise it, for example with `timedatectl set-ntp true`";
+
+/** Compares all clocks with the median, because the wrong one may be the leader's. */
+export function judgeClocks(readings: readonly ClockReading[], report: Report): void {
+  const sorted = readings.toSorted((left, right) => left.aheadMs - right.aheadMs);
+  const middle = sorted.slice(Math.floor((sorted.length - 1) / 2), Math.floor(sorted.length / 2) + 1);
+  const [median] = middle.sort((left, right) => Math.abs(left.aheadMs) - Math.abs(right.aheadMs));
+  if (median === undefined) return;
+  for (const { node, aheadMs, errorMs } of readings) {
+    const apartMs = Math.abs(aheadMs - median.aheadMs);
+    const side = aheadMs > median.aheadMs ? "ahead of" : "behind";
+    const cause = `its clock is ${waitText(Math.round(apartMs / 1_000) * 1_000)} ${side} ${nameOf(median.node)}'s`;
+    report.add("clock", [node], apartMs > toleranceMs + errorMs + median.errorMs ? { cause, remedy } : undefined);
+  }
+}

@@ -1,0 +1,89 @@
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { skein } from "../../../cli/test/session.ts";
+import type { DoctorReport, DoctorStep, ProbeResult } from "../../../model/doctor.ts";
+import { FakeEndpoint } from "../test/fake-endpoint.ts";
+import { sample } from "../test/fake-manager.ts";
+
+/* The command and the leader, with nodes that only pretend to send packets. */
+
+let endpoint: FakeEndpoint;
+beforeEach(async () => {
+  endpoint = await FakeEndpoint.start();
+  endpoint.manager.tables.node.clear();
+});
+afterEach(() => endpoint.stop());
+
+interface Behaviour {
+  readonly aheadMs?: number;
+  /** Why its data port receives nothing. */
+  readonly failure?: string;
+  readonly isFormer?: boolean;
+  readonly reply?: unknown;
+}
+
+function addNode(name: string, { aheadMs = 0, failure, isFormer = false, reply }: Behaviour = {}): void {
+  let peers: readonly string[] = [];
+  const resultsOf = (step: DoctorStep): readonly ProbeResult[] => {
+    if (step.step === "prepare") return [];
+    if (step.step === "probe") peers = step.nodes.filter((id) => id !== name);
+    const rest =
+      step.step === "probe"
+        ? { kind: "sendData" as const }
+        : { kind: "receiveData" as const, ...(failure && { failure }) };
+    return peers.map((peer) => ({ peer, subject: "4789", ...rest }));
+  };
+  endpoint.manager.put("node", sample.node(name, name));
+  endpoint.manager.questions.set(name, {
+    knows: () => !isFormer,
+    ask: async (topic, body) =>
+      topic === "clock" ? { now: Date.now() + aheadMs } : (reply ?? { results: resultsOf(body as DoctorStep) }),
+  });
+}
+
+const doctor = (...words: readonly string[]) => skein(["doctor", ...words], { host: `unix://${endpoint.socketPath}` });
+
+test("senders with the same finding share a line, and only the nodes that are named take part", async () => {
+  for (const name of ["a", "b"]) addNode(name);
+  addNode("c", { failure: "filtered" });
+  const { exitCode, stdout } = await doctor();
+  expect(exitCode).toBe(2);
+  expect(stdout).toMatch(/data-port +FAILED \(2 of 6\)/);
+  expect(stdout).toContain("\nerror: a, b → c: UDP 4789 arrives, but c drops it; open it in c's firewall\n");
+  expect(await doctor("--format", "{{.Nodes}}", "a", "b")).toMatchObject({ exitCode: 0, stdout: "2\n" });
+});
+
+test("nodes of a former version are a warning; those that are down or talk nonsense are errors", async () => {
+  addNode("old\u001b[2J", { isFormer: true });
+  expect(await doctor()).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/warning: old.*former version/) });
+  addNode("odd", { reply: { results: [{ kind: "constructor" }] } });
+  endpoint.manager.put(
+    "node",
+    sample.node("off", "off", { status: { state: "down", message: "heartbeat failure", address: "" } }),
+  );
+  const { stdout } = await doctor();
+  expect(stdout).toMatch(/error: odd: could not be tested.*error: off: is down \(heartbeat failure\)/s);
+  expect(stdout).not.toContain("\u001b");
+});
+
+test("the leader's clock is named if the others agree with each other", async () => {
+  addNode("leader");
+  for (const name of ["a", "b"]) addNode(name, { aheadMs: 630_000 });
+  expect((await doctor()).stdout.match(/^error: .*/gm)).toEqual([
+    expect.stringMatching(/leader: its clock is 10m\d+s behind/),
+  ]);
+});
+
+test("each of 1,024 nodes is tested with 31 others, and the report stays short", async () => {
+  for (let at = 0; at < 1_024; at += 1) addNode(`n${at}`, { failure: "no answer" });
+  const report = JSON.parse((await doctor("--format", "json")).stdout) as DoctorReport;
+  expect(report).toMatchObject({ Nodes: 1_024, Groups: 32, Omitted: 1_024 * 31 - 200 });
+  expect(report.Findings).toHaveLength(200);
+});
+
+test.each([
+  [["--egress", "localhost"], "write HOST:PORT"],
+  [["--egress", "localhost:70000"], "write HOST:PORT"],
+  [["nobody"], "node nobody not found"],
+])("%j is refused", async (words, error) => {
+  expect(await doctor(...words)).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(error) });
+});

@@ -1,0 +1,156 @@
+import type { Chance, Clock } from "../../../base/clock.ts";
+import { messageOf } from "../../../base/error.ts";
+import { withTimeout } from "../../../base/io/with-timeout.ts";
+import {
+  type Destination,
+  type DoctorReport,
+  type DoctorStep,
+  doctorGroupMax,
+  type ProbeKind,
+  type ProbeResult,
+  type ProbeStep,
+  probeKinds,
+} from "../../../model/doctor.ts";
+import { splitHostPort } from "../../../model/host-port.ts";
+import type { Node } from "../../../model/node.ts";
+import { choice, list, readDocument, shape, textUpTo, whole } from "../../../model/parse/schema.ts";
+import type { ManagerPort } from "../port.ts";
+import { type ClockReading, judgeClocks } from "./clocks.ts";
+import { judgeProbes } from "./judge.ts";
+import { Report } from "./report.ts";
+
+export interface ExamineOptions {
+  readonly manager: Pick<ManagerPort, "view" | "questionsOf">;
+  readonly egress: Destination | undefined;
+  readonly clock: Clock;
+  readonly chance: Chance;
+  readonly signal: AbortSignal;
+}
+
+const groupsAtOnce = 16;
+const answerMs = { clock: 5_000, prepare: 15_000, probe: 30_000, finish: 15_000 } as const;
+
+const words = textUpTo(1_000);
+const kind = choice(...(Object.keys(probeKinds) as ProbeKind[])); // Object.keys forgets which they are.
+const result = shape<ProbeResult>(
+  { kind, peer: words, subject: words, failure: words },
+  { defaults: { kind: "mesh", subject: "" } },
+);
+const reply = shape<{ results: readonly ProbeResult[] }>({ results: list(result, 500) }, { defaults: { results: [] } });
+const time = shape<{ now: number }>({ now: whole }, { defaults: { now: 0 } });
+
+/** Has these nodes test each other. */
+export async function examine(nodes: readonly Node[], options: ExamineOptions): Promise<DoctorReport> {
+  const run = new Run(options);
+  const groups = groupsOf(
+    nodes.filter((node) => run.admit(node)),
+    options.chance,
+  );
+  const waiting = groups.values();
+  const work = async (): Promise<void> => {
+    for (const group of waiting) if (!options.signal.aborted) await run.test(group);
+  };
+  await Promise.all(Array.from({ length: groupsAtOnce }, work));
+  options.signal.throwIfAborted();
+  judgeClocks(run.clocks, run.report);
+  return run.report.finished({ Nodes: nodes.length, Groups: groups.length });
+}
+
+/** Drawn at random, so that each run tests other pairs. */
+function groupsOf(nodes: readonly Node[], chance: Chance): readonly (readonly Node[])[] {
+  const count = Math.ceil(nodes.length / doctorGroupMax);
+  const drawn = nodes.map((node) => ({ node, lot: chance.fraction() })).sort((left, right) => left.lot - right.lot);
+  return [
+    ...Map.groupBy(
+      drawn.map(({ node }) => node),
+      (_, at) => at % count,
+    ).values(),
+  ];
+}
+
+class Run {
+  readonly report = new Report();
+  readonly clocks: ClockReading[] = [];
+  readonly #options: ExamineOptions;
+  readonly #managers: ProbeStep["managers"];
+
+  constructor(options: ExamineOptions) {
+    this.#options = options;
+    this.#managers = [...options.manager.view().nodes()].flatMap(({ id, manager, status }) => {
+      const { host, port } = splitHostPort(manager?.address ?? "");
+      return port === undefined || status.state === "down" ? [] : [{ id, host, port }];
+    });
+  }
+
+  /** Whether the node can take part. If not, the report says why. */
+  admit(node: Node): boolean {
+    const questions = this.#options.manager.questionsOf(node.id);
+    const { state, message } = node.status;
+    if (questions === undefined || state !== "ready") {
+      const cause = state === "ready" ? "is not connected to the leader" : `is ${state}${message && ` (${message})`}`;
+      this.report.add("node", [node], { cause, remedy: this.#howToConnect() });
+      return false;
+    }
+    if (questions.knows("doctor")) return true;
+    const cause = "runs a former version of Skein, and was not tested";
+    this.report.add("node", [node], { cause, remedy: "upgrade it", isWarning: true });
+    return false;
+  }
+
+  async test(group: readonly Node[]): Promise<void> {
+    const { manager, egress } = this.#options;
+    const results = new Map<Node, ProbeResult[]>(group.map((node) => [node, []]));
+    /** A node that fails a step takes no further part, and what others have found about it does not count. */
+    const onAll = async (work: (node: Node) => Promise<readonly ProbeResult[]>): Promise<void> => {
+      const onOne = async ([node, own]: [Node, ProbeResult[]]): Promise<void> => {
+        try {
+          own.push(...(await work(node)));
+        } catch (error) {
+          results.delete(node);
+          this.#noteFailure(node, error);
+        }
+      };
+      await Promise.all([...results].map(onOne));
+    };
+    await onAll((node) => this.#readClock(node).then(() => this.#step(node, { step: "prepare" })));
+    const nodes = [...results.keys()].map(({ id }) => id);
+    await onAll((node) =>
+      this.#step(node, { step: "probe", nodes, managers: this.#managers, ...(egress && { egress }) }),
+    );
+    await onAll((node) => this.#step(node, { step: "finish" }));
+    for (const node of results.keys()) this.report.add("node", [node], undefined);
+    judgeProbes(results, manager.view(), this.report);
+  }
+
+  async #readClock(node: Node): Promise<void> {
+    const { clock } = this.#options;
+    const before = clock.now();
+    const { now } = readDocument(time, await this.#ask(node, "clock", null, answerMs.clock));
+    const errorMs = (clock.now() - before) / 2;
+    this.clocks.push({ node, aheadMs: now - before - errorMs, errorMs });
+  }
+
+  async #step(node: Node, step: DoctorStep): Promise<readonly ProbeResult[]> {
+    return readDocument(reply, await this.#ask(node, "doctor", step, answerMs[step.step])).results;
+  }
+
+  /** Goes on when the client leaves, so that nodes get to remove what they have prepared. */
+  async #ask({ id }: Node, topic: string, body: unknown, ms: number): Promise<unknown> {
+    const questions = this.#options.manager.questionsOf(id);
+    if (questions === undefined) throw new Error("it has lost its connection to the leader");
+    return await withTimeout(ms, new AbortController().signal, (signal) => questions.ask(topic, body, signal));
+  }
+
+  #noteFailure(node: Node, error: unknown): void {
+    const isSilent = error instanceof Error && error.name === "TimeoutError";
+    const problem = isSilent
+      ? { cause: "does not answer the leader", remedy: this.#howToConnect() }
+      : { cause: `could not be tested: ${messageOf(error)}`, remedy: "see its skeind's log, and try again" };
+    this.report.add("node", [node], problem);
+  }
+
+  #howToConnect(): string {
+    const ports = [...new Set(this.#managers.map(({ port }) => port))].join(", ");
+    return `see that skeind runs there and reaches the managers on TCP ${ports}, and what \`docker info\` says there`;
+  }
+}

@@ -1,0 +1,48 @@
+import { addToCount } from "../../../base/count.ts";
+import { type DoctorCheck, type DoctorReport, doctorChecks, type Finding } from "../../../model/doctor.ts";
+import type { Node } from "../../../model/node.ts";
+import { hostnameOf } from "../rows.ts";
+
+export interface Problem {
+  readonly cause: string;
+  readonly remedy: string;
+  /** The swarm may work in spite of it. */
+  readonly isWarning?: boolean;
+}
+
+/** For each check and severity, so that one fault of all pairs hides no other. */
+const findingsMax = 200;
+
+export function nameOf(node: Node): string {
+  return hostnameOf(node) || node.id;
+}
+
+/** Counts the tests of a run, and keeps what they find. */
+export class Report {
+  readonly #counts = new Map<`${DoctorCheck} ${Finding["Severity"] | "passed"}`, number>();
+  readonly #findings: Finding[] = [];
+  #omitted = 0;
+
+  /** Adds one test of a node or a pair, which has passed if there is no problem. */
+  add(Check: DoctorCheck, [from, to]: readonly [Node, (Node | undefined)?], problem: Problem | undefined): void {
+    const Severity = problem?.isWarning === true ? "warning" : "error";
+    const key = `${Check} ${problem === undefined ? "passed" : Severity}` as const;
+    addToCount(this.#counts, key, 1);
+    if (problem === undefined) return;
+    const nodes = { Node: nameOf(from), ...(to && { To: nameOf(to) }) };
+    if ((this.#counts.get(key) ?? 0) > findingsMax) this.#omitted += 1;
+    else this.#findings.push({ Check, Severity, ...nodes, Cause: problem.cause, Remedy: problem.remedy });
+  }
+
+  finished(size: Pick<DoctorReport, "Nodes" | "Groups">): DoctorReport {
+    const Checks = doctorChecks.map((Check) => ({
+      Check,
+      Passed: this.#counts.get(`${Check} passed`) ?? 0,
+      Warnings: this.#counts.get(`${Check} warning`) ?? 0,
+      Errors: this.#counts.get(`${Check} error`) ?? 0,
+    }));
+    const keyOf = (one: Finding): string => [one.Severity, doctorChecks.indexOf(one.Check), one.Node, one.To].join(" ");
+    const Findings = this.#findings.toSorted((left, right) => (keyOf(left) < keyOf(right) ? -1 : 1));
+    return { Healthy: Checks.every(({ Errors }) => Errors === 0), ...size, Checks, Findings, Omitted: this.#omitted };
+  }
+}

@@ -1,0 +1,45 @@
+import type { Chance, Clock } from "../../../base/clock.ts";
+import { SkeinError } from "../../../base/error.ts";
+import type { Destination } from "../../../model/doctor.ts";
+import type { Node } from "../../../model/node.ts";
+import { list, readDocument, shape, text } from "../../../model/parse/schema.ts";
+import type { View } from "../../../model/view.ts";
+import { type Answer, type Call, type ClusterRoute, json } from "../call.ts";
+import { readJson } from "../http/body.ts";
+import type { ManagerPort } from "../port.ts";
+import { findNode } from "../rows.ts";
+
+const body = shape<{ Nodes?: readonly string[]; Egress?: string }>(
+  { Nodes: list(text), Egress: text },
+  { defaults: {} },
+);
+
+/** `POST /skein/v1/doctor`: has the nodes test their network, and tells what is wrong. */
+export function doctorRoutes(clock: Clock, chance: Chance): readonly ClusterRoute[] {
+  // Runs take turns, because a node is prepared for one at a time.
+  let last: Promise<unknown> = Promise.resolve();
+  const handle = async (manager: ManagerPort, call: Call): Promise<Answer> => {
+    const { Nodes = [], Egress } = call.body.length === 0 ? {} : readDocument(body, readJson(call));
+    const egress = Egress === undefined ? undefined : destinationOf(Egress);
+    const nodes = chosenNodes(manager.view(), Nodes);
+    const { examine } = await import("./examine.ts");
+    const report = last.then(() => examine(nodes, { manager, egress, clock, chance, signal: call.signal }));
+    last = report.catch(() => undefined); // Its own caller is told.
+    return json(200, await report);
+  };
+  // A large swarm takes longer than other requests may. Each step has its own time limit.
+  return [{ method: "POST", path: "/skein/v1/doctor", streams: true, handle }];
+}
+
+/** A single node needs others to be tested with. */
+function chosenNodes(view: View, names: readonly string[]): readonly Node[] {
+  const ids = new Set(names.map((name) => findNode(view, name).id));
+  return [...view.nodes()].filter(({ id, manager }) => ids.size === 0 || ids.has(id) || (ids.size === 1 && manager));
+}
+
+function destinationOf(given: string): Destination {
+  const [, host, port] = /^([\w.-]{1,253}):([1-9]\d{0,4})$/.exec(given) ?? [];
+  if (host !== undefined && Number(port) <= 65_535) return { host, port: Number(port) };
+  const reason = `invalid Egress ${JSON.stringify(given)}: write HOST:PORT, with a name or an IPv4 address`;
+  throw new SkeinError("BAD_REQUEST", { reason });
+}

@@ -1,0 +1,140 @@
+import type { PeerItem } from "../../../model/assignment.ts";
+import type { DoctorStep, ProbeResult, ProbeStep } from "../../../model/doctor.ts";
+import { isMeshEncrypted } from "../../../model/encryption.ts";
+import { joinHostPort } from "../../../model/host-port.ts";
+import type { Desired } from "../../desired.ts";
+import { unusedAddress } from "../../reachability.ts";
+import { sliceGateway } from "../../slice.ts";
+import { vipRules } from "../../vip-rules.ts";
+import { overlayMtu, wireguardOverhead } from "../../wireguard.ts";
+import type { AttachmentStore } from "../attachment-store.ts";
+import type { NetworkStack } from "../kernel/network-stack.ts";
+import { isNamespace } from "../namespace.ts";
+import { SerialQueue } from "../serial-queue.ts";
+import { configuredNameservers, type UpstreamOptions } from "../upstream.ts";
+import { probeContainers } from "./container-probes.ts";
+import { probeOutside } from "./outside-probes.ts";
+import { arrivalsFrom, probeMesh, probeWireguard, sendToPorts } from "./peer-probes.ts";
+import { attempt, connectTo, countAddresses } from "./probes.ts";
+import { openTestEndpoint, type TestEndpoint, testEndpointOf } from "./test-endpoint.ts";
+import { type RequireArrival, watchArrivals } from "./udp-ports.ts";
+
+export interface DoctorOptions extends Pick<UpstreamOptions, "isOurs"> {
+  readonly resolvConf?: string;
+  readonly stateDir: string;
+  readonly host: NetworkStack;
+  readonly store: AttachmentStore;
+  readonly desired: () => Desired | undefined;
+  readonly log: (message: string, error?: unknown) => void;
+}
+
+/** After this time the node cleans up by itself, because the leader must have been lost. */
+const runMs = 90_000;
+
+interface Run {
+  readonly endpoint: TestEndpoint;
+  readonly requireArrival: RequireArrival;
+  peers: readonly PeerItem[];
+}
+
+/** This node's part in `skein doctor`. */
+export class Doctor {
+  readonly #options: DoctorOptions;
+  readonly #steps = new SerialQueue();
+  #cleanup = new AsyncDisposableStack();
+  #run: Run | undefined;
+
+  constructor(options: DoctorOptions) {
+    this.#options = options;
+  }
+
+  take(step: DoctorStep): Promise<readonly ProbeResult[]> {
+    return this.#steps.run(async () => {
+      try {
+        return await this.#take(step);
+      } catch (error) {
+        await this.#end();
+        throw error;
+      }
+    });
+  }
+
+  close(): Promise<void> {
+    return this.#steps.run(() => this.#end());
+  }
+
+  async #take(step: DoctorStep): Promise<readonly ProbeResult[]> {
+    const [desired, run] = [this.#options.desired(), this.#run];
+    if (desired === undefined) throw new Error("its data path is not set up yet");
+    if (step.step === "prepare") return await this.#prepare(desired).then(() => []);
+    if (run === undefined) throw new Error("its skeind has restarted meanwhile");
+    if (step.step === "probe") return await this.#probe(step, desired, run);
+    const results = await Promise.all(
+      run.peers.flatMap((peer) => arrivalsFrom(desired.self, peer, run.requireArrival)),
+    );
+    await this.#end();
+    return results;
+  }
+
+  async #prepare({ self }: Desired): Promise<void> {
+    await this.#end();
+    this.#cleanup.use(setTimeout(() => void this.close(), runMs));
+    const endpoint = await openTestEndpoint(this.#options, self, this.#cleanup);
+    this.#run = { endpoint, requireArrival: await watchArrivals(self.dataPathAddress, this.#cleanup), peers: [] };
+  }
+
+  async #probe({ nodes, managers, egress }: ProbeStep, desired: Desired, run: Run): Promise<readonly ProbeResult[]> {
+    const { stateDir, store, isOurs, resolvConf = "/etc/resolv.conf" } = this.#options;
+    const [{ self }, { namespace, mtu }] = [desired, run.endpoint];
+    const wireguard = [`${stateDir}/wireguard/tunnel`].find(isNamespace);
+    run.peers = desired.peers.filter(({ nodeId }) => nodes.includes(nodeId));
+    const results = await Promise.all([
+      ...managers
+        .filter(({ id }) => id !== self.nodeId)
+        .map((one) =>
+          attempt({ kind: "manager", peer: one.id, subject: joinHostPort(one.host, one.port) }, () => connectTo(one)),
+        ),
+      ...run.peers.flatMap((peer) => [
+        ...sendToPorts(self, peer),
+        probeWireguard(self, peer, wireguard),
+        probeMesh(self, peer, mtu),
+      ]),
+      ...probeEndpoint(desired, run.endpoint),
+      probeContainers(store, this.#options.desired),
+      probeOutside(configuredNameservers({ resolvConf, isOurs }).servers, egress, namespace),
+    ]);
+    return [...results.flat(), ...oversizedNetworks(desired, mtu)];
+  }
+
+  async #end(): Promise<void> {
+    const cleanup = this.#cleanup;
+    [this.#run, this.#cleanup] = [undefined, new AsyncDisposableStack()];
+    await cleanup.disposeAsync().catch((error: unknown) => this.#options.log("doctor could not clean up", error));
+  }
+}
+
+/** Tests names and virtual IPs as far as that is possible without any task. */
+function probeEndpoint(
+  { self: { meshPool, slice } }: Desired,
+  { namespace, stack }: TestEndpoint,
+): readonly Promise<ProbeResult>[] {
+  const [resolver, virtualIp] = [sliceGateway(meshPool, slice), unusedAddress(meshPool, slice)];
+  const { host, port } = testEndpointOf(meshPool, slice);
+  return [
+    attempt({ kind: "resolver", subject: resolver }, () => countAddresses("", resolver, namespace)),
+    attempt({ kind: "translation", subject: virtualIp }, async () => {
+      await stack.nft(vipRules([{ address: virtualIp, backends: [{ address: host }] }], true));
+      await connectTo({ host: virtualIp, port }, namespace);
+    }),
+  ];
+}
+
+function oversizedNetworks({ self, networks }: Desired, meshMtu: number): readonly ProbeResult[] {
+  const plainMtu = meshMtu + (isMeshEncrypted(self) ? wireguardOverhead : 0);
+  return [...networks.values()].flatMap(({ name, mtu, isEncrypted }) => {
+    const most = overlayMtu(plainMtu, isEncrypted);
+    return mtu > most
+      ? [{ kind: "networkMtu", subject: name, failure: `an MTU of ${mtu}, but ${most} fit between nodes` }]
+      : [];
+  });
+}

@@ -1,0 +1,79 @@
+import { createServer } from "node:net";
+import type { SelfItem } from "../../../model/assignment.ts";
+import type { Destination } from "../../../model/doctor.ts";
+import { gatewayEndpointLinks } from "../../endpoint-links.ts";
+import { bareAddress } from "../../ipv4.ts";
+import { gatewayMac, linkNames } from "../../link-name.ts";
+import { sliceGateway, sliceSubnet } from "../../slice.ts";
+import { boundSocket, inside, openNamespace } from "../kernel/foreign.ts";
+import { NetworkStack } from "../kernel/network-stack.ts";
+import { ensureNamespace, removeNamespace } from "../namespace.ts";
+import { setSysctls, taskLinkSettings } from "../sysctl.ts";
+import { datagramsIn } from "./probes.ts";
+
+/** A network namespace that is connected like a task's, and takes connections and acknowledges datagrams. */
+export interface TestEndpoint {
+  readonly namespace: string;
+  readonly stack: NetworkStack;
+  /** That of the mesh. */
+  readonly mtu: number;
+}
+
+const endpointId = "doctor";
+
+/** Where a node's test endpoint listens: at the lowest address of its slice, which no task gets. */
+export function testEndpointOf(meshPool: string, slice: number): Destination {
+  return { host: bareAddress(sliceSubnet(meshPool, slice)), port: 7 };
+}
+
+export async function openTestEndpoint(
+  { host, stateDir }: { readonly host: NetworkStack; readonly stateDir: string },
+  { meshPool, slice }: SelfItem,
+  cleanup: AsyncDisposableStack,
+): Promise<TestEndpoint> {
+  const mtu = (await host.links()).find(({ name }) => name === linkNames.mesh)?.mtu;
+  if (mtu === undefined) throw new Error(`the interface ${linkNames.mesh} is missing`);
+  const namespace = await unnamedNamespace(stateDir, cleanup);
+  const stack = cleanup.adopt(new NetworkStack(namespace), (opened) => opened.close());
+  const { host: address, port } = testEndpointOf(meshPool, slice);
+  const [outer, link, via] = [
+    linkNames.gateway(endpointId),
+    linkNames.container(endpointId),
+    sliceGateway(meshPool, slice),
+  ];
+  cleanup.defer(() => host.forgo([{ do: "deleteLink", link: outer }]));
+  await host.change(
+    gatewayEndpointLinks({ endpointId, address, mtu }, slice).map((change) =>
+      change.do === "addVeth" ? { ...change, peer: { ...change.peer, namespace } } : change,
+    ),
+  );
+  setSysctls(taskLinkSettings(outer));
+  await stack.change([
+    { do: "up", link: "lo" },
+    { do: "up", link },
+    { do: "addAddress", link, address: `${address}/32` },
+    { do: "replaceNeighbour", link, address: via, mac: gatewayMac(slice) },
+    { do: "replaceRoute", to: "default", via, link },
+  ]);
+  // Whoever gets no answer because of an error reports that.
+  const server = cleanup.adopt(
+    createServer((socket) => socket.destroy()),
+    (opened) => void opened.close(),
+  );
+  server.on("error", () => {}).listen({ fd: inside(namespace, () => boundSocket("stream", port)) });
+  const datagrams = cleanup.use(datagramsIn(namespace, port)).on("error", () => {});
+  datagrams.on("message", (_, from) => {
+    if (from.port !== 0 && from.port !== port) datagrams.send("ok", from.port, from.address);
+  });
+  return { namespace, stack, mtu };
+}
+
+/** Only this process holds it, so that the kernel removes it, with its interfaces, if the process is killed. */
+async function unnamedNamespace(folder: string, cleanup: AsyncDisposableStack): Promise<string> {
+  const path = await ensureNamespace(folder, endpointId);
+  try {
+    return `/proc/self/fd/${cleanup.adopt(openNamespace(path), (file) => file.close()).descriptor}`;
+  } finally {
+    await removeNamespace(path);
+  }
+}

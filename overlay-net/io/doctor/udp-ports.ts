@@ -1,0 +1,68 @@
+import { createSocket } from "node:dgram";
+import { once } from "node:events";
+import { setTimeout as pause } from "node:timers/promises";
+import { type Destination, probeFailures } from "../../../model/doctor.ts";
+import { isIpv4 } from "../../../model/ip-address.ts";
+import { defineTable } from "../../rule-text.ts";
+import { joined, type Script, script, word } from "../../script.ts";
+import { NetworkStack } from "../kernel/network-stack.ts";
+
+/*
+ * VXLAN and WireGuard do not answer, so the receiver's packet rules note who has sent a marked datagram: once before all firewalls of the
+ * machine, and once behind them. That tells the direction that is closed, and whose firewall it is.
+ */
+
+/** The first four bytes, with which neither VXLAN nor WireGuard takes a datagram. */
+const marker = 0x73646f63;
+const table = script`inet skein-doctor`;
+const [copies, pauseMs] = [5, 100];
+
+export async function sendMarked(from: string, { host, port }: Destination): Promise<void> {
+  const message = Buffer.alloc(32);
+  message.writeUInt32BE(marker);
+  const socket = createSocket(isIpv4(from) ? "udp4" : "udp6");
+  try {
+    await once(socket.bind(0, from), "listening");
+    for (let sent = 0; sent < copies; sent += 1) {
+      await new Promise((resolve, reject) =>
+        socket.send(message, port, host, (error, bytes) => (error ? reject(error) : resolve(bytes))),
+      );
+      await pause(pauseMs);
+    }
+  } finally {
+    socket.close();
+  }
+}
+
+/** Rejects unless a marked datagram from that address has got through to the port. */
+export type RequireArrival = (from: string, port: number) => Promise<void>;
+
+export async function watchArrivals(own: string, cleanup: AsyncDisposableStack): Promise<RequireArrival> {
+  // The kernel removes a table with the flag "owner" when this connection closes.
+  const stack = cleanup.adopt(new NetworkStack(), (opened) => opened.close());
+  const [family, type] = isIpv4(own) ? [script`ip`, script`ipv4_addr`] : [script`ip6`, script`ipv6_addr`];
+  const noting = (set: Script, hook: Script): readonly Script[] => [
+    script`set ${set} { type ${type} . inet_service; flags dynamic; size 4096; }`,
+    script`chain ${set} {`,
+    script`  type filter hook ${hook};`,
+    script`  meta l4proto udp @th,64,32 ${word.number(marker)} add @${set} { ${family} saddr . udp dport }`,
+    script`}`,
+  ];
+  const [arrived, admitted] = [script`arrived`, script`admitted`];
+  const body = [
+    script`flags owner;`,
+    ...noting(arrived, script`prerouting priority -100000`),
+    ...noting(admitted, script`input priority 100000`),
+  ];
+  await stack.nft(joined(defineTable(table, body), "\n"));
+  return async (from, port) => {
+    const element = script`${isIpv4(from) ? word.address(from) : word.address6(from)} . ${word.port(port)}`;
+    // nft fails for an element that is not there.
+    const isIn = (set: Script): Promise<boolean> =>
+      stack.nft(script`get element ${table} ${set} { ${element} }`).then(
+        () => true,
+        () => false,
+      );
+    if (!(await isIn(admitted))) throw new Error((await isIn(arrived)) ? probeFailures.filtered : probeFailures.silent);
+  };
+}

@@ -1,0 +1,12 @@
+import type { Clock } from "../../base/clock.ts";
+import type { DoctorStep } from "../../model/doctor.ts";
+import type { Dataplane } from "../dataplane.ts";
+import type { Topics } from "./reply.ts";
+
+/** What the leader asks for `skein doctor`. */
+export function doctorTopics({ dataplane, clock }: { readonly dataplane: Dataplane; readonly clock: Clock }): Topics {
+  return {
+    clock: async () => ({ now: clock.now() }),
+    doctor: async (step) => ({ results: await dataplane.diagnose?.(step as DoctorStep) }), // The leader has written it.
+  };
+}
