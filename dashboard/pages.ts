@@ -3,6 +3,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { extname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
+import { gunzipSync, gzipSync } from "node:zlib";
 
 /** Where the built pages are: beside the built programs or, for programs that run from the sources, in `dist`. */
 const places = ["../web/", "../dist/skein/web/"].map((path) => fileURLToPath(new URL(path, import.meta.url)));
@@ -44,6 +45,7 @@ const types: Readonly<Record<string, string>> = {
 };
 
 interface Page {
+  /** Compressed, as browsers take it: that needs a third of the memory. */
   readonly body: Buffer;
   readonly headers: Readonly<Record<string, string>>;
 }
@@ -61,8 +63,15 @@ export function pagesIn(folder: string): ServePages {
     const page = pages.get(path) ?? (path.startsWith("/assets/") ? undefined : pages.get("/index.html"));
     if (page === undefined) response.writeHead(404, headers).end();
     else if (request.headers["if-none-match"] === page.headers["etag"]) response.writeHead(304, page.headers).end();
-    else response.writeHead(200, { ...page.headers, "content-length": page.body.length }).end(page.body);
+    else send(page, request, response);
   };
+}
+
+function send(page: Page, request: IncomingMessage, response: ServerResponse): void {
+  const isCompressed = /\bgzip\b/.test(request.headers["accept-encoding"] ?? "");
+  const body = isCompressed ? page.body : gunzipSync(page.body);
+  const encoding = { vary: "accept-encoding", ...(isCompressed && { "content-encoding": "gzip" }) };
+  response.writeHead(200, { ...page.headers, ...encoding, "content-length": body.length }).end(body);
 }
 
 function readPage(path: string): Page {
@@ -70,5 +79,5 @@ function readPage(path: string): Page {
   const etag = `"${createHash("sha256").update(body).digest("base64url")}"`;
   const type = types[extname(path)] ?? "application/octet-stream";
   // Browsers ask each time whether they have the newest.
-  return { body, headers: { ...headers, "content-type": type, "cache-control": "no-cache", etag } };
+  return { body: gzipSync(body), headers: { ...headers, "content-type": type, "cache-control": "no-cache", etag } };
 }

@@ -33,6 +33,7 @@ export interface LiveNetwork {
   readonly stack: string;
   readonly subnet: string;
   readonly isInternal: boolean;
+  readonly isIngress: boolean;
 }
 
 /** A secret or a config. */

@@ -1,30 +1,42 @@
-import { type ReactNode, useEffect, useState } from "react";
+import { type ReactNode, useEffect, useLayoutEffect, useRef, useState } from "react";
 import { Link, Route, Switch, useLocation } from "wouter";
+import { DeployPage } from "./compose/lazy.ts";
 import { usePart } from "./data/live.ts";
+import { places, useRole } from "./data/places.ts";
 import { authorization, signOut } from "./data/session.ts";
+import { AccessPage } from "./pages/access.tsx";
 import { ActivityPage } from "./pages/activity.tsx";
+import { JobsPage } from "./pages/jobs.tsx";
 import { NodePage } from "./pages/node.tsx";
 import { NodesPage } from "./pages/nodes.tsx";
 import { OverviewPage } from "./pages/overview.tsx";
+import { ResourcePage, ResourcesPage } from "./pages/resources.tsx";
 import { ServicePage } from "./pages/service.tsx";
 import { ServicesPage } from "./pages/services.tsx";
 import { SignInPage } from "./pages/sign-in.tsx";
 import { StackPage } from "./pages/stack.tsx";
 import { TaskPage } from "./pages/task.tsx";
+import { Boundary } from "./parts/boundary.tsx";
+import { Waiting } from "./parts/common.tsx";
 import { Search } from "./parts/search.tsx";
 import { span } from "./parts/text.ts";
-
-const places = [
-  ["/", "Overview"],
-  ["/services", "Services"],
-  ["/nodes", "Nodes"],
-  ["/activity", "Activity"],
-] as const;
 
 export function App(): ReactNode {
   const [path] = useLocation();
   const caller = usePart((cluster) => cluster.caller);
   const isStranger = usePart((cluster) => cluster.isStranger);
+  const isLoaded = usePart((cluster) => cluster.isLoaded);
+  const mayDeploy = useRole("deploy");
+  const main = useRef<HTMLElement>(null);
+  const page = path.split("/", 3).join("/");
+  const shown = useRef(page);
+  // Another page begins at its top, for the eye, the keyboard and screen readers. Its tabs do not count.
+  useLayoutEffect(() => {
+    if (shown.current === page) return;
+    shown.current = page;
+    main.current?.focus({ preventScroll: true });
+    scrollTo(0, 0);
+  }, [page]);
   if (isStranger) return <SignInPage />;
   return (
     <>
@@ -36,15 +48,18 @@ export function App(): ReactNode {
           <img src="/icon.svg" alt="" width="22" height="22" /> Skein
         </Link>
         <nav aria-label="Pages">
-          {places
-            .filter(([href]) => href !== "/activity" || caller?.role === "admin")
-            .map(([href, name]) => (
-              <Link key={href} href={href} aria-current={isAt(path, href) ? "page" : undefined}>
-                {name}
-              </Link>
-            ))}
+          {places.map(([href, name]) => (
+            <Link key={href} href={href} aria-current={isAt(path, href) ? "page" : undefined}>
+              {name}
+            </Link>
+          ))}
         </nav>
         <Search />
+        {mayDeploy && (
+          <Link href="/deploy" className="button">
+            Deploy
+          </Link>
+        )}
         <Theme />
         {caller !== undefined && (
           <span className="soft who">
@@ -58,23 +73,44 @@ export function App(): ReactNode {
         )}
       </header>
       <Freshness />
-      <main id="main">
-        <Switch>
-          <Route path="/" component={OverviewPage} />
-          <Route path="/services" component={ServicesPage} />
-          <Route path="/services/:id/:tab?">{({ id, tab }) => <ServicePage id={id} tab={tab ?? "tasks"} />}</Route>
-          <Route path="/stacks/:name">{({ name }) => <StackPage name={decodeURIComponent(name)} />}</Route>
-          <Route path="/nodes" component={NodesPage} />
-          <Route path="/activity" component={ActivityPage} />
-          <Route path="/nodes/:id">{({ id }) => <NodePage id={id} />}</Route>
-          <Route path="/tasks/:id/:tab?">{({ id, tab }) => <TaskPage id={id} tab={tab ?? "logs"} />}</Route>
-          <Route>
-            <p className="empty">There is no such page.</p>
-          </Route>
-        </Switch>
+      <main id="main" ref={main} tabIndex={-1}>
+        <Boundary key={page}>{isLoaded ? <Pages /> : <Waiting />}</Boundary>
       </main>
     </>
   );
+}
+
+function Pages(): ReactNode {
+  return (
+    <Switch>
+      <Route path="/" component={OverviewPage} />
+      <Route path="/services" component={ServicesPage} />
+      <Route path="/services/:id/:tab?">{({ id, tab }) => <ServicePage id={id} tab={tab ?? "tasks"} />}</Route>
+      <Route path="/stacks/:name/:tab?">{({ tab }) => <StackPage name={stackInAddress()} tab={tab ?? "map"} />}</Route>
+      <Route path="/deploy">
+        <DeployPage />
+      </Route>
+      <Route path="/jobs" component={JobsPage} />
+      <Route path="/nodes" component={NodesPage} />
+      <Route path="/nodes/:id">{({ id }) => <NodePage id={id} />}</Route>
+      <Route path="/tasks/:id/:tab?">{({ id, tab }) => <TaskPage id={id} tab={tab ?? "logs"} />}</Route>
+      {(["network", "secret", "config"] as const).map((kind) => (
+        <Route<{ id?: string }> key={kind} path={`/${kind}s/:id?`}>
+          {({ id }) => (id === undefined ? <ResourcesPage kind={kind} /> : <ResourcePage kind={kind} id={id} />)}
+        </Route>
+      ))}
+      <Route path="/activity/:tab?">{({ tab }) => <ActivityPage tab={tab ?? "changes"} />}</Route>
+      <Route path="/access" component={AccessPage} />
+      <Route>
+        <p className="empty">There is no such page.</p>
+      </Route>
+    </Switch>
+  );
+}
+
+/** A stack's name may be any text, of which the router decodes only a part. */
+function stackInAddress(): string {
+  return decodeURIComponent(location.pathname.split("/")[2] ?? "");
 }
 
 function isAt(path: string, href: string): boolean {

@@ -13,7 +13,15 @@ import type { Change, Rows, TableName } from "../../model/view.ts";
 export async function buildPages(): Promise<string> {
   const pages = mkdtempSync(join(tmpdir(), "skein-pages-"));
   const configFile = fileURLToPath(new URL("../vite.config.ts", import.meta.url));
-  await build({ configFile, logLevel: "warn", build: { outDir: pages, emptyOutDir: true } });
+  // Under vitest it would be React's build for development, which is larger and slower than what is shipped.
+  await build({
+    configFile,
+    mode: "production",
+    define: { "process.env.NODE_ENV": '"production"' },
+    oxc: { jsx: { development: false } },
+    logLevel: "warn",
+    build: { outDir: pages, emptyOutDir: true },
+  });
   return pages;
 }
 

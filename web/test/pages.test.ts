@@ -1,15 +1,20 @@
-import { rmSync } from "node:fs";
-import axe from "axe-core";
+import { createHash } from "node:crypto";
+import { rmSync, writeFileSync } from "node:fs";
 import type { Browser, Page } from "playwright-core";
-import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from "vitest";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from "vitest";
 import { asId } from "../../base/id.ts";
 import { startBrowser } from "./browser.ts";
 import { hardCluster } from "./hard-cluster.ts";
 import { largeCluster } from "./large-cluster.ts";
 import { buildPages, MemoryCluster, put } from "./memory-cluster.ts";
+import { PlannedCluster, shopFile } from "./planned-cluster.ts";
+import { User } from "./user.ts";
 
 /* The pages in a real browser, with clusters that no lab has: large ones, and some that look as bad as they can. */
 
+vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
+
+let user: User;
 let pages: string;
 let browser: Browser;
 let cluster: MemoryCluster;
@@ -22,6 +27,7 @@ beforeAll(async () => {
 beforeEach(async () => {
   cluster = await MemoryCluster.start(pages);
   page = await browser.newPage({ viewport: { width: 1280, height: 800 } });
+  user = new User(page);
   page.on("pageerror", ({ message }) => errors.push(message));
 });
 afterEach(async () => {
@@ -98,9 +104,7 @@ test("nothing is wider than a phone, whatever its name, and axe finds nothing se
   await link("w4").waitFor();
   for (const colorScheme of ["light", "dark"] as const) {
     await page.emulateMedia({ colorScheme });
-    const found = await page.evaluate(`${axe.source}; axe.run()`);
-    const { violations } = found as { violations: { id: string; impact: string }[] };
-    expect(violations.filter(({ impact }) => ["serious", "critical"].includes(impact))).toEqual([]);
+    expect(await user.barriers()).toEqual([]);
   }
 });
 
@@ -125,4 +129,317 @@ test("a lost connection is told without moving the page, and a browser that is k
   await page.getByText("The connection is lost").waitFor();
   expect(await link("w4").boundingBox()).toEqual(before);
   await page.getByText("opened with their link").waitFor();
+});
+
+test("the first page is under 250 KB as it is sent, and all of it comes from its own server", async () => {
+  cluster.write(hardCluster());
+  const responses = [];
+  page.on("response", (response) => responses.push(response));
+  await open();
+  await link("w4").waitFor();
+  expect(new Set(responses.map((response) => new URL(response.url()).origin)).size).toBe(1);
+  const bytes = responses.reduce((sum, response) => sum + Number(response.headers()["content-length"] ?? 0), 0);
+  expect(bytes).toBeGreaterThan(50_000);
+  expect(bytes).toBeLessThan(250_000);
+});
+
+test("of a service's 5,000 tasks only those in sight are drawn", async () => {
+  const rows = largeCluster().map((change, at) =>
+    change.table === "task" ? put("task", { ...change.row, serviceId: "s0", slot: at }) : change,
+  );
+  cluster.write(rows);
+  await open("/services/s0");
+  await page.locator("tbody tr").first().waitFor();
+  await page.keyboard.press("End");
+  await link(`stack-0_service-0.${rows.length - 1}`).waitFor();
+  expect(await page.locator("tbody tr").count()).toBeLessThan(300);
+});
+
+test("logs go on after their stream has ended, without a line twice", async () => {
+  cluster.write(hardCluster());
+  const record = (second) => ({
+    kind: "line",
+    nodeId: "n1",
+    serviceId: "long",
+    taskId: "longt1",
+    stream: "stdout",
+    timestamp: `2026-01-02T03:04:0${second}.000000000Z`,
+    text: Buffer.from(`line ${second}\n`),
+  });
+  const records = [record(1)];
+  cluster.endpoint.manager.logs = async function* () {
+    yield* records;
+  };
+  await open("/services/long/logs");
+  await user.sees("line 1");
+  records.push(record(2));
+  await user.sees("line 2");
+  expect(await page.getByRole("log").locator("span").allTextContents()).toEqual(["line 1", "line 2"]);
+});
+
+test("a hidden tab gives its connection back, and catches up when it is shown", async () => {
+  await open();
+  await user.sees("All is well.");
+  const hide = (value) =>
+    page.evaluate(
+      `Object.defineProperty(document, "hidden", { value: ${value}, configurable: true }).dispatchEvent(new Event("visibilitychange"))`,
+    );
+  await Promise.all([page.waitForEvent("requestfailed", (request) => request.url().endsWith("/live")), hide(true)]);
+  cluster.write(hardCluster());
+  await hide(false);
+  await link("w4").waitFor();
+});
+
+describe("with the real planner", () => {
+  let planned: PlannedCluster;
+  beforeEach(async () => {
+    planned = new PlannedCluster(cluster);
+    await planned.deployShop();
+    await open();
+  });
+  const spec = (name) => planned.rows.serviceByName(name)?.spec;
+  const updateWeb = (...flags) => planned.skein("service", "update", "--detach", ...flags, "shop_web");
+
+  test("dropped files are planned, and then deployed with the caller's name", async () => {
+    cluster.endpoint.caller = { name: "alice", role: "deploy", stacks: ["blog"] };
+    await user.visit("/deploy");
+    const files = {
+      "stack.yml":
+        "services:\n  web: {image: 'r.example/blog:$TAG', secrets: [key]}\n  db: {image: db}\nsecrets:\n  key: {file: keys/key.txt}",
+      ".env": "TAG=7",
+      "key.txt": "sésame",
+    };
+    const dataTransfer = await page.evaluateHandle((all) => {
+      const transfer = new DataTransfer();
+      for (const [name, text] of Object.entries(all)) transfer.items.add(new File([text], name));
+      return transfer;
+    }, files);
+    await page.getByLabel("Stack", { exact: true }).fill("blog");
+    await page.getByText("Registry login").click();
+    await page.getByLabel("Registry", { exact: true }).fill("r.example");
+    await page.getByLabel("User").fill("alice");
+    await page.getByRole("textbox", { name: "Compose file" }).dispatchEvent("drop", { dataTransfer });
+    expect(await user.plan()).toEqual([
+      "create service blog_web",
+      "create service blog_db",
+      "create network blog_default",
+      "create secret blog_key",
+    ]);
+    expect(spec("blog_web")).toBeUndefined();
+    await user.press("Deploy");
+    await user.sees("blog_web: 0/1");
+    planned.play("work");
+    await user.sees("blog is deployed");
+    const [web, db] = ["blog_web", "blog_db"].map((name) => planned.rows.serviceByName(name));
+    expect(web.spec.TaskTemplate.ContainerSpec.Image).toMatch(/^r.example\/blog:7@/);
+    expect([web.revision.by, JSON.parse(atob(web.registryAuth)).username, db.registryAuth]).toEqual([
+      "alice",
+      "alice",
+      undefined,
+    ]);
+    expect([...planned.rows.secrets()].at(-1).spec.Data).toBe(Buffer.from("sésame").toString("base64"));
+  });
+
+  test("a plan has the differences, and is not carried out once it is stale", async () => {
+    await user.open("Deploy");
+    await user.paste(
+      shopFile.replace("WORKERS: 4", "WORKERS: 8").replace("443:443", "444:443").replace("  backup:", "  dump:"),
+    );
+    await page.getByLabel("Variables").fill("PASSWORD=hunter2");
+    await page.getByLabel("Remove services that are not in the file").check();
+    expect((await user.plan()).filter((line) => !line.startsWith("keep"))).toEqual([
+      "remove service shop_backup",
+      "restart service shop_web",
+      "change service shop_proxy",
+      "create service shop_dump",
+    ]);
+    await page.getByRole("insertion").getByText('WORKERS: "8"').waitFor();
+    expect(await user.barriers()).toEqual([]);
+    await updateWeb("--replicas=5");
+    await user.press("Deploy");
+    await user.sees("This is the new plan.");
+    expect(spec("shop_backup")).toBeDefined();
+    await user.press("Deploy");
+    await user.sees("Creating service shop_dump");
+    expect(spec("shop_backup")).toBeUndefined();
+    await user.press("Stop here");
+    await user.sees("What was changed so far stays.");
+  });
+
+  test("a pasted file gets no file and no variable of the server, and no more rights than its author", async () => {
+    const path = `${cluster.endpoint.folder}/private.env`;
+    writeFileSync(path, "A=1");
+    cluster.endpoint.caller = { name: "alice", role: "deploy", stacks: ["blog"] };
+    await user.visit("/deploy");
+    const file = (web, top = "") => `name: blog\nservices:\n  web: {image: a, ${web}}\n${top}`;
+    for (const [text, error] of [
+      [file(`env_file: ${path}`), /env_file.*no such file/],
+      [file("", `include: [${path}]`), /include.*no such file/],
+      [file("", `configs: {a: {file: ${path}}}`), /is not here: drop it/],
+      [file("", "configs: {a: {environment: PATH}}"), /the variable PATH is not set/],
+      [file("volumes: ['../etc:/etc']"), /as an absolute path/],
+    ]) {
+      await user.paste(text);
+      await user.press("Show the plan");
+      await page.getByRole("alert").getByText(error).waitFor();
+    }
+    await user.paste(file("privileged: true"));
+    await user.plan();
+    await user.press("Deploy");
+    await page
+      .getByRole("alert")
+      .getByText(/privileged/)
+      .waitFor();
+    expect(spec("blog_web")).toBeUndefined();
+  });
+
+  test("the editor completes from the schema, marks errors, and lets the keyboard out", async () => {
+    await user.open("Deploy");
+    await user.paste("services:\n  web:\n    imaeg: a\n    deploy:\n      ");
+    for (const [typed, offered] of [
+      ["endp", "endpoint_mode"],
+      ["d", "dnsrr"],
+    ]) {
+      await page.keyboard.type(typed);
+      await page.getByRole("option", { name: offered }).click();
+    }
+    await page.keyboard.type(" # a/b");
+    await user.sees("endpoint_mode: dnsrr # a/b");
+    await user.sees("did you mean image?");
+    await page.locator(".cm-lintRange-error").getByText("imaeg").waitFor();
+    await page.keyboard.press("Tab");
+    await page.locator("textarea:focus").waitFor();
+  });
+
+  test("a stack has its map, and its compose text plans no change", async () => {
+    await user.open("shop");
+    const map = page.getByRole("region", { name: "Map" });
+    await map.getByRole("link", { name: "back", exact: true }).focus();
+    await map.getByText("for shop_backup, shop_db, shop_web").waitFor();
+    expect([await map.locator("path").count(), await map.locator("path.lit").count()]).toEqual([10, 3]);
+    await user.open("Compose");
+    await user.press("Edit and deploy");
+    await user.plan();
+    await user.sees("Nothing changes");
+  });
+
+  test("an update is shown step by step, and rolled back", async () => {
+    await user.open("web");
+    await updateWeb("--image=shop/web:1.5");
+    await user.sees("0 of 3 tasks replaced");
+    planned.play("report shop_web.1b=ready");
+    await user.sees("old task stops");
+    planned.play("report shop_web.1a=shutdown", "report shop_web.1b=running");
+    await user.sees("1 of 3 tasks replaced");
+    await user.open("History");
+    await page.getByRole("deletion").getByText("shop/web:1.4").waitFor();
+    await user.act("Roll back", "skein service rollback shop_web");
+    await user.sees("2 of 3 tasks replaced");
+    expect(spec("shop_web").TaskTemplate.ContainerSpec.Image).toContain("1.4");
+  });
+
+  test("a drain says first what would find no place, and then how far it is", async () => {
+    await user.open("w2");
+    await user.act("Drain", /shop_db: 1 task would find no place/);
+    await user.sees(/\d tasks still to leave/);
+    planned.play("work");
+    await page.getByRole("listitem").filter({ hasText: "shop_db.1" }).getByText("finds no place").waitFor();
+    planned.play("rm shop_db", "work");
+    await user.sees("No task runs on w2 any more.");
+  });
+
+  test("a change whose answer was lost is made once", async () => {
+    await user.open("web");
+    await page.route("**/restart", (route) => route.fetch().then(() => route.abort()), { times: 1 });
+    await user.act("Restart", "skein service restart shop_web");
+    expect(spec("shop_web").TaskTemplate.ForceUpdate).toBe(1);
+  });
+
+  test("a token is granted and revoked, and managers get its digest alone", async () => {
+    await user.open("Access");
+    await user.act("Grant access", "grant ci --role view --stack shop --expires 90d --token", {
+      Name: "ci",
+      "Only in these stacks": "shop",
+    });
+    const digest = createHash("sha256")
+      .update(await page.getByText(/^skein_/).textContent())
+      .digest("hex");
+    expect([...planned.rows.grants()]).toMatchObject([{ stacks: ["shop"], credential: { digest } }]);
+    await user.act("Revoke", "skein access revoke ci");
+    await user.sees("Nobody has been granted");
+  });
+
+  test("the keyboard finds everything", async () => {
+    await user.sees("All is well.");
+    const found = {
+      passw: "shop_password",
+      "site config": "shop_site",
+      shop_back: "shop_back",
+      postgres: "shop_db",
+      "web.2": "shop_web.2",
+      jobs: "Jobs",
+      shop: "shop",
+    };
+    for (const [typed, name] of Object.entries(found)) {
+      await page.keyboard.type(`/${typed}\n`);
+      await page
+        .locator("main:focus")
+        .getByRole("heading", { name: new RegExp(`^${name.replace(".", " ?.")}$`), level: 1 })
+        .waitFor();
+    }
+  });
+
+  test("every page has an address, fits a phone, passes axe, and shows text as text and no content", async () => {
+    const markup = "<img src=x>";
+    await updateWeb(`--env-add=${markup}=${markup}`, `--mount-add=src=uploads,dst=/${markup}`);
+    await planned.skein("node", "update", `--label-add=a=${markup}`, "--availability=drain", "w2");
+    await planned.skein(
+      "network",
+      "create",
+      "--driver=overlay",
+      `--label=com.docker.stack.namespace=${markup}/5%`,
+      "odd",
+    );
+    await page.setViewportSize({ width: 390, height: 844 });
+    const barriers = [];
+    for (const [at, path] of [
+      ...Object.values(planned.pages()),
+      `/stacks/${encodeURIComponent(`${markup}/5%`)}`,
+    ].entries()) {
+      await page.emulateMedia({ colorScheme: at % 2 === 0 ? "light" : "dark" });
+      await user.visit(path);
+      barriers.push(...(await user.barriers()));
+      expect(await page.evaluate("document.documentElement.scrollWidth"), path).toBe(390);
+      expect([await page.locator("h1").count(), await page.locator("img[src=x]").count()], path).toEqual([1, 0]);
+      expect(await page.content(), path).not.toMatch(/hunter2|listen 443|cannot be shown/);
+    }
+    expect(barriers).toEqual([]);
+  }, 300_000);
+
+  test("no page offers a viewer an action or asks for what is refused, and the API refuses their session", async () => {
+    await updateWeb("--env-add=TOKEN=hunter2");
+    cluster.endpoint.caller = { name: "visitor", role: "view" };
+    const refused = [];
+    page.on("response", (response) => response.status() === 403 && refused.push(response.url()));
+    for (const path of Object.values(planned.pages())) {
+      await user.visit(path);
+      const offered = await page.locator("main button:not([aria-pressed]), a.button").allTextContents();
+      expect(
+        offered.filter((name) => !/^copy/i.test(name)),
+        path,
+      ).toEqual([]);
+      expect(await page.content(), path).not.toContain("hunter2");
+    }
+    expect(refused).toEqual([]);
+    const headers = { authorization: `Bearer ${await page.evaluate("localStorage.session")}` };
+    for (const path of [
+      "services/create",
+      "secrets/create",
+      "nodes/w1/update",
+      "skein/v1/access",
+      "skein/v1/services/shop_web/stop",
+    ]) {
+      expect((await fetch(new URL(`/api/${path}`, page.url()), { method: "POST", headers })).status, path).toBe(403);
+    }
+  });
 });

@@ -4,6 +4,8 @@ import { asId } from "../../base/id.ts";
 import { startBrowser } from "./browser.ts";
 import { hardCluster } from "./hard-cluster.ts";
 import { buildPages, MemoryCluster } from "./memory-cluster.ts";
+import { PlannedCluster, shopFile } from "./planned-cluster.ts";
+import { User } from "./user.ts";
 
 /*
  * Takes pictures of all pages, at two sizes and in both themes: node web/test/pictures.ts LINK FOLDER, with the link that
@@ -54,6 +56,7 @@ async function takeFromMemory(): Promise<void> {
   const cluster = await MemoryCluster.start(built);
   const { endpoint } = cluster;
   try {
+    await takeShop(built);
     const empty = await cluster.open();
     await page.goto(empty.link);
     await take(empty.link, { "empty-overview": "/", "empty-nodes": "/nodes" });
@@ -103,6 +106,54 @@ async function takeFromMemory(): Promise<void> {
   } finally {
     await cluster.stop();
     rmSync(built, { recursive: true });
+  }
+}
+
+/** All pages while an update and a drain are under way, the dialogs, and the steps of a deploy. */
+async function takeShop(built: string): Promise<void> {
+  const cluster = await MemoryCluster.start(built);
+  const user = new User(page);
+  try {
+    const planned = new PlannedCluster(cluster);
+    await planned.deployShop();
+    for (let run = 0; run < 4; run += 1) planned.play("wait 890000", "work");
+    await planned.skein("service", "update", "--detach", "--env-add=WORKERS=6", "shop_web");
+    planned.play("report shop_web.1b=ready", "report shop_web.1a=shutdown", "report shop_web.1b=running");
+    const { link: address } = await cluster.open();
+    await page.goto(address);
+    await user.open("w2");
+    await user.press("Drain");
+    await user.sees("would find no place");
+    await takeThis("shop-drain");
+    await user.press("Drain", page.getByRole("dialog"));
+    await user.open("Access");
+    await user.act("Grant access", "--token", { Name: "ci" });
+    await user.press("Grant access");
+    await takeThis("shop-grant");
+    await take(
+      address,
+      Object.fromEntries(Object.entries(planned.pages()).map(([name, path]) => [`shop-${name}`, path])),
+    );
+    await user.open("Deploy");
+    await user.paste(`${shopFile.slice(0, shopFile.indexOf("  db:"))}      `);
+    await page.keyboard.type("re");
+    await user.sees("compose.yml:");
+    await takeThis("shop-editor");
+    await user.paste(
+      shopFile.replace("web:1.4", "web:1.5").replace("443:443", "8443:443").replace("  backup:", "  dump:"),
+    );
+    await page.getByLabel("Variables").fill("PASSWORD=hunter2");
+    await page.getByLabel("Remove services").check();
+    await user.plan();
+    await user.sees("8443:443");
+    await takeThis("shop-plan");
+    await user.press("Deploy");
+    await user.sees("tasks replaced");
+    await takeThis("shop-progress");
+    await user.press("Stop here");
+    await user.sees("did not finish");
+  } finally {
+    await cluster.stop();
   }
 }
 

@@ -108,7 +108,14 @@ function summarizeNode(node: Node): LiveNode {
 
 function summarizeNetwork({ id, spec, kind, subnet, removedAt }: Network): LiveNetwork | undefined {
   if (removedAt !== undefined || kind === "predefined") return undefined;
-  return { id, name: spec.Name, stack: stackOf(spec.Labels), subnet, isInternal: spec.Internal };
+  return {
+    id,
+    name: spec.Name,
+    stack: stackOf(spec.Labels),
+    subnet,
+    isInternal: spec.Internal,
+    isIngress: kind === "ingress",
+  };
 }
 
 function summarizePayload({ id, meta, spec }: Secret | Config): LivePayload {

@@ -1,19 +1,68 @@
 import { authorization } from "./session.ts";
 
+/** The API's refusal, in its own words. */
+export class Refusal extends Error {
+  readonly status: number;
+  constructor(status: number, message: string) {
+    super(message);
+    this.status = status;
+  }
+}
+
+/** No manager could answer, as during an election. */
+export class Unreachable extends Error {}
+
+export interface AskOptions {
+  readonly method?: string;
+  readonly body?: unknown;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly signal?: AbortSignal;
+  /** How long to go on trying while no manager answers. */
+  readonly patienceMs?: number;
+}
+
+const retryMs = 1_000;
+
 /**
- * Sends a request to the API and returns its JSON. The shape is the documented one, so it is trusted. A refusal is thrown
- * in the API's own words.
+ * Sends a request to the API and returns its JSON. The shape is the documented one, so it is trusted. A change is sent
+ * again under the same key while managers are away, so that they make it once.
  */
-export async function ask<Answer>(path: string, options: { method?: string; body?: unknown } = {}): Promise<Answer> {
-  const { method = "GET", body } = options;
+export async function ask<Answer>(path: string, options: AskOptions = {}): Promise<Answer> {
+  const { method = "GET", patienceMs = 30_000 } = options;
+  // Engines know no such keys.
+  const isKeyed = method !== "GET" && !/^\/(?:containers|exec)\//.test(path);
+  const headers = { ...options.headers, ...(isKeyed && { "idempotency-key": crypto.randomUUID() }) };
+  const until = performance.now() + (isKeyed || method === "GET" ? patienceMs : 0);
+  for (;;) {
+    try {
+      const text = await send(path, { ...options, headers });
+      return (text === "" ? undefined : JSON.parse(text)) as Answer;
+    } catch (error) {
+      if (!(error instanceof Unreachable) || performance.now() >= until) throw error;
+      await new Promise((resolve) => setTimeout(resolve, retryMs));
+    }
+  }
+}
+
+async function send(path: string, { method = "GET", body, headers, signal }: AskOptions): Promise<string> {
+  const broken = (): never => {
+    signal?.throwIfAborted();
+    throw new Unreachable("the connection is lost");
+  };
   const response = await fetch(`/api${path}`, {
     method,
-    headers: { ...authorization(), ...(body !== undefined && { "content-type": "application/json" }) },
-    ...(body !== undefined && { body: JSON.stringify(body) }),
-  });
-  const text = await response.text();
-  if (response.ok) return (text === "" ? undefined : JSON.parse(text)) as Answer;
-  throw new Error(messageIn(text) ?? `${response.status} ${response.statusText}`);
+    headers: { ...headers, ...authorization(), ...(body !== undefined && { "content-type": "application/json" }) },
+    body: body === undefined ? null : JSON.stringify(body),
+    signal: signal ?? null,
+  }).catch(broken);
+  if (response.ok) return await response.text().catch(broken);
+  throw await failureOf(response);
+}
+
+export async function failureOf(response: Response): Promise<Error> {
+  const { status, statusText, headers } = response;
+  const message = messageIn(await response.text()) ?? `${status} ${statusText}`;
+  return status === 502 || headers.has("retry-after") ? new Unreachable(message) : new Refusal(status, message);
 }
 
 function messageIn(text: string): string | undefined {
@@ -25,8 +74,24 @@ function messageIn(text: string): string | undefined {
   }
 }
 
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
+
 /** Docker's form of filters. */
 export function filtered(path: string, filters: Readonly<Record<string, string>>): string {
   const lists = Object.fromEntries(Object.entries(filters).map(([key, value]) => [key, [value]]));
   return `${path}?filters=${encodeURIComponent(JSON.stringify(lists))}`;
+}
+
+/** The values of an answer with one JSON text on each line, as they come. They have our own API's shape. */
+export async function* jsonLines<Line>(response: Response): AsyncGenerator<readonly Line[]> {
+  if (!response.ok || response.body === null) throw await failureOf(response);
+  const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
+  let rest = "";
+  for (let part = await reader.read(); !part.done; part = await reader.read()) {
+    const lines = (rest + part.value).split("\n");
+    rest = lines.pop() ?? "";
+    yield lines.filter((line) => line !== "").map((line) => JSON.parse(line) as Line);
+  }
 }

@@ -1,5 +1,6 @@
 import { useEffect, useRef, useState } from "react";
-import { ask } from "./api.ts";
+import { ask, messageOf } from "./api.ts";
+import { usePart } from "./live.ts";
 
 export interface Asked<Answer> {
   readonly answer: Answer | undefined;
@@ -18,6 +19,11 @@ interface Done<Answer> extends Asked<Answer> {
 export function useAnswer<Answer>(path: string, version: unknown = ""): Asked<Answer> {
   const [done, setDone] = useState<Done<Answer>>({ path: "", version, answer: undefined, error: "" });
   const awaited = useRef<string>(undefined);
+  const isConnected = usePart(({ lostSince, leaderless }) => lostSince === undefined && leaderless === undefined);
+  // What has failed is asked again when the managers are back.
+  useEffect(() => {
+    if (isConnected) setDone((before) => (before.error === "" ? before : { ...before, version: {} }));
+  }, [isConnected]);
   useEffect(() => {
     const isCurrent = done.path === path && Object.is(done.version, version);
     if (isCurrent || awaited.current === path) return; // Once the awaited answer has come, this looks again.
@@ -32,7 +38,7 @@ export function useAnswer<Answer>(path: string, version: unknown = ""): Asked<An
     };
     ask<Answer>(path).then(
       (answer) => finish({ answer }),
-      (error: unknown) => finish({ error: error instanceof Error ? error.message : String(error) }),
+      (error: unknown) => finish({ error: messageOf(error) }),
     );
   }, [path, version, done]);
   return done.path === path ? done : { answer: undefined, error: "" };

@@ -59,3 +59,18 @@ export function sortedNodes(cluster: Cluster): readonly LiveNode[] {
 
 /** By name, and numbers in names by their value. */
 export const { compare } = new Intl.Collator("en", { numeric: true });
+
+export function isJob({ mode }: LiveService): boolean {
+  return mode.endsWith("job");
+}
+
+/** The stacks of which anything is there. */
+export function stackNames({ tables: { service, network, secret, config } }: Cluster): readonly string[] {
+  const names = [service, network, secret, config].flatMap((table) => [...table.values()].map(({ stack }) => stack));
+  return [...new Set(names)].filter((name) => name !== "").sort(compare);
+}
+
+/** A text that changes whenever one of the tasks does. */
+export function versionOf(tasks: readonly LiveTask[]): string {
+  return tasks.map(({ id, state, desired, error }) => id + state + desired + error).join();
+}

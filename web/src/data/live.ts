@@ -1,6 +1,8 @@
 import { useSyncExternalStore } from "react";
 import type { Caller } from "../../../model/access.ts";
 import type { LiveLine, LiveManager, LiveRows, Problem } from "../../../model/live.ts";
+import { jsonLines } from "./api.ts";
+import { follow } from "./follow.ts";
 import { authorization } from "./session.ts";
 
 type Tables = { readonly [Table in keyof LiveRows]: Map<string, LiveRows[Table]> };
@@ -37,7 +39,6 @@ function emptyTables(): Tables {
 
 /** A line comes every ten seconds. Three missing ones mean that the connection is gone, whatever the browser thinks. */
 const silenceMs = 30_000;
-const retryMs = 2_000;
 
 class Live {
   #cluster: Cluster = {
@@ -53,6 +54,7 @@ class Live {
     clockOffset: 0,
   };
   #coming: Tables | undefined;
+  #heardAt = Date.now();
   #frame: number | undefined;
   readonly #listeners = new Set<() => void>();
 
@@ -64,28 +66,25 @@ class Live {
   };
 
   /** Follows the cluster for as long as the page is open. */
-  async follow(): Promise<never> {
-    for (;;) {
-      await this.#read().catch(() => undefined); // However it ended, the next connection begins with everything.
-      this.#change({ lostSince: this.#cluster.lostSince ?? Date.now() });
-      await new Promise((resolve) => setTimeout(resolve, retryMs));
-    }
+  follow(): Promise<void> {
+    // However a connection has ended, the next one begins with everything.
+    return follow(
+      (signal) => this.#read(signal),
+      () => this.#change({ lostSince: this.#heardAt }),
+    );
   }
 
-  async #read(): Promise<void> {
-    const abort = new AbortController();
-    let timer = setTimeout(() => abort.abort(), silenceMs);
-    const response = await fetch("/api/skein/v1/live", { signal: abort.signal, headers: authorization() });
+  async #read(closed: AbortSignal): Promise<void> {
+    const silent = new AbortController();
+    let timer = setTimeout(() => silent.abort(), silenceMs);
+    const signal = AbortSignal.any([closed, silent.signal]);
+    const response = await fetch("/api/skein/v1/live", { signal, headers: authorization() });
     this.#change({ isStranger: response.status === 401 });
-    if (!response.ok || response.body === null) throw new Error(await response.text());
-    const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
-    let rest = "";
-    for (let part = await reader.read(); !part.done; part = await reader.read()) {
+    for await (const lines of jsonLines<LiveLine>(response)) {
       clearTimeout(timer);
-      timer = setTimeout(() => abort.abort(), silenceMs);
-      const lines = (rest + part.value).split("\n");
-      rest = lines.pop() ?? "";
-      for (const line of lines) if (line !== "") this.#take(JSON.parse(line) as LiveLine); // Our own API's shape.
+      timer = setTimeout(() => silent.abort(), silenceMs);
+      this.#heardAt = Date.now();
+      for (const line of lines) this.#take(line);
     }
   }
 

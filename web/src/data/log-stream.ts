@@ -1,3 +1,4 @@
+import { failureOf } from "./api.ts";
 import { authorization } from "./session.ts";
 
 export interface LogLine {
@@ -10,6 +11,7 @@ export interface LogLine {
 }
 
 const headerBytes = 8;
+let linesRead = 0;
 
 /**
  * Follows the logs of a service or a task. Each line comes in a frame: one byte for the stream, three empty ones, four for
@@ -18,18 +20,17 @@ const headerBytes = 8;
 export async function* followLogs(path: string, signal: AbortSignal): AsyncGenerator<readonly LogLine[]> {
   const query = "stdout=1&stderr=1&follow=1&timestamps=1&details=1&tail=500";
   const response = await fetch(`/api${path}/logs?${query}`, { signal, headers: authorization() });
-  if (!response.ok || response.body === null) throw new Error(await response.text());
+  if (!response.ok || response.body === null) throw await failureOf(response);
   const hasFrames = !(response.headers.get("content-type") ?? "").includes("raw-stream");
   const reader = response.body.getReader();
   let rest = new Uint8Array();
-  let key = 0;
   for (let part = await reader.read(); !part.done; part = await reader.read()) {
     const bytes = new Uint8Array(rest.length + part.value.length);
     bytes.set(rest);
     bytes.set(part.value, rest.length);
     const { frames, used } = hasFrames ? framesOf(bytes) : linesOf(bytes);
     rest = bytes.slice(used);
-    yield frames.map((frame) => ({ ...lineOf(frame), key: key++ }));
+    yield frames.map((frame) => ({ ...lineOf(frame), key: linesRead++ }));
   }
 }
 

@@ -1,54 +1,86 @@
 import type { ReactNode } from "react";
 import type { AuditedChange } from "../../../model/answer.ts";
 import { useAnswer } from "../data/asked.ts";
-import { useCluster } from "../data/live.ts";
-import { Ago, Badge } from "../parts/common.tsx";
+import { keyOf, type SwarmEvent, useEvents } from "../data/events.ts";
+import { useRole } from "../data/places.ts";
+import { Ago, Badge, Heading, Waiting } from "../parts/common.tsx";
+import { Table } from "../parts/table.tsx";
+import { Tabs } from "../parts/tabs.tsx";
 
-/** Who changed what, the newest first. */
-export function ActivityPage(): ReactNode {
-  const { tables } = useCluster();
-  // A change of any service, node or payload may be one that somebody asked for.
-  const version = Object.values(tables).reduce((sum, table) => sum + table.size, 0);
-  const { answer, error } = useAnswer<readonly AuditedChange[]>("/skein/v1/audit", version);
-  if (error !== "") return <p className="error">{error}</p>;
-  if (answer === undefined) return <p className="empty">Loading…</p>;
-  if (answer.length === 0) return <p className="empty">Nobody has changed anything yet.</p>;
+/** Who changed what, for admins, and what has happened, for all. The newest comes first. */
+export function ActivityPage({ tab }: { readonly tab: string }): ReactNode {
+  const events = useEvents();
+  const isAdmin = useRole("admin");
   return (
     <>
-      <h1>Activity</h1>
-      <table className="changes">
-        <thead>
-          <tr>
-            <th scope="col">Ago</th>
-            <th scope="col">Who</th>
-            <th scope="col">What</th>
-            <th scope="col">Result</th>
-          </tr>
-        </thead>
-        <tbody>
-          {answer.map(({ Time, By, From, Asked, Details, Error: refusal, Count = 1 }) => (
-            <tr key={`${Time} ${By} ${Asked} ${Details}`}>
-              <td className="soft">
-                <Ago at={Date.parse(Time)} />
-              </td>
-              <td title={From}>{By}</td>
-              <td className="said">
-                {Asked} <span className="soft">{Details}</span>
-              </td>
-              <td className="said">
-                {refusal === undefined ? (
-                  <Badge tone="good">done</Badge>
-                ) : (
-                  <>
-                    <Badge tone="bad">refused</Badge> {refusal}{" "}
-                    {Count > 1 && <span className="soft">{Count} times</span>}
-                  </>
-                )}
-              </td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
+      <Heading>Activity</Heading>
+      {isAdmin && <Tabs base="/activity" current={tab} names={{ changes: "Who did what", events: "Events" }} />}
+      {isAdmin && tab === "changes" ? (
+        <Changes version={events.find(({ Actor }) => "by" in Actor.Attributes)?.timeNano} />
+      ) : (
+        <Table
+          columns={{ Ago: "5.5rem", What: "3fr", Details: "4fr", Who: "1fr" }}
+          rows={events}
+          draw={drawEvent}
+          empty="Nothing has happened lately."
+        />
+      )}
     </>
+  );
+}
+
+function Changes({ version }: { readonly version: unknown }): ReactNode {
+  const { answer, error } = useAnswer<readonly AuditedChange[]>("/skein/v1/audit", version);
+  if (answer === undefined) return <Waiting error={error} />;
+  return (
+    <Table
+      columns={{ Ago: "5.5rem", Who: "1fr", What: "4fr", Result: "3fr" }}
+      rows={answer}
+      draw={drawChange}
+      empty="Nobody has changed anything yet."
+    />
+  );
+}
+
+function drawChange({ Time, By, From, Asked, Details, Error: refusal, Count = 1 }: AuditedChange): ReactNode {
+  return (
+    <tr key={`${Time} ${By} ${Asked} ${Details}`}>
+      <td className="soft">
+        <Ago at={Date.parse(Time)} />
+      </td>
+      <td title={From}>{By}</td>
+      <td className="said">
+        {Asked} <span className="soft">{Details}</span>
+      </td>
+      <td className="said">
+        {refusal === undefined ? <Badge tone="good">done</Badge> : <Badge tone="bad">refused</Badge>} {refusal}{" "}
+        {Count > 1 && <span className="soft">{Count} times</span>}
+      </td>
+    </tr>
+  );
+}
+
+function drawEvent(event: SwarmEvent): ReactNode {
+  const {
+    Type,
+    Action,
+    Actor: { Attributes },
+    timeNano,
+  } = event;
+  const changed = Object.keys(Attributes).flatMap((key) => /^(.*)\.new$/.exec(key)?.[1] ?? []);
+  const details = changed.map(
+    (key) => `${key} ${Attributes[`${key}.old`] || "none"} → ${Attributes[`${key}.new`] || "none"}`,
+  );
+  return (
+    <tr key={keyOf(event)}>
+      <td className="soft">
+        <Ago at={timeNano / 1e6} />
+      </td>
+      <td>
+        {Type} {Action} <b>{Attributes["name"]}</b>
+      </td>
+      <td className="soft">{details.join(", ")}</td>
+      <td>{Attributes["by"]}</td>
+    </tr>
   );
 }

@@ -1,10 +1,11 @@
 import type { ReactNode } from "react";
+import { Heading } from "../parts/common.tsx";
 import { NodeCards } from "../parts/node-cards.tsx";
 
 export function NodesPage(): ReactNode {
   return (
     <>
-      <h1>Nodes</h1>
+      <Heading>Nodes</Heading>
       <NodeCards />
     </>
   );

@@ -7,12 +7,12 @@ import { Ago, CommandLine } from "../parts/common.tsx";
 import { NodeCards } from "../parts/node-cards.tsx";
 import { ServiceTable } from "../parts/service-table.tsx";
 import { plural } from "../parts/text.ts";
+import { RollBack } from "../parts/update-steps.tsx";
 
 export function OverviewPage(): ReactNode {
   const cluster = useCluster();
   const rows = serviceRows(cluster);
   const running = rows.reduce((sum, row) => sum + row.running, 0);
-  if (!cluster.isLoaded) return <p className="empty">Loading…</p>;
   return (
     <>
       <h1 className="hidden">Overview</h1>
@@ -40,7 +40,8 @@ export function OverviewPage(): ReactNode {
 
 function ProblemCard({ problem }: { readonly problem: Problem }): ReactNode {
   const { about, level, title, cause, since, command } = problem;
-  const href = about.kind === "swarm" ? "/nodes" : `/${about.kind}s/${about.id}`;
+  const ofSwarm = about.name === "access" ? "/access" : "/nodes";
+  const href = about.kind === "swarm" ? ofSwarm : `/${about.kind}s/${about.id}`;
   return (
     <li className={level}>
       <h3>
@@ -50,7 +51,10 @@ function ProblemCard({ problem }: { readonly problem: Problem }): ReactNode {
         for <Ago at={since} />
       </span>
       <p className="said">{cause}</p>
-      <CommandLine text={command} />
+      <div className="with-action">
+        <CommandLine text={command} />
+        {problem.id.startsWith("update/") && <RollBack service={about} />}
+      </div>
     </li>
   );
 }

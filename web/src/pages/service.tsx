@@ -1,21 +1,24 @@
 import { type ReactNode, useState } from "react";
-import { Link } from "wouter";
+import { useLocation } from "wouter";
 import type { LiveService } from "../../../model/live.ts";
+import { ComposeText } from "../compose/lazy.ts";
 import { ask } from "../data/api.ts";
 import { useAnswer } from "../data/asked.ts";
-import { type ServiceRow, serviceRow, tasksBy } from "../data/derive.ts";
+import { isJob, type ServiceRow, serviceRow, tasksBy, versionOf } from "../data/derive.ts";
 import { useCluster } from "../data/live.ts";
 import { Action } from "../parts/action.tsx";
-import { Ago, Missing } from "../parts/common.tsx";
+import { Boundary } from "../parts/boundary.tsx";
+import { Ago, Heading, Missing, StackLink } from "../parts/common.tsx";
 import { Explain } from "../parts/explain.tsx";
 import { History } from "../parts/history.tsx";
 import { Logs } from "../parts/logs.tsx";
-import { Runs } from "../parts/runs.tsx";
+import { RunNow, Runs } from "../parts/runs.tsx";
 import { ServiceState } from "../parts/service-table.tsx";
 import { Tabs } from "../parts/tabs.tsx";
 import { TaskTable } from "../parts/task-table.tsx";
+import { isUpdating, UpdateSteps } from "../parts/update-steps.tsx";
 
-const tabs = { tasks: "Tasks", logs: "Logs", history: "History", settings: "Settings" } as const;
+const tabs = { tasks: "Tasks", logs: "Logs", history: "History", compose: "Compose", settings: "Spec" } as const;
 
 export function ServicePage({ id, tab }: { readonly id: string; readonly tab: string }): ReactNode {
   const cluster = useCluster();
@@ -26,16 +29,17 @@ export function ServicePage({ id, tab }: { readonly id: string; readonly tab: st
   return (
     <>
       <div className="title">
-        <h1>{service.name}</h1>
+        <Heading>{service.name}</Heading>
         <ServiceState row={row} />
         <div className="actions">
           <Actions row={row} />
+          <Remove service={service} />
         </div>
       </div>
       <p className="soft">
         {service.stack !== "" && (
           <>
-            <Link href={`/stacks/${encodeURIComponent(service.stack)}`}>{service.stack}</Link> ·{" "}
+            <StackLink name={service.stack} /> ·{" "}
           </>
         )}
         {service.image}
@@ -47,12 +51,21 @@ export function ServicePage({ id, tab }: { readonly id: string; readonly tab: st
         </p>
       )}
       {row.tasks.some(({ state }) => state === "pending") && <Explain id={id} />}
+      {isUpdating(service) && <UpdateSteps row={row} />}
+      {service.update?.state === "rollback_completed" && (
+        <p className="error warning">Its last update was rolled back.</p>
+      )}
       <Tabs base={`/services/${id}`} current={tab} names={service.isScheduled ? { ...tabs, runs: "Runs" } : tabs} />
-      {tab === "tasks" && <TaskTable filters={{ service: id }} version={`${row.running} ${service.updatedAt}`} />}
+      {tab === "tasks" && <TaskTable filters={{ service: id }} version={versionOf(row.tasks)} />}
       {tab === "logs" && <Logs path={`/services/${id}`} />}
       {tab === "history" && <History service={service} />}
-      {tab === "runs" && <Runs id={id} version={service.nextRun} />}
-      {tab === "settings" && <Settings id={id} />}
+      {tab === "runs" && <Runs id={id} version={service.updatedAt} />}
+      {tab === "compose" && (
+        <Boundary>
+          <ComposeText stack={service.stack} service={id} version={service.updatedAt} />
+        </Boundary>
+      )}
+      {tab === "settings" && <Settings service={service} />}
     </>
   );
 }
@@ -73,12 +86,16 @@ function Actions({ row: { service } }: { readonly row: ServiceRow }): ReactNode 
   return (
     <>
       {mode === "replicated" && <Scale service={service} />}
-      <Action
-        label="Restart"
-        explain={`Replaces the tasks of ${name}, one after the other, as an update would.`}
-        command={`skein service restart ${name}`}
-        run={post("restart")}
-      />
+      {isJob(service) ? (
+        <RunNow service={service} />
+      ) : (
+        <Action
+          label="Restart"
+          explain={`Replaces the tasks of ${name}, one after the other, as an update would.`}
+          command={`skein service restart ${name}`}
+          run={post("restart")}
+        />
+      )}
       <Action
         label="Stop"
         explain={`Stops all tasks of ${name}. The service stays, and can be started again.`}
@@ -86,6 +103,19 @@ function Actions({ row: { service } }: { readonly row: ServiceRow }): ReactNode 
         run={post("stop")}
       />
     </>
+  );
+}
+
+function Remove({ service: { id, name } }: { readonly service: LiveService }): ReactNode {
+  const [, navigate] = useLocation();
+  return (
+    <Action
+      isFinal
+      label="Remove"
+      explain={`Removes ${name} with its tasks, logs and history. Volumes stay.`}
+      command={`skein service rm ${name}`}
+      run={() => ask(`/services/${id}`, { method: "DELETE" }).then(() => navigate("/services"))}
+    />
   );
 }
 
@@ -108,6 +138,7 @@ function Scale({ service }: { readonly service: LiveService }): ReactNode {
       explain={`How many tasks should ${name} have?`}
       command={`skein service scale ${name}=${wanted}`}
       run={scale}
+      onOpen={() => setWanted(replicas)}
     >
       <input
         type="number"
@@ -120,7 +151,7 @@ function Scale({ service }: { readonly service: LiveService }): ReactNode {
   );
 }
 
-function Settings({ id }: { readonly id: string }): ReactNode {
-  const { answer, error } = useAnswer<Sent>(`/services/${id}`);
+function Settings({ service: { id, updatedAt } }: { readonly service: LiveService }): ReactNode {
+  const { answer, error } = useAnswer<Sent>(`/services/${id}`, updatedAt);
   return <pre className="spec">{error || JSON.stringify(answer?.Spec, undefined, 2)}</pre>;
 }

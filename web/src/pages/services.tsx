@@ -1,24 +1,31 @@
-import { type ReactNode, useState } from "react";
+import type { ReactNode } from "react";
+import { useSearchParams } from "wouter";
 import { serviceRows } from "../data/derive.ts";
 import { useCluster } from "../data/live.ts";
+import { Heading } from "../parts/common.tsx";
 import { ServiceTable } from "../parts/service-table.tsx";
 
 export function ServicesPage(): ReactNode {
   const rows = serviceRows(useCluster());
-  const [text, setText] = useState("");
+  const [query, setQuery] = useSearchParams();
+  const text = query.get("q") ?? "";
   const wanted = text.toLowerCase();
   const shown = rows.filter(({ service }) => `${service.name} ${service.image}`.toLowerCase().includes(wanted));
   return (
     <>
-      <h1>Services</h1>
+      <Heading>Services</Heading>
       <input
         type="search"
         aria-label="Only with this text"
         placeholder="Only with this text"
         value={text}
-        onChange={(event) => setText(event.target.value)}
+        onChange={(event) => setQuery({ q: event.target.value }, { replace: true })}
       />
-      <ServiceTable rows={shown} />
+      {shown.length === 0 && text !== "" ? (
+        <p className="empty">No service has this text.</p>
+      ) : (
+        <ServiceTable rows={shown} />
+      )}
     </>
   );
 }

@@ -1,31 +1,52 @@
 import type { ReactNode } from "react";
-import { compare, serviceRows } from "../data/derive.ts";
+import { useLocation } from "wouter";
+import { ComposeText } from "../compose/lazy.ts";
+import { serviceRows, stackNames } from "../data/derive.ts";
 import { useCluster } from "../data/live.ts";
+import { stackPath } from "../data/places.ts";
+import { Action } from "../parts/action.tsx";
+import { Boundary } from "../parts/boundary.tsx";
+import { Heading, Missing } from "../parts/common.tsx";
 import { ServiceTable } from "../parts/service-table.tsx";
+import { StackMap } from "../parts/stack-map.tsx";
+import { Tabs } from "../parts/tabs.tsx";
+import { plural, shellWord } from "../parts/text.ts";
 
-export function StackPage({ name }: { readonly name: string }): ReactNode {
+export function StackPage({ name, tab }: { readonly name: string; readonly tab: string }): ReactNode {
   const cluster = useCluster();
+  const [, navigate] = useLocation();
+  if (!stackNames(cluster).includes(name)) return <Missing what="stack" />;
   const rows = serviceRows(cluster).filter(({ service }) => service.stack === name);
-  const { network, secret, config } = cluster.tables;
-  const namesOf = (table: ReadonlyMap<string, { readonly name: string; readonly stack: string }>): readonly string[] =>
-    [...table.values()]
-      .filter(({ stack }) => stack === name)
-      .map((row) => row.name)
-      .sort(compare);
-  const volumes = [...new Set(rows.flatMap(({ service }) => service.volumes))].sort(compare);
-  const parts = { Networks: namesOf(network), Secrets: namesOf(secret), Configs: namesOf(config), Volumes: volumes };
+  const remove = async (): Promise<void> => {
+    await (await import("../compose/remove-stack.ts")).remove(name);
+    navigate("/services");
+  };
   return (
     <>
-      <h1>{name}</h1>
-      <ServiceTable rows={rows} isOneStack />
-      <dl className="facts">
-        {Object.entries(parts).map(([title, names]) => (
-          <div key={title}>
-            <dt>{title}</dt>
-            <dd>{names.length === 0 ? "none" : names.join(", ")}</dd>
-          </div>
-        ))}
-      </dl>
+      <div className="title">
+        <Heading>{name}</Heading>
+        <span className="soft">stack</span>
+        <div className="actions">
+          <Action
+            isFinal
+            label="Remove"
+            explain={`Removes ${name} with ${plural(rows.length, "service")}, its networks, secrets and configs. Volumes stay.`}
+            command={`skein stack rm ${shellWord(name)}`}
+            run={remove}
+          />
+        </div>
+      </div>
+      <Tabs base={stackPath(name)} current={tab} names={{ map: "Map", compose: "Compose" }} />
+      {tab === "compose" ? (
+        <Boundary>
+          <ComposeText stack={name} version={rows.map(({ service }) => service.updatedAt).join()} />
+        </Boundary>
+      ) : (
+        <>
+          <StackMap stack={name} rows={rows} />
+          <ServiceTable rows={rows} isOneStack />
+        </>
+      )}
     </>
   );
 }

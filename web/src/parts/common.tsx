@@ -2,6 +2,7 @@ import { type ReactNode, useState } from "react";
 import { Link } from "wouter";
 import type { LiveTask } from "../../../model/live.ts";
 import { usePart } from "../data/live.ts";
+import { stackPath } from "../data/places.ts";
 import { useSpan } from "../data/time.ts";
 
 export type Tone = "good" | "busy" | "bad" | "off";
@@ -43,20 +44,26 @@ export function Ago({ at }: { readonly at: number }): ReactNode {
 
 /** The command that does the same, to be copied. */
 export function CommandLine({ text }: { readonly text: string }): ReactNode {
-  const [isCopied, setCopied] = useState(false);
+  return (
+    <span className="command">
+      <code>{text}</code>
+      <Copy text={text} />
+    </span>
+  );
+}
+
+export function Copy({ text, label }: { readonly text: string; readonly label?: string }): ReactNode {
+  const [copied, setCopied] = useState<string>();
   const copy = (): void => {
     navigator.clipboard.writeText(text).then(
-      () => setCopied(true),
+      () => setCopied(text),
       () => undefined, // The browser does not allow it: the text can still be selected.
     );
   };
   return (
-    <span className="command">
-      <code>{text}</code>
-      <button type="button" onClick={copy} aria-label={`Copy: ${text}`}>
-        {isCopied ? "copied" : "copy"}
-      </button>
-    </span>
+    <button type="button" onClick={copy} aria-label={label ?? `Copy: ${text}`}>
+      {copied === text ? "copied" : (label ?? "copy")}
+    </button>
   );
 }
 
@@ -72,4 +79,39 @@ export function NodeLink({ id }: { readonly id: string | undefined }): ReactNode
 export function Missing({ what }: { readonly what: string }): ReactNode {
   const isLoaded = usePart((cluster) => cluster.isLoaded);
   return <p className="empty">{isLoaded ? `There is no ${what} here any more.` : "Loading…"}</p>;
+}
+
+export function StackLink({ name }: { readonly name: string }): ReactNode {
+  return name === "" ? undefined : <Link href={stackPath(name)}>{name}</Link>;
+}
+
+/** Stands for an answer that has not come. */
+export function Waiting({ error = "" }: { readonly error?: string }): ReactNode {
+  return error === "" ? <p className="empty">Loading…</p> : <p className="error">{error}</p>;
+}
+
+/** The name of a page, which its tab and its bookmarks get, too. */
+export function Heading({ children }: { readonly children: string }): ReactNode {
+  return (
+    <>
+      <title>{`${children} · Skein`}</title>
+      <h1>{children}</h1>
+    </>
+  );
+}
+
+/** Values under their titles. Empty ones are left out. */
+export function Facts({ of }: { readonly of: Readonly<Record<string, ReactNode>> }): ReactNode {
+  return (
+    <dl className="facts">
+      {Object.entries(of)
+        .filter(([, value = ""]) => value !== "")
+        .map(([title, value]) => (
+          <div key={title}>
+            <dt>{title}</dt>
+            <dd>{value}</dd>
+          </div>
+        ))}
+    </dl>
+  );
 }

@@ -1,4 +1,6 @@
 import { type ReactNode, useEffect, useMemo, useRef, useState } from "react";
+import { Refusal } from "../data/api.ts";
+import { follow } from "../data/follow.ts";
 import { useCluster } from "../data/live.ts";
 import { followLogs, type LogLine } from "../data/log-stream.ts";
 
@@ -17,14 +19,18 @@ export function Logs({ path }: { readonly path: string }): ReactNode {
     const gone = new AbortController();
     setLines([]);
     setProblem("");
-    const read = async (): Promise<void> => {
-      for await (const more of followLogs(path, gone.signal)) {
-        setLines((before) => [...before, ...more].slice(-linesMax));
+    // A stream that is opened again begins with lines that are there already.
+    const latest = new Map<string, string>();
+    const read = async (signal: AbortSignal): Promise<void> => {
+      const known = new Map(latest);
+      for await (const part of followLogs(path, signal)) {
+        const more = part.filter(({ task, at }) => !known.has(task) || at > (known.get(task) ?? ""));
+        for (const { task, at } of more) if (at >= (latest.get(task) ?? "")) latest.set(task, at);
+        setProblem("");
+        if (more.length > 0) setLines((before) => [...before, ...more].sort(byTime).slice(-linesMax));
       }
     };
-    read().catch((error: unknown) => {
-      if (!gone.signal.aborted) setProblem(error instanceof Error ? error.message : String(error));
-    });
+    void follow(read, (error) => setProblem(error instanceof Refusal ? error.message : ""), gone.signal);
     return () => gone.abort();
   }, [path]);
   const shown = useMemo(() => {
@@ -74,9 +80,13 @@ export function Logs({ path }: { readonly path: string }): ReactNode {
   );
 }
 
+function byTime(left: LogLine, right: LogLine): number {
+  return Number(left.at > right.at) - Number(left.at < right.at);
+}
+
 /** A task's lines have one colour, that no other task near it is likely to have. */
 function colorOf(id: string): string {
   let hash = 0;
   for (const letter of id) hash = (hash * 31 + letter.charCodeAt(0)) % 360;
-  return `light-dark(hsl(${hash} 70% 32%), hsl(${hash} 60% 70%))`;
+  return `light-dark(hsl(${hash} 70% 27%), hsl(${hash} 60% 70%))`;
 }

@@ -1,22 +1,10 @@
 import { type ReactNode, useState } from "react";
+import type { Outage as Answer, ServiceOutage } from "../../../model/answer.ts";
 import type { LiveNode } from "../../../model/live.ts";
 import { useAnswer } from "../data/asked.ts";
 import { useCluster } from "../data/live.ts";
 import { CommandLine } from "./common.tsx";
-import { plural } from "./text.ts";
-
-interface Lost {
-  readonly ServiceID: string;
-  readonly ServiceName: string;
-  readonly Tasks: number;
-  readonly Moves: readonly { readonly Hostname: string; readonly Tasks: number }[];
-  readonly Reasons: readonly string[];
-}
-
-interface Answer {
-  readonly KeepsMajority: boolean;
-  readonly Services: readonly Lost[];
-}
+import { plural, shellWord } from "./text.ts";
 
 /** What would happen if the node failed. The managers plan it only for somebody who wants to know. */
 export function Outage({ node }: { readonly node: LiveNode }): ReactNode {
@@ -27,15 +15,27 @@ export function Outage({ node }: { readonly node: LiveNode }): ReactNode {
     <details onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
       <summary>What if {node.name} fails?</summary>
       {isOpen && <Consequences node={node} />}
+      <CommandLine text={`skein node outage ${shellWord(node.name)}`} />
     </details>
   );
 }
 
-function Consequences({ node: { id, name } }: { readonly node: LiveNode }): ReactNode {
-  const { answer, error } = useAnswer<Answer>(`/skein/v1/nodes/${id}/outage`);
+export function Consequences({
+  node: { id, name },
+  isDrain = false,
+}: {
+  readonly node: LiveNode;
+  readonly isDrain?: boolean;
+}): ReactNode {
+  const { tables } = useCluster();
+  const { answer, error } = useAnswer<Answer>(`/skein/v1/nodes/${id}/outage?drain=${isDrain}`);
   if (error !== "") return <p className="error">{error}</p>;
   if (answer === undefined) return <p className="soft">Planning…</p>;
+  if (isDrain && answer.Drain !== true) return <p className="soft">The leader's version cannot plan a drain.</p>;
   const { Services, KeepsMajority } = answer;
+  const isGlobal = ({ ServiceID }: ServiceOutage): boolean =>
+    tables.service.get(ServiceID)?.mode.startsWith("global") === true;
+  const isStuck = (service: ServiceOutage): boolean => service.Reasons.length > 0 && !isGlobal(service);
   return (
     <>
       {!KeepsMajority && (
@@ -45,25 +45,25 @@ function Consequences({ node: { id, name } }: { readonly node: LiveNode }): Reac
         </p>
       )}
       {Services.length === 0 && <p>No service would lose a task.</p>}
-      <ul>
-        {Services.map((service) => (
-          <li key={service.ServiceID}>
-            <b>{service.ServiceName}</b>: {consequence(service)}
+      <ul className="consequences">
+        {Services.toSorted((left, right) => Number(isStuck(right)) - Number(isStuck(left))).map((service) => (
+          <li key={service.ServiceID} className={isStuck(service) ? "error" : undefined}>
+            <b>{service.ServiceName}</b>:{" "}
+            {isGlobal(service) ? "its task here would end; each node has its own." : consequence(service)}
           </li>
         ))}
       </ul>
-      <CommandLine text={`skein node outage ${name}`} />
     </>
   );
 }
 
-function consequence({ Tasks, Moves, Reasons }: Lost): string {
+function consequence({ Tasks, Moves, Reasons }: ServiceOutage): string {
   const moved = Moves.reduce((sum, move) => sum + move.Tasks, 0);
   const missing = Tasks - moved;
   const places = Moves.map((move) => (move.Tasks === 1 ? move.Hostname : `${move.Hostname} (${move.Tasks})`));
   const parts = [
     ...(moved === 0 ? [] : [`${plural(moved, "task")} would start on ${places.join(", ")}`]),
-    ...(missing === 0 ? [] : [`${plural(missing, "task")} would be missing: ${Reasons.join("; ")}`]),
+    ...(missing === 0 ? [] : [`${plural(missing, "task")} would find no place: ${Reasons.join("; ")}`]),
   ];
   return `${parts.join("; ")}.`;
 }

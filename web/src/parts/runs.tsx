@@ -1,23 +1,76 @@
 import type { ReactNode } from "react";
 import type { JobRun } from "../../../model/answer.ts";
-import { useAnswer } from "../data/asked.ts";
-import { Badge, type Tone } from "./common.tsx";
+import type { LiveService } from "../../../model/live.ts";
+import { ask } from "../data/api.ts";
+import { type Asked, useAnswer } from "../data/asked.ts";
+import { Action } from "./action.tsx";
+import { Ago, Badge, type Tone, Waiting } from "./common.tsx";
+import { Table } from "./table.tsx";
+import { span } from "./text.ts";
 
 const tones: Readonly<Record<string, Tone>> = { complete: "good", running: "busy", failed: "bad" };
+const columns = { Due: "15rem", Outcome: "8rem", Took: "6rem", Error: "1fr" };
+
+interface RunsProps {
+  readonly id: string;
+  readonly version: unknown;
+}
+
+/** The newest first. */
+function useRuns({ id, version }: RunsProps): Asked<readonly JobRun[]> {
+  const { answer, error } = useAnswer<readonly JobRun[]>(`/skein/v1/services/${id}/runs`, version);
+  return { answer: answer?.toSorted((left, right) => Date.parse(right.Due) - Date.parse(left.Due)), error };
+}
 
 /** The last runs of a job with a schedule. */
-export function Runs({ id, version }: { readonly id: string; readonly version: unknown }): ReactNode {
-  const { answer = [], error } = useAnswer<readonly JobRun[]>(`/skein/v1/services/${id}/runs`, version);
-  if (error !== "") return <p className="error">{error}</p>;
+export function Runs(props: RunsProps): ReactNode {
+  const { answer, error } = useRuns(props);
+  if (answer === undefined) return <Waiting error={error} />;
+  return <Table columns={columns} rows={answer} draw={drawRun} empty="It has not run yet." />;
+}
+
+function drawRun({ Due, Outcome, StartedAt, EndedAt, Err }: JobRun): ReactNode {
   return (
-    <ol className="history">
-      {answer.map(({ Due, Outcome, Err: reason = "" }) => (
-        <li key={Due}>
-          <time dateTime={Due}>{new Date(Due).toLocaleString()}</time>
-          <span>{reason}</span>
-          <Badge tone={tones[Outcome] ?? "off"}>{Outcome}</Badge>
-        </li>
-      ))}
-    </ol>
+    <tr key={Due}>
+      <td>
+        <time dateTime={Due}>{new Date(Due).toLocaleString()}</time>
+      </td>
+      <td>
+        <Badge tone={tones[Outcome] ?? "off"}>{Outcome}</Badge>
+      </td>
+      <td className="soft">{StartedAt && EndedAt && span(Date.parse(EndedAt) - Date.parse(StartedAt))}</td>
+      <td className="said">{Err}</td>
+    </tr>
+  );
+}
+
+/** The same in one line. */
+export function LastRuns(props: RunsProps): ReactNode {
+  const { answer, error } = useRuns(props);
+  const runs = answer?.slice(0, 10).reverse() ?? [];
+  const last = runs.at(-1);
+  if (last === undefined) return <span className="soft">{answer === undefined ? error : "none yet"}</span>;
+  return (
+    <span className="count">
+      <span className="pips" aria-hidden="true">
+        {runs.map(({ Due, Outcome }) => (
+          <i key={Due} className={tones[Outcome] ?? "off"} title={`${new Date(Due).toLocaleString()}: ${Outcome}`} />
+        ))}
+      </span>
+      <span>
+        {last.Outcome}, <Ago at={Date.parse(last.Due)} /> ago
+      </span>
+    </span>
+  );
+}
+
+export function RunNow({ service: { id, name } }: { readonly service: LiveService }): ReactNode {
+  return (
+    <Action
+      label="Run now"
+      explain={`Runs ${name} at once, in place of a run that is under way.`}
+      command={`skein service restart ${name}`}
+      run={() => ask(`/skein/v1/services/${id}/restart`, { method: "POST" })}
+    />
   );
 }

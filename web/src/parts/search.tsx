@@ -1,14 +1,10 @@
 import { type KeyboardEvent, type ReactNode, useEffect, useMemo, useRef, useState } from "react";
 import { useLocation } from "wouter";
-import { type Cluster, usePart } from "../data/live.ts";
-
-interface Hit {
-  readonly kind: string;
-  readonly name: string;
-  readonly href: string;
-}
-
-const hitsMax = 12;
+import type { Grant } from "../../../model/answer.ts";
+import { ask } from "../data/api.ts";
+import { usePart } from "../data/live.ts";
+import { useRole } from "../data/places.ts";
+import { type Hit, hitsFor } from "../data/search.ts";
 
 /** One key finds everything: `/` or Ctrl-K. */
 export function Search(): ReactNode {
@@ -18,10 +14,12 @@ export function Search(): ReactNode {
   const [, navigate] = useLocation();
   const [isOpen, setOpen] = useState(false);
   const cluster = usePart((all) => (isOpen ? all : undefined));
-  const hits = useMemo(() => (cluster === undefined ? [] : hitsFor(cluster, text)), [cluster, text]);
+  const grants = useGrants(isOpen);
+  const hits = useMemo(() => (cluster === undefined ? [] : hitsFor(cluster, grants, text)), [cluster, grants, text]);
   useEffect(() => {
     const open = (event: globalThis.KeyboardEvent): void => {
-      const isTyping = event.target instanceof HTMLElement && /^(?:INPUT|TEXTAREA|SELECT)$/.test(event.target.tagName);
+      const isTyping =
+        event.target instanceof HTMLElement && event.target.matches("input, textarea, select, [contenteditable]");
       const isAsked = (event.key === "k" && (event.ctrlKey || event.metaKey)) || (event.key === "/" && !isTyping);
       if (!isAsked || document.querySelector("dialog[open]") !== null) return;
       event.preventDefault();
@@ -65,6 +63,7 @@ export function Search(): ReactNode {
         aria-label="Search"
         onClose={() => {
           setText("");
+          setAt(0);
           setOpen(false);
         }}
       >
@@ -74,8 +73,8 @@ export function Search(): ReactNode {
           aria-expanded="true"
           aria-controls="hits"
           aria-activedescendant={hits[at] === undefined ? undefined : `hit-${at}`}
-          aria-label="Search services, nodes, stacks"
-          placeholder="Services, nodes, stacks, networks …"
+          aria-label="Search everything"
+          placeholder="A name, image, port or address"
           value={text}
           onChange={(event) => {
             setText(event.target.value);
@@ -98,24 +97,20 @@ export function Search(): ReactNode {
             </div>
           ))}
         </div>
+        <p className="soft" role="status">
+          {hits.length === 0 && "Nothing is found."}
+        </p>
       </dialog>
     </>
   );
 }
 
-function hitsFor({ tables }: Cluster, text: string): readonly Hit[] {
-  const words = text.toLowerCase().split(/\s+/);
-  const stacks = new Set([...tables.service.values()].map(({ stack }) => stack).filter((stack) => stack !== ""));
-  const all: Hit[] = [
-    ...[...stacks].map((name) => ({ kind: "stack", name, href: `/stacks/${encodeURIComponent(name)}` })),
-    ...[...tables.service.values()].map(({ id, name }) => ({ kind: "service", name, href: `/services/${id}` })),
-    ...[...tables.node.values()].map(({ id, name }) => ({ kind: "node", name, href: `/nodes/${id}` })),
-    ...[...tables.network.values()].map(({ name, stack }) => ({
-      kind: "network",
-      name,
-      href: `/stacks/${encodeURIComponent(stack)}`,
-    })),
-  ];
-  const found = all.filter(({ name, kind }) => words.every((word) => `${name} ${kind}`.toLowerCase().includes(word)));
-  return found.slice(0, hitsMax);
+/** Grants are not among the live rows. If they cannot be had, all else is still found. */
+function useGrants(isOpen: boolean): readonly Grant[] {
+  const [grants, setGrants] = useState<readonly Grant[]>([]);
+  const isAdmin = useRole("admin");
+  useEffect(() => {
+    if (isOpen && isAdmin) ask<readonly Grant[]>("/skein/v1/access").then(setGrants, () => undefined);
+  }, [isOpen, isAdmin]);
+  return grants;
 }

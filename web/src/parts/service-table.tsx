@@ -1,8 +1,10 @@
 import { memo, type ReactNode } from "react";
 import { Link } from "wouter";
-import { compare, type ServiceRow } from "../data/derive.ts";
-import { Ago, Badge, Pips, type Tone } from "./common.tsx";
+import { compare, isJob, type ServiceRow } from "../data/derive.ts";
+import { usePart } from "../data/live.ts";
+import { Ago, Badge, Pips, StackLink, type Tone, toneOf } from "./common.tsx";
 import { partsOf, TablePart } from "./table-part.tsx";
+import { nameInStack } from "./text.ts";
 
 interface ServiceTableProps {
   readonly rows: readonly ServiceRow[];
@@ -55,7 +57,7 @@ function StackRow({ stack }: { readonly stack: string }): ReactNode {
   return (
     <tr className="group">
       <th colSpan={6} scope="rowgroup">
-        <Link href={`/stacks/${encodeURIComponent(stack)}`}>{stack}</Link>
+        <StackLink name={stack} />
       </th>
     </tr>
   );
@@ -67,8 +69,7 @@ function drawRow(row: ServiceRow): ReactNode {
 
 const Row = memo(function Row({ row }: { readonly row: ServiceRow }): ReactNode {
   const { service, tasks, running, desired } = row;
-  const { name, stack } = service;
-  const shown = stack !== "" && name.startsWith(`${stack}_`) ? name.slice(stack.length + 1) : name;
+  const shown = nameInStack(service.name, service.stack);
   return (
     <tr>
       <th scope="row">
@@ -78,7 +79,7 @@ const Row = memo(function Row({ row }: { readonly row: ServiceRow }): ReactNode 
         <ServiceState row={row} />
       </td>
       <td className="count">
-        {running}/{desired} <Pips tasks={tasks} />
+        {isJob(service) ? "job" : `${running}/${desired}`} <Pips tasks={tasks} />
       </td>
       <td className="image">{service.image}</td>
       <td>{service.ports.join(" ")}</td>
@@ -91,7 +92,9 @@ const Row = memo(function Row({ row }: { readonly row: ServiceRow }): ReactNode 
 
 /** What a service does, in one word. */
 export function ServiceState({ row }: { readonly row: ServiceRow }): ReactNode {
-  const [tone, word] = stateOf(row);
+  const { service } = row;
+  const hasProblem = usePart(({ problems }) => isJob(service) && problems.some(({ about }) => about.id === service.id));
+  const [tone, word] = isJob(service) && !service.isStopped ? stateOfJob(row, hasProblem) : stateOf(row);
   return <Badge tone={tone}>{word}</Badge>;
 }
 
@@ -101,7 +104,14 @@ function stateOf({ service, running, desired }: ServiceRow): readonly [Tone, str
   if (update === "paused" || update === "rollback_paused") return ["bad", "paused"];
   if (update === "updating" || update === "rollback_started")
     return ["busy", update === "updating" ? "updating" : "rolling back"];
-  if (service.nextRun !== undefined && desired === 0) return ["off", "scheduled"];
-  if (running >= desired) return ["good", service.mode.endsWith("job") && desired === 0 ? "complete" : "running"];
+  if (running >= desired) return ["good", "running"];
   return running === 0 ? ["bad", "not running"] : ["busy", "partly"];
+}
+
+function stateOfJob({ service, tasks, running }: ServiceRow, hasProblem: boolean): readonly [Tone, string] {
+  if (running > 0) return ["busy", "running"];
+  if (hasProblem) return ["bad", tasks.some(({ state }) => state === "pending") ? "pending" : "failed"];
+  if (tasks.some((task) => toneOf(task) === "busy")) return ["busy", "starting"];
+  if (!service.isScheduled) return ["good", "complete"];
+  return ["off", service.nextRun === undefined ? "suspended" : "scheduled"];
 }

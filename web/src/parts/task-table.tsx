@@ -86,5 +86,5 @@ function Row({ task, isOfNode }: { readonly task: Task; readonly isOfNode: boole
 }
 
 function isWanted({ DesiredState }: Task): boolean {
-  return ["running", "ready"].includes(DesiredState);
+  return ["running", "ready", "complete"].includes(DesiredState);
 }

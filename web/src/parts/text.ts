@@ -16,3 +16,20 @@ export function size(bytes: number): string {
 export function plural(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }
+
+/** "a=1, b=2". */
+export function pairs(labels: Readonly<Record<string, string>>): string {
+  return Object.entries(labels)
+    .map(([key, value]) => `${key}=${value}`)
+    .join(", ");
+}
+
+/** "web" for "shop_web" in the stack shop. */
+export function nameInStack(name: string, stack: string): string {
+  return stack !== "" && name.startsWith(`${stack}_`) ? name.slice(stack.length + 1) : name;
+}
+
+/** One word of a command, whatever somebody has put into a name: people paste these commands into shells. */
+export function shellWord(text: string): string {
+  return /^[\w.,:=@/-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+}

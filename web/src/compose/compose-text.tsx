@@ -1,0 +1,55 @@
+import { type ReactNode, useMemo } from "react";
+import { useLocation } from "wouter";
+import { exportCompose } from "../../../cli/compose/export.ts";
+import type { Service } from "../../../model/answer.ts";
+import { filtered } from "../data/api.ts";
+import { useAnswer } from "../data/asked.ts";
+import { useRole } from "../data/places.ts";
+import { CommandLine, Copy, Waiting } from "../parts/common.tsx";
+import { shellWord } from "../parts/text.ts";
+import { deployment } from "./deployment.ts";
+import { emptyDraft } from "./draft.ts";
+import { useNetworks } from "./networks.ts";
+
+interface ComposeTextProps {
+  /** "" for a service of no stack. */
+  readonly stack: string;
+  /** The id of the only service to show. */
+  readonly service?: string;
+  readonly version: unknown;
+}
+
+/** What runs, as a compose file. */
+export function ComposeText({ stack, service, version }: ComposeTextProps): ReactNode {
+  const filters = service === undefined ? { label: `com.docker.stack.namespace=${stack}` } : { id: service };
+  const { answer, error } = useAnswer<readonly Service[]>(filtered("/services", filters), version);
+  return answer === undefined ? <Waiting error={error} /> : <Exported stack={stack} services={answer} />;
+}
+
+function Exported({ stack, services }: { readonly stack: string; readonly services: readonly Service[] }): ReactNode {
+  const specs = useMemo(() => services.map(({ Spec }) => Spec), [services]);
+  const { answer: networks, error } = useNetworks(specs);
+  const text = useMemo(() => networks && exportCompose(specs, networks), [specs, networks]);
+  const mayDeploy = useRole("deploy");
+  const [, navigate] = useLocation();
+  if (text === undefined) return <Waiting error={error} />;
+  const edit = (): void => {
+    deployment.edit({ ...emptyDraft, stack, text, pulls: false });
+    navigate("/deploy");
+  };
+  return (
+    <>
+      <div className="tools">
+        {mayDeploy && stack !== "" && (
+          <button type="button" onClick={edit}>
+            Edit and deploy
+          </button>
+        )}
+        <Copy text={text} label="Copy the text" />
+        {stack !== "" && <CommandLine text={`skein stack export ${shellWord(stack)}`} />}
+        {!mayDeploy && <span className="soft">Your role does not see the values of variables.</span>}
+      </div>
+      <pre className="spec">{text}</pre>
+    </>
+  );
+}

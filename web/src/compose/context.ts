@@ -1,0 +1,47 @@
+import { type Api, ApiFailure } from "../../../cli/api/client.ts";
+import { AwayFailure } from "../../../cli/api/outage.ts";
+import type { Context } from "../../../cli/command.ts";
+import { createTerminal } from "../../../cli/terminal.ts";
+import { type AskOptions, ask, Refusal, Unreachable } from "../data/api.ts";
+
+/**
+ * What the command's code gets in a browser: the API with the rights of whoever sits there, and neither files nor an
+ * environment. `print` gets all that it would print.
+ */
+export function browserContext(
+  print: (text: string) => void = () => undefined,
+  signal = new AbortController().signal,
+): Context {
+  const terminal = createTerminal({
+    isInteractive: false,
+    isWarned: false,
+    width: 120,
+    height: 40,
+    exact: { print, warn: print },
+  });
+  const api: Api = {
+    endpoint: location.origin,
+    headers: {},
+    get: (path, query, headers = {}) => call(path, query, { headers, signal }),
+    poll: (path, query, until) => call(path, query, { signal: until, patienceMs: 0 }),
+    post: (path, { query, ...options } = {}) => call(path, query, { signal, ...options, method: "POST" }),
+    delete: (path, query) => call(path, query, { signal, method: "DELETE" }),
+    stream: refuseSocket,
+    connect: refuseSocket,
+  };
+  return { api, terminal, signal, environment: {}, directory: "/", now: Date.now };
+}
+
+async function call<Answer>(path: string, query: Parameters<Api["get"]>[1], options: AskOptions): Promise<Answer> {
+  const given = Object.entries(query ?? {}).flatMap(([key, value]) => (value === undefined ? [] : [[key, value]]));
+  try {
+    return await ask<Answer>(given.length === 0 ? path : `${path}?${new URLSearchParams(given).toString()}`, options);
+  } catch (error) {
+    if (error instanceof Refusal) throw new ApiFailure(error.status, error.message);
+    throw error instanceof Unreachable ? new AwayFailure(error.message, { isUndone: false }) : error;
+  }
+}
+
+function refuseSocket(): never {
+  throw new Error("browsers have no sockets");
+}

@@ -1,0 +1,122 @@
+import { useSyncExternalStore } from "react";
+import { deployStack } from "../../../cli/stack/deploy-stack.ts";
+import { previewStack, type StackChange } from "../../../cli/stack/preview.ts";
+import { messageOf } from "../data/api.ts";
+import { browserContext } from "./context.ts";
+import { type Draft, emptyDraft, readDraft, withFiles } from "./draft.ts";
+
+export interface DeployState {
+  readonly step: "edit" | "plan" | "running" | "done" | "failed";
+  readonly draft: Draft;
+  readonly stack: string;
+  readonly changes: readonly StackChange[];
+  readonly warnings: readonly string[];
+  /** What the command would have printed. */
+  readonly output: string;
+  readonly error: string;
+  readonly isBusy: boolean;
+}
+
+const fresh: DeployState = {
+  step: "edit",
+  draft: emptyDraft,
+  stack: "",
+  changes: [],
+  warnings: [],
+  output: "",
+  error: "",
+  isBusy: false,
+};
+
+/** This tab's deploy. It goes on while other pages are shown, and is stored nowhere: files may have passwords. */
+class Deployment {
+  #state = fresh;
+  #stop = new AbortController();
+  readonly #listeners = new Set<() => void>();
+
+  readonly snapshot = (): DeployState => this.#state;
+
+  readonly subscribe = (listener: () => void): (() => void) => {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  };
+
+  /** Goes back to the file, and gives up a plan that is being made. A deploy that runs is left alone. */
+  edit(part: Partial<Draft> = {}): void {
+    if (this.#state.step === "running") return;
+    this.stop();
+    this.#set({ ...fresh, draft: { ...this.#state.draft, ...part } });
+  }
+
+  add(files: readonly File[]): void {
+    this.#attempt(async () => this.edit(await withFiles(this.#state.draft, files)));
+  }
+
+  plan(): void {
+    this.#attempt((signal) => this.#plan(signal));
+  }
+
+  /** Deploys what was shown, and nothing else: if the plan is another by now, that is shown first. */
+  deploy(): void {
+    this.#attempt(async (signal) => {
+      const shown = JSON.stringify(this.#state.changes);
+      await this.#plan(signal);
+      if (JSON.stringify(this.#state.changes) !== shown)
+        throw new Error("The stack has changed meanwhile. This is the new plan.");
+      await this.#run(signal);
+    });
+  }
+
+  /** As Ctrl-C does: what was sent stays. */
+  stop(): void {
+    this.#stop.abort(new Error("Stopped. What was changed so far stays."));
+  }
+
+  async #plan(signal: AbortSignal): Promise<void> {
+    const { request, warnings } = readDraft(this.#state.draft);
+    const all = new Set(warnings);
+    const changes = await previewStack(
+      browserContext((text) => all.add(text.trim()), signal),
+      request,
+    );
+    signal.throwIfAborted();
+    this.#set({ step: "plan", stack: request.stack, changes, warnings: [...all] });
+  }
+
+  async #run(signal: AbortSignal): Promise<void> {
+    const askFirst = (event: Event): void => event.preventDefault();
+    addEventListener("beforeunload", askFirst);
+    this.#set({ step: "running" });
+    try {
+      const context = browserContext((text) => this.#set({ output: this.#state.output + text }), signal);
+      const code = await deployStack(context, readDraft(this.#state.draft).request);
+      this.#set({ step: code === 0 ? "done" : "failed" });
+    } catch (error) {
+      this.#set({ step: "failed", error: messageOf(error) });
+    } finally {
+      removeEventListener("beforeunload", askFirst);
+    }
+  }
+
+  #attempt(work: (signal: AbortSignal) => Promise<void>): void {
+    if (this.#state.isBusy) return;
+    this.#stop = new AbortController();
+    const { signal } = this.#stop;
+    this.#set({ isBusy: true, error: "" });
+    work(signal).then(
+      () => this.#set({ isBusy: false }),
+      (error: unknown) => signal.aborted || this.#set({ isBusy: false, error: messageOf(error) }),
+    );
+  }
+
+  #set(part: Partial<DeployState>): void {
+    this.#state = { ...this.#state, ...part };
+    for (const listener of this.#listeners) listener();
+  }
+}
+
+export const deployment = new Deployment();
+
+export function useDeployment(): DeployState {
+  return useSyncExternalStore(deployment.subscribe, deployment.snapshot);
+}

@@ -1,0 +1,32 @@
+import { structuredPatch } from "diff";
+import { type ReactNode, useMemo } from "react";
+import { exportCompose } from "../../../cli/compose/export.ts";
+import type { ServiceSpec } from "../../../model/service-spec.ts";
+import { Waiting } from "../parts/common.tsx";
+import { useNetworks } from "./networks.ts";
+
+const tags: Readonly<Record<string, "ins" | "del">> = { "+": "ins", "-": "del" };
+
+/** The lines in which the compose texts of two specs differ. */
+export function Difference({
+  before,
+  after,
+}: {
+  readonly before: ServiceSpec;
+  readonly after: ServiceSpec;
+}): ReactNode {
+  const specs = useMemo(() => [before, after], [before, after]);
+  const { answer: networks, error } = useNetworks(specs);
+  if (networks === undefined) return <Waiting error={error} />;
+  const [old = "", now = ""] = specs.map((spec) => exportCompose([spec], networks));
+  const { hunks } = structuredPatch("", "", old, now, "", "", { context: 2 });
+  if (hunks.length === 0) return <p className="soft">The compose text is the same.</p>;
+  return hunks.map(({ oldStart, lines }) => (
+    <pre key={oldStart} className="difference">
+      {[...lines.entries()].map(([number, line]) => {
+        const Tag = tags[line.charAt(0)] ?? "span";
+        return <Tag key={number}>{line}</Tag>;
+      })}
+    </pre>
+  ));
+}

@@ -1,0 +1,152 @@
+import { type ReactNode, useEffect, useState } from "react";
+import { messageOf } from "../data/api.ts";
+import { stackNames } from "../data/derive.ts";
+import { useCluster } from "../data/live.ts";
+import { Check, Field } from "../parts/field.tsx";
+import { deployment } from "./deployment.ts";
+import { type Draft, readDraft } from "./draft.ts";
+import { Editor, type Finding } from "./editor.tsx";
+
+const checkAfterMs = 600;
+const findingsShownMax = 10;
+
+/** The compose file, and all that the command line would take from its folder and flags. */
+export function DraftForm({ draft, hasError }: { readonly draft: Draft; readonly hasError: boolean }): ReactNode {
+  const [findings, setFindings] = useState<readonly Finding[]>([]);
+  useEffect(() => {
+    const timer = setTimeout(() => setFindings(findingsOf(draft)), checkAfterMs);
+    return () => clearTimeout(timer);
+  }, [draft]);
+  useDroppedFiles();
+  return (
+    <div className="draft">
+      <div>
+        <Field
+          label="Stack"
+          list="stacks"
+          value={draft.stack}
+          set={(stack) => deployment.edit({ stack: stack.trim() })}
+        />
+        <Stacks />
+        <Editor text={draft.text} findings={findings} onChange={(text) => deployment.edit({ text })} />
+        <div aria-live="polite" hidden={hasError}>
+          {findings.slice(0, findingsShownMax).map(({ severity, message }) => (
+            <p key={message} className={`error ${severity}`}>
+              {message}
+            </p>
+          ))}
+        </div>
+      </div>
+      <div className="fields">
+        <label className="field">
+          <span>Variables</span>
+          <textarea
+            rows={4}
+            spellCheck={false}
+            placeholder="TAG=1.4"
+            value={draft.variables}
+            onChange={({ target }) => deployment.edit({ variables: target.value })}
+          />
+        </label>
+        <Files files={draft.files} />
+        <Check
+          label="Remove services that are not in the file"
+          value={draft.prunes}
+          set={(prunes) => deployment.edit({ prunes })}
+        />
+        <Check
+          label="Take newer images of the same tags"
+          value={draft.pulls}
+          set={(pulls) => deployment.edit({ pulls })}
+        />
+        <details>
+          <summary>Registry login</summary>
+          <div className="fields">
+            <Field
+              label="Registry"
+              placeholder="docker.io"
+              value={draft.registry}
+              set={(registry) => deployment.edit({ registry: registry.replace(/^https?:\/\//, "").trim() })}
+            />
+            <Field label="User" value={draft.username} set={(username) => deployment.edit({ username })} />
+            {/* Otherwise browsers fill in the access token that they have saved for this address. */}
+            <Field
+              label="Password"
+              type="password"
+              autoComplete="new-password"
+              value={draft.password}
+              set={(password) => deployment.edit({ password })}
+            />
+          </div>
+        </details>
+      </div>
+    </div>
+  );
+}
+
+function findingsOf(draft: Draft): readonly Finding[] {
+  try {
+    return draft.text.trim() === ""
+      ? []
+      : readDraft(draft).warnings.map((message) => ({ severity: "warning", message }));
+  } catch (error) {
+    return messageOf(error)
+      .split("\n")
+      .map((message) => ({ severity: "error", message }));
+  }
+}
+
+function Stacks(): ReactNode {
+  const cluster = useCluster();
+  return (
+    <datalist id="stacks">
+      {(cluster.caller?.stacks ?? stackNames(cluster)).map((name) => (
+        <option key={name} value={name} />
+      ))}
+    </datalist>
+  );
+}
+
+function Files({ files }: Pick<Draft, "files">): ReactNode {
+  const remove = (name: string): void =>
+    deployment.edit({ files: new Map([...files].filter(([other]) => other !== name)) });
+  return (
+    <div className="added">
+      <label className="button">
+        Add files
+        <input
+          type="file"
+          multiple
+          className="hidden"
+          onChange={({ target }) => {
+            deployment.add([...(target.files ?? [])]);
+            target.value = "";
+          }}
+        />
+      </label>
+      {files.size === 0 && <p className="soft">The compose file, its .env, and the files of secrets and configs.</p>}
+      {[...files.keys()].map((name) => (
+        <p key={name}>
+          <code>{name}</code>
+          <button type="button" className="quiet" aria-label={`Remove ${name}`} onClick={() => remove(name)}>
+            remove
+          </button>
+        </p>
+      ))}
+    </div>
+  );
+}
+
+/** Files may be dropped anywhere: beside a target the browser would leave the page to show them. */
+function useDroppedFiles(): void {
+  useEffect(() => {
+    const gone = new AbortController();
+    const take = (event: DragEvent): void => {
+      if (event.dataTransfer?.types.includes("Files") !== true) return;
+      event.preventDefault();
+      if (event.type === "drop") deployment.add([...event.dataTransfer.files]);
+    };
+    for (const type of ["dragover", "drop"] as const) addEventListener(type, take, { signal: gone.signal });
+    return () => gone.abort();
+  }, []);
+}

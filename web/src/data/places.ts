@@ -1,0 +1,24 @@
+import { type AccessRole, isAtLeast } from "../../../model/access.ts";
+import { usePart } from "./live.ts";
+
+/** The pages in the header. */
+export const places = [
+  ["/", "Overview"],
+  ["/services", "Services"],
+  ["/jobs", "Jobs"],
+  ["/nodes", "Nodes"],
+  ["/networks", "Networks"],
+  ["/secrets", "Secrets"],
+  ["/configs", "Configs"],
+  ["/activity", "Activity"],
+  ["/access", "Access"],
+] as const;
+
+export function stackPath(name: string): string {
+  return `/stacks/${encodeURIComponent(name)}`;
+}
+
+/** Whether the caller has this role or a higher one. */
+export function useRole(role: AccessRole): boolean {
+  return usePart(({ caller }) => isAtLeast(caller?.role ?? "view", role));
+}

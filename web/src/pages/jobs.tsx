@@ -1,0 +1,57 @@
+import type { ReactNode } from "react";
+import { Link } from "wouter";
+import { isJob, type ServiceRow, serviceRows } from "../data/derive.ts";
+import { useCluster } from "../data/live.ts";
+import { Ago, Heading } from "../parts/common.tsx";
+import { LastRuns, RunNow } from "../parts/runs.tsx";
+import { ServiceState } from "../parts/service-table.tsx";
+import { Table } from "../parts/table.tsx";
+
+const columns = { Job: "3fr", State: "8rem", Schedule: "2fr", Next: "7rem", "Last runs": "5fr" };
+
+export function JobsPage(): ReactNode {
+  const rows = serviceRows(useCluster()).filter(({ service }) => isJob(service));
+  const empty = (
+    <>
+      No jobs yet: <code>skein service create --mode replicated-job IMAGE</code>
+    </>
+  );
+  return (
+    <>
+      <Heading>Jobs</Heading>
+      <Table columns={columns} rows={rows} draw={drawJob} empty={empty} />
+    </>
+  );
+}
+
+function drawJob(row: ServiceRow): ReactNode {
+  const { id, name, schedule, isScheduled, isStopped, nextRun, updatedAt } = row.service;
+  return (
+    <tr key={id}>
+      <th scope="row">
+        <Link href={`/services/${id}/${isScheduled ? "runs" : "tasks"}`}>{name}</Link>
+      </th>
+      <td>
+        <ServiceState row={row} />
+      </td>
+      <td>{isScheduled ? <code>{schedule}</code> : <span className="soft">once</span>}</td>
+      <td>
+        {nextRun !== undefined && !isStopped && (
+          <>
+            in <Ago at={nextRun} />
+          </>
+        )}
+      </td>
+      <td className="with-action">
+        {isScheduled ? (
+          <LastRuns id={id} version={updatedAt} />
+        ) : (
+          <span className="soft">
+            <Ago at={updatedAt} /> ago
+          </span>
+        )}
+        {!isStopped && <RunNow service={row.service} />}
+      </td>
+    </tr>
+  );
+}

@@ -1,0 +1,147 @@
+import type { ReactNode } from "react";
+import { Link, useLocation } from "wouter";
+import type { Network } from "../../../model/answer.ts";
+import type { LiveNetwork, LivePayload, LiveService } from "../../../model/live.ts";
+import { ask } from "../data/api.ts";
+import { useAnswer } from "../data/asked.ts";
+import { compare, serviceRows } from "../data/derive.ts";
+import { useCluster } from "../data/live.ts";
+import { Action } from "../parts/action.tsx";
+import { Ago, Facts, Heading, Missing, StackLink } from "../parts/common.tsx";
+import { ServiceTable } from "../parts/service-table.tsx";
+import { Table } from "../parts/table.tsx";
+import { pairs, shellWord } from "../parts/text.ts";
+
+/* Networks, secrets and configs, with the services that use them. No content is ever asked for. */
+
+const kinds = {
+  network: { title: "Networks", fact: "Subnet", create: "skein network create --driver overlay NAME" },
+  secret: { title: "Secrets", fact: "Created", create: "skein secret create NAME FILE" },
+  config: { title: "Configs", fact: "Created", create: "skein config create NAME FILE" },
+} as const;
+
+type Kind = keyof typeof kinds;
+type Resource = LiveNetwork | LivePayload;
+
+const usersShownMax = 6;
+
+export function ResourcesPage({ kind }: { readonly kind: Kind }): ReactNode {
+  const { tables } = useCluster();
+  const { title, fact, create } = kinds[kind];
+  const services = [...tables.service.values()];
+  const draw = (row: Resource): ReactNode => {
+    const users = services.filter((service) => uses(service, kind, row)).sort(byName);
+    return (
+      <tr key={row.id}>
+        <th scope="row">
+          <Link href={`/${kind}s/${row.id}`}>{row.name}</Link>
+        </th>
+        <td>
+          <StackLink name={row.stack} />
+        </td>
+        <td className="soft">{factOf(row)}</td>
+        <td className="links">
+          {users.slice(0, usersShownMax).map(({ id, name }) => (
+            <Link key={id} href={`/services/${id}`}>
+              {name}
+            </Link>
+          ))}
+          {users.length > usersShownMax && <span className="soft">and {users.length - usersShownMax} more</span>}
+          {users.length === 0 && <span className="soft">no service</span>}
+        </td>
+      </tr>
+    );
+  };
+  return (
+    <>
+      <Heading>{title}</Heading>
+      <Table
+        columns={{ Name: "3fr", Stack: "2fr", [fact]: "13rem", "Used by": "5fr" }}
+        rows={[...tables[kind].values()].sort(byName)}
+        draw={draw}
+        empty={
+          <>
+            No {kind}s yet: <code>{create}</code>
+          </>
+        }
+      />
+    </>
+  );
+}
+
+export function ResourcePage({ kind, id }: { readonly kind: Kind; readonly id: string }): ReactNode {
+  const cluster = useCluster();
+  const [, navigate] = useLocation();
+  const row = cluster.tables[kind].get(id);
+  if (row === undefined) return <Missing what={kind} />;
+  const users = serviceRows(cluster).filter(({ service }) => uses(service, kind, row));
+  const isRemovable = users.length === 0 && !isIngress(row) && cluster.caller?.stacks?.includes(row.stack) !== false;
+  const remove = async (): Promise<void> => {
+    await ask(`/${kind}s/${id}`, { method: "DELETE" });
+    navigate(`/${kind}s`);
+  };
+  const facts = { Stack: row.stack && <StackLink name={row.stack} />, [kinds[kind].fact]: factOf(row) };
+  return (
+    <>
+      <div className="title">
+        <Heading>{row.name}</Heading>
+        <span className="soft">{kind}</span>
+        <div className="actions">
+          {isRemovable && (
+            <Action
+              isFinal
+              label="Remove"
+              explain={`Removes the ${kind} ${row.name}. No service can go back to a revision that used it.`}
+              command={`skein ${kind} rm ${shellWord(row.name)}`}
+              run={remove}
+            />
+          )}
+        </div>
+      </div>
+      {kind === "network" ? <NetworkFacts id={id} facts={facts} /> : <Facts of={facts} />}
+      <h2>Used by</h2>
+      {users.length === 0 ? <p className="soft">No service uses it.</p> : <ServiceTable rows={users} />}
+    </>
+  );
+}
+
+function NetworkFacts({
+  id,
+  facts,
+}: {
+  readonly id: string;
+  readonly facts: Readonly<Record<string, ReactNode>>;
+}): ReactNode {
+  const { answer } = useAnswer<Network>(`/networks/${id}`);
+  const more = answer && {
+    Subnet: answer.IPAM.Config?.map(({ Subnet }) => Subnet).join(", "),
+    Driver: answer.Driver,
+    Internal: answer.Internal ? "yes" : "no",
+    Attachable: answer.Attachable ? "yes" : "no",
+    Options: pairs(answer.Options ?? {}),
+    Labels: pairs(answer.Labels ?? {}),
+  };
+  return <Facts of={{ ...facts, ...more }} />;
+}
+
+function factOf(row: Resource): ReactNode {
+  return "subnet" in row ? (
+    `${row.subnet}${row.isInternal ? ", internal" : ""}`
+  ) : (
+    <>
+      <Ago at={row.createdAt} /> ago
+    </>
+  );
+}
+
+function uses(service: LiveService, kind: Kind, row: Resource): boolean {
+  return isIngress(row) ? service.ports.length > 0 : service[`${kind}s`].includes(row.id);
+}
+
+function isIngress(row: Resource): boolean {
+  return "isIngress" in row && row.isIngress;
+}
+
+function byName(left: { readonly name: string }, right: { readonly name: string }): number {
+  return compare(left.name, right.name);
+}

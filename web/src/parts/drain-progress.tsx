@@ -1,0 +1,79 @@
+import type { ReactNode } from "react";
+import { Link } from "wouter";
+import type { Task } from "../../../model/answer.ts";
+import type { LiveNode, LiveTask } from "../../../model/live.ts";
+import { filtered } from "../data/api.ts";
+import { useAnswer } from "../data/asked.ts";
+import { isRunning, tasksBy } from "../data/derive.ts";
+import { useCluster } from "../data/live.ts";
+import { Badge, type Tone } from "./common.tsx";
+import { plural } from "./text.ts";
+
+const movesShownMax = 30;
+
+/** Which tasks a drained node still has, and which of those that it had run nowhere yet. */
+export function DrainProgress({ node }: { readonly node: LiveNode }): ReactNode {
+  const cluster = useCluster();
+  // A drained node gets no new tasks, so this is asked once.
+  const { answer } = useAnswer<readonly Task[]>(filtered("/tasks", { node: node.id }));
+  if (answer === undefined) return undefined;
+  const ofServices = tasksBy(cluster, "service");
+  const slots = new Map(answer.map((task) => [`${task.ServiceID} ${task.Slot}`, task]));
+  const moves = [...slots.values()].flatMap(({ ID, ServiceID, Slot = 0 }) => {
+    const service = cluster.tables.service.get(ServiceID);
+    const tasks = (ofServices.get(ServiceID) ?? []).filter(({ slot }) => slot === Slot);
+    const move = moveOf(Slot === 0 ? tasks.filter((task) => task.node === node.id) : tasks, node.id);
+    return service === undefined || move === undefined ? [] : [{ ...move, id: ID, service, slot: Slot }];
+  });
+  const left = moves.filter(({ isHere }) => isHere).length;
+  return (
+    <section className="panel" aria-label="Drain">
+      <div className="title">
+        <h2>{left === 0 ? "Drained" : "Draining"}</h2>
+        <span role="status">
+          {left === 0 ? `No task runs on ${node.name} any more.` : `${plural(left, "task")} still to leave.`}
+        </span>
+      </div>
+      {moves.length > 0 && <progress aria-label="Tasks moved" value={slots.size - moves.length} max={slots.size} />}
+      <ul className="steps">
+        {moves
+          .toSorted((one, other) => one.tone.localeCompare(other.tone))
+          .slice(0, movesShownMax)
+          .map(({ id, service, slot, tone, words, reason }) => (
+            <li key={id}>
+              <Link href={`/services/${service.id}`}>
+                {service.name}.{slot || node.name}
+              </Link>
+              <Badge tone={tone}>{words}</Badge>
+              <span className="said soft">{reason}</span>
+            </li>
+          ))}
+      </ul>
+    </section>
+  );
+}
+
+interface Move {
+  readonly isHere: boolean;
+  readonly tone: Tone;
+  readonly words: string;
+  readonly reason?: string;
+}
+
+/** How far one slot has come; undefined once it is done. */
+function moveOf(tasks: readonly LiveTask[], node: string): Move | undefined {
+  const alive = tasks.filter(({ state }) => !["complete", "shutdown", "failed", "rejected"].includes(state));
+  const here = alive.find((task) => task.node === node && task.state !== "pending" && !task.isAway);
+  const next = alive.find((task) => task !== here && task.desired !== "shutdown" && !isRunning(task));
+  const isHere = here !== undefined;
+  if (next?.error !== undefined)
+    return {
+      isHere,
+      tone: "bad",
+      words: next.state === "pending" ? "finds no place" : "does not start",
+      reason: next.error,
+    };
+  if (here?.desired === "shutdown") return { isHere, tone: "busy", words: "stops" };
+  if (next !== undefined) return { isHere, tone: "busy", words: "starts elsewhere" };
+  return here && { isHere, tone: "off", words: "waits for its turn" };
+}

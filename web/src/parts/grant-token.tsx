@@ -1,0 +1,68 @@
+import { type ReactNode, useState } from "react";
+import { accessRoles } from "../../../model/access.ts";
+import type { Warnings } from "../../../model/answer.ts";
+import { ask } from "../data/api.ts";
+import { Action } from "./action.tsx";
+import { Field } from "./field.tsx";
+import { shellWord } from "./text.ts";
+
+export interface NewToken {
+  readonly name: string;
+  readonly token: string;
+  readonly warnings: readonly string[];
+}
+
+const nanosPerDay = 86_400e9;
+
+/** The token is made in this browser. Managers get its digest alone, as from the command. */
+export function GrantToken({ onGranted }: { readonly onGranted: (granted: NewToken) => void }): ReactNode {
+  const [name, setName] = useState("");
+  const [role, setRole] = useState("view");
+  const [listed, setListed] = useState("");
+  const [days, setDays] = useState("90");
+  const stacks = role === "admin" ? [] : listed.split(/[\s,]+/).filter((stack) => stack !== "");
+  const grant = async (): Promise<void> => {
+    const token = `skein_${hex(crypto.getRandomValues(new Uint8Array(32)))}`;
+    const Digest = hex(new Uint8Array(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(token))));
+    const body = {
+      Name: name,
+      Role: role,
+      Credential: { Kind: "token", Digest },
+      ...(stacks.length > 0 && { Stacks: stacks }),
+      ...(days !== "" && { ExpiresIn: Number(days) * nanosPerDay }),
+    };
+    const answer = await ask<Warnings>("/skein/v1/access", { method: "POST", body });
+    onGranted({ name, token, warnings: answer.Warnings ?? [] });
+    setName("");
+  };
+  const flags = [
+    `--role ${role}`,
+    ...stacks.map((stack) => `--stack ${shellWord(stack)}`),
+    ...(days === "" ? [] : [`--expires ${days}d`]),
+  ];
+  return (
+    <Action
+      isAdmins
+      label="Grant access"
+      explain="Makes a token for these pages and the API. It replaces an access of the same name."
+      command={`skein access grant ${shellWord(name || "NAME")} ${flags.join(" ")} --token`}
+      run={grant}
+    >
+      <Field label="Name" required value={name} set={setName} />
+      <label className="field">
+        <span>Role</span>
+        <select value={role} onChange={({ target }) => setRole(target.value)}>
+          {accessRoles.map((one) => (
+            <option key={one}>{one}</option>
+          ))}
+        </select>
+      </label>
+      {role !== "admin" && <Field label="Only in these stacks" placeholder="all" value={listed} set={setListed} />}
+      <Field label="Days until it expires" type="number" min={1} placeholder="no end" value={days} set={setDays} />
+    </Action>
+  );
+}
+
+function hex(bytes: Uint8Array): string {
+  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+}

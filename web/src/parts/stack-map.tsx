@@ -1,0 +1,78 @@
+import { type ReactNode, useState } from "react";
+import { Link } from "wouter";
+import type { ServiceRow } from "../data/derive.ts";
+import { useCluster } from "../data/live.ts";
+import { type Shared, stackGraph } from "../data/stack-graph.ts";
+import { ServiceState } from "./service-table.tsx";
+import { nameInStack } from "./text.ts";
+
+/** Who talks to whom: services in the middle, their ports and networks on one side, what they mount on the other. */
+export function StackMap({ stack, rows }: { readonly stack: string; readonly rows: readonly ServiceRow[] }): ReactNode {
+  const services = rows.map(({ service }) => service);
+  const { ways, mounts } = stackGraph(useCluster(), stack, services);
+  // A service by its place, or something shared by its key.
+  const [pointed, setPointed] = useState<number | string>();
+  const pointing = (at: number | string): object => ({
+    onPointerEnter: () => setPointed(at),
+    onFocus: () => setPointed(at),
+    onPointerLeave: () => setPointed(undefined),
+    onBlur: () => setPointed(undefined),
+  });
+  const column = (label: string, all: readonly Shared[]): ReactNode => (
+    <ul aria-label={label}>
+      {all.map(({ key, name, note, href, users }) => (
+        <li key={key} title={`${name}: ${note}`} {...pointing(key)}>
+          {href === undefined ? (
+            <span>{nameInStack(name, stack)}</span>
+          ) : (
+            <Link href={href}>{nameInStack(name, stack)}</Link>
+          )}
+          <small>{note}</small>
+          <span className="hidden">for {users.map((at) => services[at]?.name).join(", ") || "no service"}</span>
+        </li>
+      ))}
+    </ul>
+  );
+  // All boxes have one height and are spread evenly, so lines find them without measuring.
+  const lines = (all: readonly Shared[], side: 0 | 1): ReactNode => (
+    <svg viewBox="0 0 1 1" preserveAspectRatio="none" aria-hidden="true">
+      {all.flatMap(({ key, users }, at) =>
+        users.map((user) => {
+          const [from, to] = [(at + 0.5) / all.length, (user + 0.5) / rows.length];
+          const isLit = pointed === key || pointed === user;
+          return (
+            <path
+              key={`${key} ${user}`}
+              className={isLit ? "lit" : undefined}
+              d={`M${side} ${from}C.5 ${from} .5 ${to} ${1 - side} ${to}`}
+            />
+          );
+        }),
+      )}
+    </svg>
+  );
+  return (
+    <section className="panel map" aria-label="Map">
+      {ways.length > 0 && (
+        <>
+          {column("Ports and networks", ways)}
+          {lines(ways, 0)}
+        </>
+      )}
+      <ul aria-label="Services" className="middle">
+        {rows.map((row, at) => (
+          <li key={row.service.id} title={row.service.name} {...pointing(at)}>
+            <Link href={`/services/${row.service.id}`}>{nameInStack(row.service.name, stack)}</Link>
+            <ServiceState row={row} />
+          </li>
+        ))}
+      </ul>
+      {mounts.length > 0 && (
+        <>
+          {lines(mounts, 1)}
+          {column("Volumes, secrets and configs", mounts)}
+        </>
+      )}
+    </section>
+  );
+}

@@ -1,0 +1,32 @@
+import type { CSSProperties, ReactNode } from "react";
+import { partsOf, TablePart } from "./table-part.tsx";
+
+interface TableProps<Row> {
+  /** Titles, and widths as CSS grids have them. */
+  readonly columns: Readonly<Record<string, string>>;
+  readonly rows: readonly Row[];
+  /** Makes a `tr` with a key. */
+  readonly draw: (row: Row) => ReactNode;
+  /** Shown in place of a table without rows. */
+  readonly empty: ReactNode;
+}
+
+export function Table<Row>({ columns, rows, draw, empty }: TableProps<Row>): ReactNode {
+  if (rows.length === 0) return <p className="empty">{empty}</p>;
+  return (
+    <table className="list" style={{ "--columns": Object.values(columns).join(" ") } as CSSProperties}>
+      <thead>
+        <tr>
+          {Object.keys(columns).map((title) => (
+            <th key={title} scope="col">
+              {title}
+            </th>
+          ))}
+        </tr>
+      </thead>
+      {partsOf(rows).map((part) => (
+        <TablePart key={part.before} {...part} draw={draw} />
+      ))}
+    </table>
+  );
+}

@@ -1,0 +1,101 @@
+import type { ReactNode } from "react";
+import { Link } from "wouter";
+import type { Service, Task } from "../../../model/answer.ts";
+import type { LiveService, LiveTask } from "../../../model/live.ts";
+import { ask, filtered } from "../data/api.ts";
+import { useAnswer } from "../data/asked.ts";
+import { isRunning, type ServiceRow } from "../data/derive.ts";
+import { Action } from "./action.tsx";
+import { Ago, Badge, NodeLink, type Tone } from "./common.tsx";
+
+const stepsShownMax = 12;
+
+export function isUpdating({ update }: LiveService): boolean {
+  return update !== undefined && !update.state.endsWith("completed");
+}
+
+interface Step {
+  /** The slot's new task or, before it has one, its old task. */
+  readonly task: LiveTask;
+  readonly tone: Tone;
+  readonly words: string;
+}
+
+/** An update or a rollback, slot by slot. */
+export function UpdateSteps({ row: { service, tasks } }: { readonly row: ServiceRow }): ReactNode {
+  const { id, name, update, revision } = service;
+  // No task becomes outdated until the spec changes again, so the live rows tell the rest.
+  const { answer } = useAnswer<readonly Task[]>(
+    filtered("/tasks", { service: id, "_up-to-date": "false" }),
+    `${revision} ${update?.state}`,
+  );
+  if (answer === undefined || update === undefined) return undefined;
+  const outdated = new Set(answer.map(({ ID }) => ID));
+  const slots = Map.groupBy(
+    tasks.filter(({ desired }) => desired !== "remove"),
+    ({ slot, node }) => slot || node,
+  );
+  const steps = [...slots.values()].flatMap((ofSlot) => stepOf(ofSlot, outdated) ?? []);
+  const done = steps.filter(({ tone }) => tone === "good").length;
+  const shown = steps.length <= stepsShownMax ? steps : steps.filter(({ tone }) => tone === "busy" || tone === "bad");
+  const isRollback = update.state.startsWith("rollback");
+  const title = `${isRollback ? "Rollback" : "Update"} of ${name}`;
+  return (
+    <section className="panel" aria-label={title}>
+      <div className="title">
+        <h2>{title}</h2>
+        <span role="status">
+          {done} of {steps.length} tasks replaced
+        </span>
+        <span className="soft">
+          began <Ago at={update.at} /> ago
+        </span>
+        <div className="actions">{!isRollback && <RollBack service={service} />}</div>
+      </div>
+      <progress aria-label="Tasks replaced" value={done} max={steps.length} />
+      <ol className="steps">
+        {shown.slice(0, stepsShownMax).map(({ task, tone, words }) => (
+          <li key={task.slot || task.node}>
+            <span>
+              <Link href={`/tasks/${task.id}`}>Task {task.slot || ""}</Link>
+              {task.node !== undefined && (
+                <>
+                  {" "}
+                  on <NodeLink id={task.node} />
+                </>
+              )}
+            </span>
+            <Badge tone={tone}>{words}</Badge>
+            {tone === "bad" && <span className="said soft">{task.error}</span>}
+          </li>
+        ))}
+      </ol>
+    </section>
+  );
+}
+
+function stepOf(tasks: readonly LiveTask[], outdated: ReadonlySet<string>): Step | undefined {
+  const old = tasks.find(({ id, isAway }) => outdated.has(id) && !isAway);
+  const task = tasks.find(({ id, desired }) => !outdated.has(id) && desired !== "shutdown");
+  if (task === undefined) return old && { task: old, tone: "off", words: "not yet" };
+  if (!isRunning(task) && task.error !== undefined) return { task, tone: "bad", words: "new task does not run" };
+  if (old?.desired === "shutdown" && isRunning(old)) return { task, tone: "busy", words: "old task stops" };
+  return isRunning(task)
+    ? { task, tone: "good", words: "replaced" }
+    : { task, tone: "busy", words: `new task is ${task.state}` };
+}
+
+export function RollBack({ service: { id, name } }: { readonly service: Pick<LiveService, "id" | "name"> }): ReactNode {
+  const run = async (): Promise<void> => {
+    const { Version, Spec } = await ask<Service>(`/services/${id}`);
+    await ask(`/services/${id}/update?version=${Version.Index}&rollback=previous`, { method: "POST", body: Spec });
+  };
+  return (
+    <Action
+      label="Roll back"
+      explain={`Runs ${name} again as it was before this update.`}
+      command={`skein service rollback ${name}`}
+      run={run}
+    />
+  );
+}

@@ -1,0 +1,15 @@
+import { expect, test } from "vitest";
+import { cursorAfter } from "../src/compose/cursor.ts";
+
+test.each([
+  ["serv", "key", []],
+  ["services:\n  db:\n    image: a\n\n# next\n  web:\n    ima", "key", ["services", "web"]],
+  ["a:\n  mode: gl", "value", ["a", "mode"]],
+  ["a:\n  ports:\n    - 80:80\n    - tar", "key", ["a", "ports", 0]],
+  ["a:\n  ports:\n  - target: 80\n    mode: ", "value", ["a", "ports", 0, "mode"]],
+  ["a:\n  ports:\n  - target: 80\n  ima", "key", ["a"]],
+  ["a:\n  - bind:\n      pro", "key", ["a", 0, "bind"]],
+  ["a:\n  # comm", undefined, undefined],
+])("after %j comes a %s of %j", (text, kind, path) => {
+  expect([cursorAfter(text)?.kind, cursorAfter(text)?.path]).toEqual([kind, path]);
+});

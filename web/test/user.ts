@@ -1,0 +1,70 @@
+import axe from "axe-core";
+import type { Locator, Page } from "playwright-core";
+
+/** What people do with the pages, for the tests in memory and in the lab. */
+export class User {
+  readonly #page: Page;
+
+  constructor(page: Page) {
+    this.#page = page;
+  }
+
+  /** Follows these links, one after the other. */
+  async open(...names: readonly string[]): Promise<void> {
+    for (const name of names) await this.#page.getByRole("link", { name, exact: true }).first().click();
+  }
+
+  /** Loads an address, as somebody does who was sent it. */
+  async visit(path: string): Promise<void> {
+    await this.#page.goto(new URL(path, this.#page.url()).href);
+    await this.#page.getByRole("main").filter({ hasNotText: "Loading…" }).waitFor();
+  }
+
+  press(name: string, within: Page | Locator = this.#page): Promise<void> {
+    return within.getByRole("button", { name, exact: true }).first().click();
+  }
+
+  sees(text: string | RegExp): Promise<void> {
+    return this.#page.getByText(text).filter({ visible: true }).first().waitFor();
+  }
+
+  /** Opens an action's dialog, fills in fields by their labels, waits for a text in it, and confirms. */
+  async act(name: string, shown: string | RegExp, fields: Readonly<Record<string, string>> = {}): Promise<void> {
+    await this.press(name);
+    const dialog = this.#page.getByRole("dialog", { name });
+    for (const [label, value] of Object.entries(fields)) await dialog.getByLabel(label, { exact: true }).fill(value);
+    await dialog.getByText(shown).first().waitFor();
+    await this.press(name, dialog);
+    await dialog.waitFor({ state: "detached" });
+  }
+
+  /** Replaces the text in the editor. */
+  async paste(text: string): Promise<void> {
+    const editor = this.#page.getByRole("textbox", { name: "Compose file" });
+    await editor.press("ControlOrMeta+a");
+    await editor.evaluate((element, pasted) => {
+      const clipboardData = new DataTransfer();
+      clipboardData.setData("text/plain", pasted);
+      element.dispatchEvent(new ClipboardEvent("paste", { clipboardData, bubbles: true }));
+    }, text);
+  }
+
+  /** Asks for the plan, and returns its lines: "restart service shop_web". */
+  async plan(): Promise<readonly string[]> {
+    await this.press("Show the plan");
+    await this.sees(/^Plan for /);
+    const items = this.#page.getByRole("list", { name: "Plan" }).getByRole("listitem");
+    return await items.evaluateAll((all) =>
+      all.map(({ children }) => `${children[0]?.textContent} ${children[1]?.textContent}`),
+    );
+  }
+
+  /** What axe finds serious on the page as it is. */
+  async barriers(): Promise<readonly string[]> {
+    const { violations } = await this.#page.evaluate<axe.AxeResults>(
+      `if (!window.axe) { ${axe.source} }; axe.run({ resultTypes: ["violations"] })`,
+    );
+    const serious = violations.filter(({ impact }) => impact === "serious" || impact === "critical");
+    return serious.map(({ id, nodes }) => `${new URL(this.#page.url()).pathname} ${id}: ${nodes[0]?.html}`);
+  }
+}
