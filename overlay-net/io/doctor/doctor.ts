@@ -6,7 +6,7 @@ import type { Desired } from "../../desired.ts";
 import { unusedAddress } from "../../reachability.ts";
 import { sliceGateway } from "../../slice.ts";
 import { vipRules } from "../../vip-rules.ts";
-import { overlayMtu, wireguardOverhead } from "../../wireguard.ts";
+import { overlayMtu, tunnelNamespace, wireguardOverhead } from "../../wireguard.ts";
 import type { AttachmentStore } from "../attachment-store.ts";
 import type { NetworkStack } from "../kernel/network-stack.ts";
 import { isNamespace } from "../namespace.ts";
@@ -86,7 +86,7 @@ export class Doctor {
   async #probe({ nodes, managers, egress }: ProbeStep, desired: Desired, run: Run): Promise<readonly ProbeResult[]> {
     const { stateDir, store, isOurs, resolvConf = "/etc/resolv.conf" } = this.#options;
     const [{ self }, { namespace, mtu }] = [desired, run.endpoint];
-    const wireguard = [`${stateDir}/wireguard/tunnel`].find(isNamespace);
+    const wireguard = [tunnelNamespace(`${stateDir}/wireguard`)].find(isNamespace);
     run.peers = desired.peers.filter(({ nodeId }) => nodes.includes(nodeId));
     const results = await Promise.all([
       ...managers
