@@ -216,10 +216,7 @@ test("what others remove comes back, and a node whose IPv6 is switched off still
     expect(await on("w1", "ip -6 addr show eth0")).toBe("");
   } finally {
     const address = `ip addr add ${lab.host("w1").address6}/64 dev eth0 nodad; ip route add default via fd99::1`;
-    await on(
-      "w1",
-      `for name in default lo eth0; do echo 0 >/proc/sys/net/ipv6/conf/$name/disable_ipv6; done; ${address}`,
-    );
+    await on("w1", `echo 0 >/proc/sys/net/ipv6/conf/all/disable_ipv6; ${address}`);
   }
   await served("w1", ["w1", "w2"]);
 });
@@ -233,6 +230,8 @@ test("traffic goes on while skeind is dead, and after its restart", async () => 
 });
 
 test("a node is cut off, then loses power: clients and a UDP conversation move, and it serves again when it is back", async () => {
+  // A task may have been replaced while its skeind was dead. Where the UDP server still runs, the second one ends at once.
+  for (const container of await converged("web", 2)) await serveUdp(container, "udp6");
   const [lost = ""] = (await askUdp("m1")).split(" ");
   const left = lost === "w1" ? "w2" : "w1";
   await lab.cut(lost);
