@@ -25,6 +25,8 @@ export default defineConfig({
     outDir: fileURLToPath(new URL("../dist/skein/web", import.meta.url)),
     emptyOutDir: true,
     target: "es2022",
+    // For older browsers light-dark() would be rewritten to follow the system alone, and not the theme that the user chooses.
+    cssTarget: ["chrome123", "firefox120", "safari17.5"],
     // Nothing is inlined: the pages' content policy takes no data in place of files.
     assetsInlineLimit: 0,
     modulePreload: { polyfill: false },

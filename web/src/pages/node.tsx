@@ -8,6 +8,7 @@ import { NodeState } from "../parts/node-cards.tsx";
 import { Outage } from "../parts/outage.tsx";
 import { TaskTable } from "../parts/task-table.tsx";
 import { pairs, size } from "../parts/text.ts";
+import { Usage } from "../parts/usage.tsx";
 
 export function NodePage({ id }: { readonly id: string }): ReactNode {
   const cluster = useCluster();
@@ -35,6 +36,8 @@ export function NodePage({ id }: { readonly id: string }): ReactNode {
       <Facts of={facts} />
       {node.availability === "drain" && <DrainProgress node={node} />}
       <Outage node={node} />
+      <h2>Use</h2>
+      <Usage of="nodes" id={id} />
       <h2>Tasks</h2>
       <TaskTable isOfNode filters={{ node: id }} version={versionOf(tasks)} />
     </>

@@ -17,8 +17,16 @@ import { ServiceState } from "../parts/service-table.tsx";
 import { Tabs } from "../parts/tabs.tsx";
 import { TaskTable } from "../parts/task-table.tsx";
 import { isUpdating, UpdateSteps } from "../parts/update-steps.tsx";
+import { Usage } from "../parts/usage.tsx";
 
-const tabs = { tasks: "Tasks", logs: "Logs", history: "History", compose: "Compose", settings: "Spec" } as const;
+const tabs = {
+  tasks: "Tasks",
+  logs: "Logs",
+  use: "Use",
+  history: "History",
+  compose: "Compose",
+  settings: "Spec",
+} as const;
 
 export function ServicePage({ id, tab }: { readonly id: string; readonly tab: string }): ReactNode {
   const cluster = useCluster();
@@ -58,6 +66,7 @@ export function ServicePage({ id, tab }: { readonly id: string; readonly tab: st
       <Tabs base={`/services/${id}`} current={tab} names={service.isScheduled ? { ...tabs, runs: "Runs" } : tabs} />
       {tab === "tasks" && <TaskTable filters={{ service: id }} version={versionOf(row.tasks)} />}
       {tab === "logs" && <Logs path={`/services/${id}`} />}
+      {tab === "use" && <Usage of="services" id={id} />}
       {tab === "history" && <History service={service} />}
       {tab === "runs" && <Runs id={id} version={service.updatedAt} />}
       {tab === "compose" && (

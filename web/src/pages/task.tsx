@@ -1,52 +1,59 @@
 import { lazy, type ReactNode, Suspense } from "react";
 import { Link } from "wouter";
+import type { Task } from "../../../model/answer.ts";
 import { useAnswer } from "../data/asked.ts";
 import { useCluster } from "../data/live.ts";
 import { Ago, Badge, NodeLink, toneOf } from "../parts/common.tsx";
 import { Logs } from "../parts/logs.tsx";
 import { Tabs } from "../parts/tabs.tsx";
+import { TaskEvents } from "../parts/task-events.tsx";
+import { Usage } from "../parts/usage.tsx";
 
 /** Loaded when it is needed: a terminal is larger than all other pages. */
 const Shell = lazy(() => import("../parts/shell.tsx").then(({ Shell: component }) => ({ default: component })));
-
-interface Shown {
-  readonly Status: { readonly ContainerStatus?: { readonly ContainerID?: string } };
-}
+const Files = lazy(() => import("../parts/files.tsx").then(({ Files: component }) => ({ default: component })));
 
 export function TaskPage({ id, tab }: { readonly id: string; readonly tab: string }): ReactNode {
   const { tables, caller } = useCluster();
-  const task = tables.task.get(id);
-  const service = tables.service.get(task?.service ?? "");
-  const { answer } = useAnswer<Shown>(`/tasks/${id}`, task?.state);
-  const container = answer?.Status.ContainerStatus?.ContainerID;
-  const hasShell = task?.state === "running" && caller?.role !== "view";
+  // The live rows lack tasks that have ended, so they only tell when to ask again.
+  const live = tables.task.get(id);
+  const { answer: task, error } = useAnswer<Task>(`/tasks/${id}`, `${live?.state} ${live?.error}`);
+  if (task === undefined || caller === undefined) return <p className="empty">{error || "Loading…"}</p>;
+  const { State: state, Timestamp, Err, ContainerStatus } = task.Status;
+  const service = tables.service.get(task.ServiceID);
+  const container = ContainerStatus?.ContainerID ?? "";
+  const mayEnter = container !== "" && caller.role !== "view";
+  const names = {
+    logs: "Logs",
+    // An open terminal stays when its task ends, with what it has printed.
+    ...(mayEnter && (state === "running" || tab === "shell") && { shell: "Terminal" }),
+    ...(mayEnter && { files: "Files" }),
+    use: "Use",
+    events: "Events",
+  };
+  const shown = Object.hasOwn(names, tab) ? tab : "logs";
   return (
     <>
       <div className="title">
         <h1>
           {service === undefined ? `Task ${id}` : <Link href={`/services/${service.id}`}>{service.name}</Link>}
-          {task !== undefined && task.slot > 0 && `.${task.slot}`}
+          {task.Slot !== undefined && `.${task.Slot}`}
         </h1>
-        {task !== undefined && <Badge tone={toneOf(task)}>{task.state}</Badge>}
+        <Badge tone={toneOf({ state, isAway: live?.isAway === true || state === "shutdown" })}>{state}</Badge>
       </div>
-      {task !== undefined && (
-        <p className="soft">
-          on <NodeLink id={task.node} /> for <Ago at={task.at} />
-        </p>
-      )}
-      {task?.error !== undefined && <p className="said error">{task.error}</p>}
-      <Tabs
-        base={`/tasks/${id}`}
-        current={tab}
-        names={hasShell ? { logs: "Logs", shell: "Terminal" } : { logs: "Logs" }}
-      />
-      {tab === "shell" && container !== undefined ? (
-        <Suspense fallback={<p className="empty">Loading…</p>}>
-          <Shell container={container} />
-        </Suspense>
-      ) : (
-        <Logs path={`/tasks/${id}`} />
-      )}
+      <p className="soft">
+        on <NodeLink id={task.NodeID} /> · {task.Spec.ContainerSpec.Image.split("@")[0]} · {state} for{" "}
+        <Ago at={Date.parse(Timestamp)} />
+      </p>
+      {Err !== undefined && <p className="said error">{Err}</p>}
+      <Tabs base={`/tasks/${id}`} current={shown} names={names} />
+      <Suspense fallback={<p className="empty">Loading…</p>}>
+        {shown === "logs" && <Logs path={`/tasks/${id}`} />}
+        {shown === "shell" && <Shell container={container} />}
+        {shown === "files" && <Files container={container} />}
+        {shown === "use" && <Usage of="tasks" id={id} />}
+        {shown === "events" && <TaskEvents task={task} />}
+      </Suspense>
     </>
   );
 }

@@ -1,19 +1,24 @@
 import { memo, type ReactNode } from "react";
 import { Link } from "wouter";
 import type { LiveNode, LiveTask } from "../../../model/live.ts";
+import type { NodeUse } from "../../../model/usage.ts";
 import { isRunning, sortedNodes, tasksBy } from "../data/derive.ts";
 import { useCluster } from "../data/live.ts";
+import { usePolled } from "../data/polled.ts";
 import { Badge, Pips, type Tone } from "./common.tsx";
+import { Gauges } from "./gauges.tsx";
 import { plural, size } from "./text.ts";
 
 export function NodeCards(): ReactNode {
   const cluster = useCluster();
   const tasks = tasksBy(cluster, "node");
   const leader = cluster.managers.find(({ Leader }) => Leader)?.NodeID;
+  const { answer = [], error } = usePolled<readonly NodeUse[]>("/skein/v1/usage/nodes");
+  const uses = new Map(error === "" ? answer.map((use) => [use.id, use]) : []);
   return (
     <ul className="cards">
       {sortedNodes(cluster).map((node) => (
-        <Card key={node.id} node={node} leads={node.id === leader} tasks={tasks.get(node.id)} />
+        <Card key={node.id} node={node} leads={node.id === leader} tasks={tasks.get(node.id)} use={uses.get(node.id)} />
       ))}
     </ul>
   );
@@ -22,12 +27,13 @@ export function NodeCards(): ReactNode {
 interface CardProps {
   readonly node: LiveNode;
   readonly leads: boolean;
+  readonly use: NodeUse | undefined;
   readonly tasks: readonly LiveTask[] | undefined;
 }
 
 const noTasks: readonly LiveTask[] = [];
 
-const Card = memo(function Card({ node, leads, tasks = noTasks }: CardProps): ReactNode {
+const Card = memo(function Card({ node, leads, use, tasks = noTasks }: CardProps): ReactNode {
   return (
     <li>
       <h3>
@@ -37,6 +43,7 @@ const Card = memo(function Card({ node, leads, tasks = noTasks }: CardProps): Re
       <p className="soft">
         {node.isManager ? (leads ? "manager, leads" : "manager") : "worker"} · {node.cpus} CPU · {size(node.memory)}
       </p>
+      <Gauges node={node} use={node.state === "ready" ? use : undefined} />
       <p className="count">
         {plural(tasks.filter(isRunning).length, "task")} <Pips tasks={tasks} />
       </p>

@@ -1,0 +1,46 @@
+import { setImmediate } from "node:timers/promises";
+import { asId } from "../../base/id.ts";
+import { UsageCollector } from "../../manager/io/usage-collector.ts";
+import { minuteMs, UsageHistory } from "../../model/usage-history.ts";
+import { usageBy } from "../../model/usage-track.ts";
+
+/* What a day of 5,000 tasks on 100 nodes costs the leader, without the network: node --expose-gc test/bench/usage.ts */
+
+let now = 1_800_000_004_000;
+const history = new UsageHistory();
+const used = Array.from({ length: 50 }, (_, at) => ({ task: `${at}`.padStart(25, "t"), service: `${at}`.padStart(25, "s"), usage: usageBy(() => at) }));
+const passMinute = (): void => {
+  now += minuteMs;
+  history.record(now, used);
+};
+for (let minute = 0; minute < 1_500; minute += 1) passMinute();
+
+let reply = JSON.stringify({ now, series: history.pack(0) });
+const nodes = new Map(Array.from({ length: 100 }, (_, at) => [asId<"node">(`n${at}`), { knows: () => true, ask: async (): Promise<unknown> => JSON.parse(reply) }]));
+const collector = new UsageCollector({ nodes: () => [...nodes.keys()], questionsOf: (id) => nodes.get(id), clock: { now: () => now }, signal: new AbortController().signal });
+
+const before = await heldBytes();
+await measure("a new leader's first minute", 1, () => collector.collect());
+await measure("each further minute", 30, () => {
+  passMinute();
+  reply = JSON.stringify({ now, series: history.pack(now - minuteMs) });
+  return collector.collect();
+});
+console.log(`memory: ${(((await heldBytes()) - before) / 1e6).toFixed(1)} MB`);
+await measure("the day of a service with 100 tasks", 10, () => collector.chart({ service: asId(used[0]?.service ?? "") }, "day"));
+
+async function measure(what: string, rounds: number, work: () => Promise<unknown>): Promise<void> {
+  const started = process.cpuUsage();
+  for (let round = 0; round < rounds; round += 1) await work();
+  const { user, system } = process.cpuUsage(started);
+  console.log(`${what}: ${((user + system) / 1_000 / rounds).toFixed(0)} ms of processor time`);
+}
+
+async function heldBytes(): Promise<number> {
+  if (globalThis.gc === undefined) throw new Error("start node with --expose-gc");
+  globalThis.gc();
+  await setImmediate(); // Buffers are freed after the collection that finds them.
+  globalThis.gc();
+  const { heapUsed, arrayBuffers } = process.memoryUsage();
+  return heapUsed + arrayBuffers;
+}

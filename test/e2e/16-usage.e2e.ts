@@ -1,0 +1,123 @@
+import { randomUUID } from "node:crypto";
+import { connect } from "node:net";
+import { buffer } from "node:stream/consumers";
+import type { Page } from "playwright-core";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { present } from "../../base/assert.ts";
+import { openDashboard } from "../../dashboard/dashboard.ts";
+import { findPages } from "../../dashboard/pages.ts";
+import { createEngine } from "../../manager/api/engine/engine.ts";
+import type { TaskUse, UsageChart } from "../../model/usage.ts";
+import { startBrowser } from "../../web/test/browser.ts";
+import { converged, docker, emptied, eventually, healthy, lab, leader, linesOf, managerNames } from "./world.ts";
+
+/* What real containers use, as the kernel counts it, and their files in a real browser. */
+
+const odd = "<b>50%41 & 'é'";
+const work = `
+  mkdir -p /data/empty; cd /data; echo '<i>hello</i>' >"${odd}"; ln -s "${odd}" link; seq 200000 >long
+  dd if=/dev/zero of=/dev/shm/held bs=1M count=20
+  trap 'exit 0' TERM; while :; do :; done`;
+let page: Page;
+let task: string;
+/** A manager that does not lead, and outlives the one that does. */
+let asked: string;
+
+beforeAll(async () => {
+  await healthy();
+  await emptied();
+  const where = ["--constraint", "node.hostname==w1", "--limit-cpu", "0.1"];
+  await docker("m1", "service", "create", "-d", "--name", "used", ...where, "busybox", "sh", "-c", work);
+  await converged("used", 1);
+  task = await docker("m1", "service", "ps", "-q", "--no-trunc", "used");
+  const leads = await leader();
+  asked = managerNames.find((name) => name !== leads) ?? "";
+  const api = { connect: connectApi, headers: {} };
+  const dashboard = await openDashboard({ pages: present(findPages(), "built pages"), api, secret: randomUUID });
+  const browser = await startBrowser();
+  page = await browser.newPage();
+  await page.goto(dashboard.link);
+  await page.getByRole("link", { name: "w1" }).waitFor();
+  return async () => {
+    await browser.close();
+    await dashboard.close();
+  };
+});
+afterAll(emptied);
+
+const connectApi = () => connect(lab.host(asked).skeinSocket);
+const open = (tab: string) => page.goto(new URL(`/tasks/${task}/${tab}`, page.url()).href);
+const click = (name: string) => page.getByRole("link", { name, exact: true }).click();
+
+async function get<Answer>(path: string): Promise<Answer | undefined> {
+  const { status, value } = await createEngine(connectApi).get(`/skein/v1/${path}`, AbortSignal.timeout(30_000));
+  return status === 200 ? (value as Answer) : undefined; // The API's shape.
+}
+
+test("a task is measured at its limit of processor, with the memory that it holds", async () => {
+  await eventually("a tenth of a core and 20 MiB", async () => {
+    const [use] = (await get<TaskUse[]>("usage/tasks")) ?? [];
+    return use !== undefined && Math.abs(use.cpu - 0.1) < 0.03 && Math.abs(use.memory / 2 ** 20 - 30) < 10;
+  });
+});
+
+test("docker stats on a manager shows a worker's task, and docker ps does not", async () => {
+  const [container] = await converged("used", 1);
+  const shown = linesOf(await docker(asked, "stats", "--no-stream", "--format", "{{.Container}}"));
+  expect(shown.map((id) => id.slice(0, 12))).toContain(container?.id.slice(0, 12));
+  expect(await docker(asked, "ps")).not.toContain("used.1");
+});
+
+test.each(["with", "without"])(
+  "files are listed, shown as text and downloaded, %s programs in the container",
+  async (how) => {
+    if (how === "without") await docker(asked, "exec", "used.1", "rm", "/bin/find");
+    await open("files");
+    await click("data/");
+    await page.getByRole("link", { name: "long" }).waitFor();
+    expect(await page.locator(".files li a").allTextContents()).toEqual(["empty/", odd, "link", "long"]);
+    for (const [name, text] of [
+      [odd, "<i>hello</i>"],
+      ["link", "<i>hello</i>"],
+      ["empty/", "This folder is empty."],
+    ] as const) {
+      await click(name);
+      await page.getByText(text).waitFor();
+      await click("data");
+    }
+    await click("long");
+    await page.getByText("the first 256 KiB").waitFor();
+    const [saved] = await Promise.all([
+      page.waitForEvent("download"),
+      page.getByRole("button", { name: "Download" }).click(),
+    ]);
+    expect(saved.suggestedFilename()).toBe("long");
+    expect(
+      String(await buffer(await saved.createReadStream()))
+        .trim()
+        .split("\n"),
+    ).toHaveLength(200_000);
+    await open("files?path=/nothing");
+    await page.getByRole("alert").getByText("/nothing").waitFor();
+  },
+);
+
+test("the history outlasts the leader", async () => {
+  const firstPoint = async () => {
+    const { from = 0, stepMs = 0, steps = [] } = (await get<UsageChart>("services/used/usage")) ?? {};
+    const first = steps.findIndex((step) => step !== null);
+    return first >= 0 && { at: from + first * stepMs, ...steps[first] };
+  };
+  const before = await eventually("a measured minute", firstPoint, 150_000);
+  const lost = await leader();
+  asked = managerNames.find((name) => name !== lost) ?? "";
+  await lab.killAgent(lost);
+  try {
+    expect(await eventually("the history at the next leader", firstPoint)).toEqual(before);
+    await open("use");
+    await page.getByRole("figure", { name: "Memory" }).locator("canvas").waitFor();
+  } finally {
+    await lab.start(lost);
+    await healthy();
+  }
+}, 300_000);

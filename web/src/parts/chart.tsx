@@ -1,0 +1,130 @@
+import { type ReactNode, useEffect, useRef, useState, useSyncExternalStore } from "react";
+import Plot from "uplot";
+import "uplot/dist/uPlot.min.css";
+import type { Usage, UsageChart } from "../../../model/usage.ts";
+import { bytes, percent } from "./amount.ts";
+
+export interface ChartKind {
+  readonly title: string;
+  readonly unit: keyof typeof units;
+  /** One or two, each with its name. */
+  readonly lines: readonly (readonly [keyof Usage, string])[];
+}
+
+const powersOfTwo = Array.from({ length: 56 }, (_, power) => 2 ** power);
+const roundShares = [0.001, 0.01, 0.1, 1, 10, 100, 1_000].flatMap((one) => [one, one * 2, one * 5]);
+/** The axis reaches at least `least`, so that next to nothing does not look like much. */
+const units = {
+  cores: { text: percent, least: 0.01, ticks: roundShares },
+  bytes: { text: bytes, least: 2 ** 20, ticks: powersOfTwo },
+  rate: { text: (count: number) => `${bytes(count)}/s`, least: 1_024, ticks: powersOfTwo },
+};
+const height = 170;
+const dark = matchMedia("(prefers-color-scheme: dark)");
+
+/** The theme is the system's, unless the user has chosen one, which the root element then has. */
+function onTheme(listener: () => void): () => void {
+  dark.addEventListener("change", listener);
+const chosen = new MutationObserver(listener);
+chosen.observe(document.documentElement, { attributes: true });
+return () => {dark.removeEventListener("change", listener); chosen.disconnect();};
+}
+
+/** Lines over time. The caption has the values under the pointer, or the latest. */
+export function Chart({ kind, chart }: { readonly kind: ChartKind; readonly chart: UsageChart }): ReactNode {
+  const box = useRef<HTMLDivElement>(null);
+  const [pointed, setPointed] = useState<number>();
+  const ink = useSyncExternalStore(onTheme, () => getComputedStyle(document.documentElement).color);
+  useEffect(() => {
+    const element = box.current;
+    if (element === null) return undefined;
+    const times = chart.steps.map((_, step) => endOf(chart, step));
+    const values = kind.lines.map(([measure]) => chart.steps.map((step) => step?.[measure] ?? null));
+    const hooks = { setCursor: [({ cursor }: Plot) => setPointed(cursor.idx ?? undefined)] };
+    const plot = new Plot({ ...optionsFor(kind, element, ink), hooks }, [times, ...values], element);
+    const resized = new ResizeObserver(() => plot.setSize({ width: element.clientWidth, height }));
+    resized.observe(element);
+    return () => {
+      resized.disconnect();
+      plot.destroy();
+    };
+  }, [kind, chart, ink]);
+  const { text } = units[kind.unit];
+  const at = pointed ?? chart.steps.findLastIndex((step) => step !== null);
+  const shown = chart.steps[at];
+  const peaks = kind.lines.map(
+    ([measure, name]) => `${name} at most ${text(Math.max(...chart.steps.map((step) => step?.[measure] ?? 0)))}`,
+  );
+  return (
+    <figure className="chart" aria-label={kind.title}>
+      <figcaption>
+        <b>{kind.title}</b>
+        <time>{clockTime(endOf(chart, at))}</time>
+        <p>
+          {kind.lines.map(([measure, name]) => (
+            <span key={measure}>
+              {shown ? text(shown[measure]) : "–"} <small>{name}</small>
+            </span>
+          ))}
+        </p>
+      </figcaption>
+      <div ref={box} role="img" aria-label={peaks.join(", ")} style={{ height }} />
+    </figure>
+  );
+}
+
+function optionsFor({ unit, lines }: ChartKind, element: HTMLElement, ink: string): Plot.Options {
+  const { text, least, ticks } = units[unit];
+  // A canvas knows no variables of CSS, so the element says what each comes to.
+  const colour = (name: string): string => {
+    element.style.color = `var(--${name})`;
+    return getComputedStyle(element).color;
+  };
+  const axis = { stroke: faded(ink, 0.7), font: "11px system-ui, sans-serif", ticks: { show: false } };
+  const strokes = [
+    { stroke: colour("accent"), fill: faded(colour("accent"), 0.1) },
+    { stroke: colour("second"), dash: [5, 3] },
+  ];
+  return {
+    width: element.clientWidth,
+    height,
+    ms: 1,
+    legend: { show: false },
+    cursor: { y: false, drag: { x: false } },
+    padding: [10, 16, 0, 0],
+    scales: { y: { range: (_plot, _min, max) => [0, Math.max(max * 1.15, least)] } },
+    axes: [
+      { ...axis, size: 24, space: 64, grid: { show: false }, values: (_, splits) => splits.map(clockTime) },
+      {
+        ...axis,
+        size: 64,
+        space: 26,
+        incrs: ticks,
+        grid: { stroke: colour("line"), width: 1 },
+        values: (_, splits) => splits.map(text),
+      },
+    ],
+    series: [
+      {},
+      ...lines.map((_, line) => ({ ...strokes[line], width: 1.5, points: { show: false, filter: lonePoints } })),
+    ],
+  };
+}
+
+function faded(rgb: string, opacity: number): string {
+return rgb.replace(")", `, ${opacity})`);
+}
+
+/** A value without neighbours makes no line, and is drawn as a point. */
+function lonePoints({ data }: Plot, series: number): number[] {
+  const values = [...(data[series] ?? [])];
+  return [...values.keys()].filter((at) => values[at] != null && values[at - 1] == null && values[at + 1] == null);
+}
+
+function endOf({ from, stepMs }: UsageChart, step: number): number {
+  return from + (step + 1) * stepMs;
+}
+
+function clockTime(at: number): string {
+  return new Date(at).toLocaleTimeString(undefined, { hour: "2-digit", minute: "2-digit", hourCycle: "h23" });
+}

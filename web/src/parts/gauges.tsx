@@ -1,0 +1,37 @@
+import type { ReactNode } from "react";
+import type { LiveNode } from "../../../model/live.ts";
+import type { NodeUse } from "../../../model/usage.ts";
+import { bytes, percent } from "./amount.ts";
+import "./usage.css";
+
+/** How much of a node's processor, memory and disk is in use. Without figures it takes the same room, so that nothing jumps. */
+export function Gauges({ node, use }: { readonly node: LiveNode; readonly use: NodeUse | undefined }): ReactNode {
+  return (
+    <dl className="gauges">
+      <Gauge name="Processor" used={use?.cpu} all={node.cpus} text={(cores) => cores.toFixed(1)} />
+      <Gauge name="Memory" used={use?.memory} all={node.memory} text={bytes} />
+      <Gauge name="Disk" used={use?.disk} all={use?.diskSize ?? 0} text={bytes} />
+    </dl>
+  );
+}
+
+interface GaugeProps {
+  readonly name: string;
+  readonly used: number | undefined;
+  readonly all: number;
+  readonly text: (amount: number) => string;
+}
+
+function Gauge({ name, used, all, text }: GaugeProps): ReactNode {
+  const isKnown = used !== undefined && all > 0;
+  const share = isKnown ? Math.min(1, used / all) : 0;
+  return (
+    <div title={isKnown ? `${text(used)} of ${text(all)}` : "not measured"}>
+      <dt>{name}</dt>
+      <dd className={share >= 0.9 ? "high" : undefined}>
+        {isKnown ? percent(share) : "–"}
+        <i style={{ backgroundSize: `${share * 100}% 100%` }} />
+      </dd>
+    </div>
+  );
+}

@@ -1,0 +1,76 @@
+import { lazy, type ReactNode, Suspense } from "react";
+import { Link, useLocation, useSearch } from "wouter";
+import type { Span, UsageChart } from "../../../model/usage.ts";
+import { usePolled } from "../data/polled.ts";
+import type { ChartKind } from "./chart.tsx";
+import "./usage.css";
+
+const Chart = lazy(() => import("./chart.tsx").then((module) => ({ default: module.Chart })));
+
+const ofTasks: readonly ChartKind[] = [
+  { title: "Processor", unit: "cores", lines: [["cpu", "of a core"]] },
+  { title: "Memory", unit: "bytes", lines: [["memory", "in use"]] },
+  {
+    title: "Network",
+    unit: "rate",
+    lines: [
+      ["received", "received"],
+      ["sent", "sent"],
+    ],
+  },
+  {
+    title: "Disk",
+    unit: "rate",
+    lines: [
+      ["written", "written"],
+      ["read", "read"],
+    ],
+  },
+];
+const ofNodes: readonly ChartKind[] = [...ofTasks, { title: "Disk space", unit: "bytes", lines: [["disk", "in use"]] }];
+const steps: Readonly<Record<Span, string>> = { hour: "minute", day: "quarter of an hour" };
+
+interface UsageProps {
+  readonly of: "services" | "nodes" | "tasks";
+  readonly id: string;
+}
+
+/** Charts of what a service, a node or a task has used in the last hour or day. */
+export function Usage({ of, id }: UsageProps): ReactNode {
+  const [path] = useLocation();
+  const span = new URLSearchParams(useSearch()).get("span") === "day" ? "day" : "hour";
+  const { answer, error } = usePolled<UsageChart>(`/skein/v1/${of}/${id}/usage?span=${span}`);
+  const isEmpty = answer?.steps.every((step) => step === null);
+  const loading = <p className="empty">Loading…</p>;
+  return (
+    <div className={`usage of-${of}`}>
+      <nav aria-label="Time shown">
+        {Object.keys(steps).map((one) => (
+          <Link key={one} replace href={`${path}?span=${one}`} aria-current={one === span || undefined}>
+            Last {one}
+          </Link>
+        ))}
+        <span className="soft">
+          The mean of each {steps[span]}
+          {of === "services" && ", all tasks together"}
+        </span>
+      </nav>
+      {error !== "" && <p className="error">{error}</p>}
+      {answer === undefined && error === "" && loading}
+      {isEmpty && (
+        <p className="empty">
+          Nothing was measured in the last {span}. What runs gets a point after each {steps[span]}.
+        </p>
+      )}
+      {answer !== undefined && !isEmpty && (
+        <Suspense fallback={loading}>
+          <div className="charts">
+            {(of === "nodes" ? ofNodes : ofTasks).map((kind) => (
+              <Chart key={kind.title} kind={kind} chart={answer} />
+            ))}
+          </div>
+        </Suspense>
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,106 @@
+import { rmSync } from "node:fs";
+import axe from "axe-core";
+import type { Page } from "playwright-core";
+import { beforeAll, expect, test } from "vitest";
+import { asId } from "../../base/id.ts";
+import { sample } from "../../manager/api/test/fake-manager.ts";
+import { startBrowser } from "./browser.ts";
+import { buildPages, MemoryCluster, put } from "./memory-cluster.ts";
+
+/* Charts, gauges and a task's events in a real browser. Files need an engine: test/e2e/16-usage.e2e.ts has them. */
+
+let cluster: MemoryCluster;
+let page: Page;
+const loaded: string[] = [];
+
+beforeAll(async () => {
+  const [pages, browser] = await Promise.all([buildPages(), startBrowser()]);
+  cluster = await MemoryCluster.start(pages);
+  const service = sample.service("s1", sample.spec("web"));
+  const nodeId = asId<"node">("n1");
+  const status = { state: "failed", timestamp: sample.at + 9_000, message: "", containerId: "dead" } as const;
+  cluster.write([
+    put("node", sample.node(nodeId, "w1")),
+    put("service", service),
+    ...[1, 2].map((slot) => put("task", sample.task(`t${slot}`, service, { nodeId, slot }))),
+    put("task", sample.task("t0", service, { nodeId, status, desiredState: "shutdown" })),
+  ]);
+  page = await browser.newPage({ viewport: { width: 360, height: 740 } });
+  page.on("request", (request) => loaded.push(request.url()));
+  await page.goto((await cluster.open()).link);
+  await page.getByRole("link", { name: "w1" }).waitFor();
+  return async () => {
+    await browser.close();
+    await cluster.stop();
+    rmSync(pages, { recursive: true });
+  };
+}, 120_000);
+
+const open = (path: string) => page.goto(new URL(path, page.url()).href);
+
+async function expectUsable(): Promise<void> {
+  await page.evaluate(axe.source);
+  for (const colorScheme of ["light", "dark"] as const) {
+    await page.emulateMedia({ colorScheme });
+    const { violations } = await page.evaluate<axe.AxeResults>("axe.run()");
+    expect(violations.filter(({ impact }) => impact === "serious" || impact === "critical")).toEqual([]);
+  }
+  expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(360);
+}
+
+test("a node's card has its processor, memory and disk, and loads no charts", async () => {
+  await page.getByText("75 %").waitFor();
+  expect(await page.locator(".gauges > div").allTextContents()).toEqual(["Processor50 %", "Memory27 %", "Disk75 %"]);
+  expect(loaded.filter((url) => url.includes("/chart-"))).toEqual([]);
+});
+
+test.each([
+  ["/tasks/t1/use", "25 %"],
+  ["/services/s1/use", "50 %"],
+  ["/nodes/n1", "100 %"],
+])("%s has charts of the hour and the day", async (path, cores) => {
+  await open(path);
+  const chart = page.getByRole("figure", { name: "Processor" });
+  await chart.getByText(`${cores} of a core`).waitFor();
+  expect(loaded.filter((url) => url.includes("/chart-"))).not.toEqual([]);
+  await chart.locator(".u-over").hover({ position: { x: 5, y: 20 } });
+  await chart.getByText("– of a core").waitFor();
+  await Promise.all([page.waitForResponse(/usage\?span=day/), page.getByRole("link", { name: "Last day" }).click()]);
+  await chart.getByRole("img", { name: `at most ${cores}` }).waitFor();
+  await expectUsable();
+});
+
+test("a chart follows the theme that the user chooses", async () => {
+  await page.emulateMedia({ colorScheme: "dark" });
+  await open("/tasks/t1/use");
+  const drawn = await page.locator("canvas").first().elementHandle();
+  await page.getByRole("button", { name: "Colours" }).click();
+  expect(await page.evaluate(() => getComputedStyle(document.body).color)).toMatch(/^rgb\(\d\d,/);
+  await page.waitForFunction((canvas) => !canvas?.isConnected, drawn, { timeout: 15_000 });
+  await page.evaluate(() => localStorage.removeItem("theme"));
+});
+
+test("the events of a task that has ended tell why, as text", async () => {
+  const after = (seconds: number): string => new Date(sample.at + seconds * 1_000).toISOString();
+  const Health = { Log: [{ End: after(3), ExitCode: 1, Output: "<b>refused</b>" }] };
+  const State = { StartedAt: after(2), FinishedAt: after(4), ExitCode: 137, OOMKilled: true, Health };
+  cluster.endpoint.engine.replyTo = () => ({ status: 200, value: { Created: after(1), State } });
+  await open("/tasks/t0/events");
+  for (const text of ["exit code 137, out of memory", "<b>refused</b>"]) await page.getByText(text).waitFor();
+  expect(await page.locator(".timeline .badge").allTextContents()).toEqual([
+    "Task failed",
+    "Container ended",
+    "Health check failed",
+    "Container started",
+    "Container created",
+    "Task created",
+  ]);
+  await expectUsable();
+});
+
+test("a viewer is offered neither files nor a terminal", async () => {
+  cluster.endpoint.caller = { name: "ann", role: "view" };
+  await open("/tasks/t1/files");
+  await page.getByRole("link", { name: "Use", exact: true }).waitFor();
+  expect(await page.locator(".tabs a").allTextContents()).toEqual(["Logs", "Use", "Events"]);
+});
