@@ -46,20 +46,42 @@ export function containerMeter({ proc, sys }: KernelFolders, id: string, pid: nu
   };
   // On the host's network a container would count all of the machine's traffic as its own.
   const hasOwnNetwork = networkOf(`${proc}/${pid}`) !== networkOf(`${proc}/self`);
+  const ofProcesses = processesDiskUse(proc);
   return {
     startedAt: numberIn(kernelText(`${proc}/${pid}/stat`), /^.*\)(?: \S+){19} (\d+)/s) / ticksPerSecond,
     oomKills: () => numberIn(text("memory", oom), /^oom_kill (\d+)/m),
     read() {
       const disks = text("blkio", io.file);
+      // With version 1, newer kernels count nothing for disks that nobody throttles.
+      const disk = disks.startsWith("Total")
+        ? ofProcesses(text("blkio", "cgroup.procs"))
+        : { read: sumIn(disks, io.read), written: sumIn(disks, io.written) };
       const traffic = trafficIn(hasOwnNetwork ? kernelText(`${proc}/${pid}/net/dev`) : "", (name) => name !== "lo");
       const bytes = Number(text("memory", memory)) - numberIn(text("memory", "memory.stat"), cache);
       // Read last: if the group is still there, so it was for the other files.
       const time = text("cpuacct", cpu.file);
       if (time === "") return undefined;
       const seconds = numberIn(time, cpu.pattern) / cpu.perSecond;
-      const counters = { cpu: seconds, read: sumIn(disks, io.read), written: sumIn(disks, io.written), ...traffic };
+      const counters = { cpu: seconds, ...disk, ...traffic };
       return { counters, memory: Math.max(0, bytes) };
     },
+  };
+}
+
+/**
+ * Returns a function that counts what these processes and their ended children have read and written. Its counters do not fall
+ * when a process of `docker exec` ends, which is no other one's child.
+ */
+function processesDiskUse(proc: string): (pids: string) => { readonly read: number; readonly written: number } {
+  const counted = { read: 0, written: 0 };
+  let before = { ...counted };
+  return (pids) => {
+    const text = (pids.match(/\d+/g) ?? []).map((pid) => kernelText(`${proc}/${pid}/io`)).join("");
+    const sums = { read: sumIn(text, /^read_bytes: (\d+)/gm), written: sumIn(text, /^write_bytes: (\d+)/gm) };
+    counted.read += Math.max(0, sums.read - before.read);
+    counted.written += Math.max(0, sums.written - before.written);
+    before = sums;
+    return { ...counted };
   };
 }
 

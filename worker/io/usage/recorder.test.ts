@@ -128,6 +128,16 @@ test("a task on the host's network is not charged with the machine's traffic", a
   expect(await lastMinute(await recorded(twoMinutes(2)), "t1")).toMatchObject({ cpu: 0.5, received: 0 });
 });
 
+test("where the kernel counts no disks for a group, its processes' own counters are read", async () => {
+  const states = twoMinutes(1).map((files, minute) => ({
+    ...files,
+    "sys/fs/cgroup/blkio/docker/c0ffee/blkio.throttle.io_service_bytes_recursive": "Total 0",
+    "sys/fs/cgroup/blkio/docker/c0ffee/cgroup.procs": "7\n8",
+    "proc/8/io": `read_bytes: 5\nwrite_bytes: ${minute * 600}\ncancelled_write_bytes: ${minute * 60}`,
+  }));
+  expect(await lastMinute(await recorded(states), "t1")).toMatchObject({ read: 0, written: 10 });
+});
+
 test("a new task counts from its start", async () => {
   const recorder = await recorded([machine(0), { ...machine(60), ...groups[2](30) }]);
   expect(await lastMinute(recorder, "t1")).toMatchObject({ cpu: 0.5 });
