@@ -13,7 +13,7 @@ export function fullDiskOf(node: Node): readonly Problem[] {
       level: "error",
       about: { kind: "node", id: node.id, name },
       title: `The disk of ${name} is nearly full`,
-      cause: `90 % of the space or of the inodes are taken under ${folders.join(" and ")}; on that node, look at what takes them`,
+      cause: `Space or inodes have reached 90 % on the disk with ${folders.join(" and ")}. On ${name}, run:`,
       since: node.meta.updatedAt,
       command: "docker system df",
     },
