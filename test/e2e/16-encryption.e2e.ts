@@ -68,13 +68,16 @@ async function allReachEachOther(): Promise<void> {
   for (const from of nodeNames) for (const to of nodeNames) if (from < to) await reaches(from, to);
 }
 
-/** Asks the host's published port so often that tasks on other nodes answer, too. */
-async function visit(host: string): Promise<void> {
-  const url = `http://${lab.host(host).address}:8074`;
-  await eventually(`twelve pages in a row from ${host}`, async () => {
-    for (let count = 0; count < 12; count += 1) if (!isPage(await fetchFromClient(url))) return false;
-    return true;
-  });
+/** What is on the cable of w1 while a whole page of its published port comes from a task on another node. */
+function pageOverMesh(): Promise<string> {
+  const url = `http://${lab.host("w1").address}:8074`;
+  const received = async (): Promise<number> => Number(await sh("w1", "cat /sys/class/net/mesh0/statistics/rx_bytes"));
+  return onCable("w1", () =>
+    eventually("a page from another node", async () => {
+      const before = await received();
+      return isPage(await fetchFromClient(url)) && (await received()) - before > pageLines * secret.length;
+    }),
+  );
 }
 
 beforeAll(async () => {
@@ -152,6 +155,7 @@ test("without skeind traffic goes on; without packet rules and WireGuard, clear 
     expect(cable).not.toContain("over-closed");
   }
   await lab.start("w1");
+  await healthy();
   await allReachEachOther();
   expect((await deviceOf("w1")).privateKey).toBe(privateKey);
 });
@@ -204,19 +208,21 @@ test("a node that cannot encrypt gives up its task and says why, until it can ag
 });
 
 test("swarm update --encrypt takes the mesh over WireGuard, and back, with the same containers", async () => {
-  expect(await onCable("w1", () => visit("w1"))).toContain(secret);
+  expect(await pageOverMesh()).toContain(secret);
   await encryptMesh(true);
   await docker("m1", "swarm", "update", "--task-history-limit", "5"); // The stock command keeps the setting.
-  const cable = await onCable("w1", () => visit("w1"));
+  const cable = await pageOverMesh();
   expect(cable).not.toContain(secret);
   expect(cable).not.toContain("vni 4095");
   await encryptMesh(false);
-  expect(await onCable("w1", () => visit("w1"))).toContain(secret);
+  expect(await pageOverMesh()).toContain(secret);
   for (const { host, id } of await converged("safe_web", 5)) expect(id).toBe(taskOn(host).id);
 });
 
 async function encryptMesh(isOn: boolean): Promise<void> {
   await skein("m1", "swarm", "update", `--encrypt=${isOn}`);
-  const isEncrypted = async (host: string) => (await sh(host, "ip -d link show mesh0 || true")).includes("local 240.");
-  for (const host of nodeNames) await eventually(`the mesh of ${host}`, async () => (await isEncrypted(host)) === isOn);
+  for (const { name, address } of lab.nodes) {
+    const local = `local ${isOn ? "240." : address}`;
+    await eventually(`the mesh of ${name}`, async () => (await sh(name, "ip -d link show type vxlan")).includes(local));
+  }
 }
