@@ -36,6 +36,17 @@ describe("a service", () => {
     ]);
   });
 
+  test("whose tasks all run, and whose next one has found no node for a minute", () => {
+    const status = { state: "pending", timestamp: sample.at, message: "", error: "no suitable node" };
+    const fill = (manager) => {
+      manager.put("service", web);
+      for (const row of [task("1", "running"), task("2", "running"), task("3", "pending", { slot: 1, status })])
+        manager.put("task", row);
+    };
+    expect(found(fill, sample.at)).toEqual([]);
+    expect(found(fill)).toMatchObject([{ title: "A new task of web finds no node" }]);
+  });
+
   test("that has just been made is no problem yet, and is one after a minute", () => {
     const fill = (manager) => {
       manager.put("service", web);

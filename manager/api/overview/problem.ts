@@ -132,7 +132,7 @@ export function problemsOfService(view: View, service: Service, now: Instant): r
 
 function ofTasks(service: Service, tasks: readonly Task[], now: Instant): readonly Problem[] {
   const { RunningTasks, DesiredTasks } = countTasks(service, tasks);
-  if (RunningTasks >= DesiredTasks) return [];
+  if (RunningTasks >= DesiredTasks) return ofSuccessors(service, tasks, now);
   const waiting = tasks.filter((task) => isWanted(task) && !isTerminal(task) && task.status.state !== "running");
   const causeOf = ({ status, restart }: Task): string => status.error ?? restart?.error ?? "";
   const blamed =
@@ -149,6 +149,25 @@ function ofTasks(service: Service, tasks: readonly Task[], now: Instant): readon
       cause: causeOf(blamed) || `a task is ${blamed.status.state} for more than a minute`,
       since: failingSince(blamed, tasks),
       command: blamed.status.state === "pending" ? `skein service explain ${name}` : `skein service logs ${name}`,
+    },
+  ];
+}
+
+/** All tasks run, but an update or a move does not go on, because the next task finds no node. */
+function ofSuccessors({ id, spec: { Name: name } }: Service, tasks: readonly Task[], now: Instant): readonly Problem[] {
+  const stuck = tasks.find(
+    (task) => task.status.state === "pending" && isWanted(task) && now - task.meta.createdAt > startMs,
+  );
+  if (stuck?.status.error === undefined) return [];
+  return [
+    {
+      id: `tasks/${id}`,
+      level: "warning",
+      about: { kind: "service", id, name },
+      title: `A new task of ${name} finds no node`,
+      cause: stuck.status.error,
+      since: stuck.meta.createdAt,
+      command: `skein service explain ${name}`,
     },
   ];
 }
