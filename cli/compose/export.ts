@@ -11,7 +11,7 @@ import { withDollars } from "./written.ts";
 type Section = "networks" | "volumes" | "secrets" | "configs";
 
 /**
- * Services of one stack, or of none, as a compose file. Deploying it under the stack's name changes nothing, unless a
+ * Services of one stack, or of none, as a compose file. Deploying it under the stack's name keeps them as they are, unless a
  * comment at its top names a setting for which there is no key. Secrets and configs are external: no content is in it.
  */
 export function exportCompose(specs: readonly ServiceSpec[], networks: readonly Network[]): string {

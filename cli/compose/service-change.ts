@@ -37,7 +37,8 @@ export function serviceChange(stored: ServiceSpec | undefined, sent: SentSpec): 
     ...changes.map((words) => (words === "placement" ? "placement (tasks leave nodes that no longer suit)" : words)),
     ...(isStopped(before) && !isStopped(after) ? ["starts again"] : []),
   ];
-  return { effect, details, before, after };
+  // If nothing else differs, it is the label with the image as the file has it.
+  return { effect, details: details.length > 0 ? details : ["labels"], before, after };
 }
 
 /** An autoscaled service keeps its number of replicas unless the file has one. */

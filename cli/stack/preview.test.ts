@@ -78,6 +78,9 @@ test("a dry run names what is created and removed, and fails where the deploy wo
     "create config shop_site.3: new content",
     "remove config shop_site: has newer versions",
   ]);
+  expect(await deploy({ ...other, networks: { default: { internal: true } } }, "--dry-run")).toContain(
+    "keep network shop_default: differs from the file, but networks cannot be changed",
+  );
   await expect(deploy(shop({ deploy: { mode: "global" } }), "--dry-run")).rejects.toThrow("cannot become global");
 });
 

@@ -2,14 +2,15 @@ import type { Service } from "../../model/answer.ts";
 import type { Api } from "../api/client.ts";
 import type { ServiceSpec } from "../api/service-spec.ts";
 import type { Context } from "../command.ts";
+import { type NetworkRequest, namespaceLabel } from "../compose/plan.ts";
 import { type ServiceChange, serviceChange } from "../compose/service-change.ts";
 import { serviceSpec, wantedFiles } from "../compose/service-spec.ts";
+import { CliFailure } from "../failure.ts";
 import type { WantedFile } from "../service/attachment.ts";
 import { fileReferences } from "../service/look-up.ts";
 import { orphansOf, type StackRequest } from "./deploy-stack.ts";
 import { checkExternal, findNetwork } from "./networks.ts";
 import { specToSend, stackServices } from "./put-services.ts";
-import { networkNames } from "./put-stack.ts";
 import { type FilePreview, previewFile } from "./store-file.ts";
 
 /** What a deploy would do to one object. */
@@ -41,16 +42,37 @@ export async function previewStack(context: Context, request: StackRequest): Pro
     const change = serviceChange(before?.Spec, await withNetworkIds(api, sent));
     services.push({ kind: "service", name: spec.Name, ...change, ...resumed(before, change) });
   }
-  const networks = await networkNames(api, stack);
   return [
     ...services,
     ...orphansOf(existing, request).map(({ Spec }) =>
       plain("service", Spec.Name, options.prune === true ? "remove" : "keep", "not in the file"),
     ),
-    ...plan.networks.map(({ Name }) => plain("network", Name, networks.has(Name) ? "keep" : "create")),
+    ...(await Promise.all(plan.networks.map((network) => networkChange(api, network)))),
     ...fileChanges("secret", files.secret),
     ...fileChanges("config", files.config),
   ];
+}
+
+async function networkChange(api: Api, wanted: NetworkRequest): Promise<StackChange> {
+  const { Name, Labels, Options, IPAM } = wanted;
+  const found = await findNetwork(api, Name, "swarm");
+  if (found?.Name !== Name) return plain("network", Name, "create");
+  if (found.Labels?.[namespaceLabel] !== Labels[namespaceLabel]) {
+    throw new CliFailure(
+      `network ${Name} exists and is not this stack's: declare it as external, or give it another name`,
+    );
+  }
+  const isAsWanted =
+    found.Internal === wanted.Internal &&
+    found.Attachable === wanted.Attachable &&
+    Object.keys(Options ?? {}).every((key) => key in (found.Options ?? {})) &&
+    (IPAM?.Config ?? []).every(({ Subnet }) => found.IPAM.Config.some((pool) => pool.Subnet === Subnet));
+  return plain(
+    "network",
+    Name,
+    "keep",
+    ...(isAsWanted ? [] : ["differs from the file, but networks cannot be changed"]),
+  );
 }
 
 /** Sending the same spec again lets a paused update go on. */

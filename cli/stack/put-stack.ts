@@ -59,7 +59,7 @@ async function createNetworks(context: Context, stack: string, wanted: readonly 
   }
 }
 
-export async function networkNames(api: Api, stack: string): Promise<ReadonlySet<string>> {
+async function networkNames(api: Api, stack: string): Promise<ReadonlySet<string>> {
   const filters = filtersOf([], { label: [`${namespaceLabel}=${stack}`] });
   return new Set((await api.get<readonly Network[]>("/networks", { filters })).map(({ Name }) => Name));
 }

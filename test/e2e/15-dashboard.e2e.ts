@@ -1,22 +1,38 @@
 import { type ChildProcess, spawn } from "node:child_process";
-import axe from "axe-core";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { startBrowser } from "../../web/test/browser.ts";
-import { converged, docker, emptied, environment, healthy, lab, leader, managerNames, root } from "./world.ts";
+import { User } from "../../web/test/user.ts";
+import {
+  converged,
+  docker,
+  dockerTry,
+  emptied,
+  engine,
+  environment,
+  healthy,
+  lab,
+  leader,
+  managerNames,
+  root,
+  runningContainers,
+} from "./world.ts";
 
 /* The dashboard as its users see it: the real command, a real browser, the real cluster. */
 
 let served: ChildProcess;
 let browser: Browser;
 let page: Page;
+let user: User;
 /** Leads at first, and is killed later. */
 let lost: string;
 const problems: string[] = [];
 
 beforeAll(async () => {
   await healthy();
-  await docker("m1", "service", "create", "-d", "--name", "web", "--replicas", "2", "busybox", "sh", "-c", script);
+  await emptied();
+  const flags = ["--name", "web", "--replicas", "2", "--stop-grace-period", "0s"];
+  await docker("m1", "service", "create", "-d", ...flags, "busybox", "sh", "-c", script);
   lost = await leader();
   const asked = managerNames.find((name) => name !== lost) ?? "m1";
   served = spawn(`${root}/bin/skein`, ["dashboard", "--no-open"], { env: environment(lab.host(asked).skeinSocket) });
@@ -26,22 +42,24 @@ beforeAll(async () => {
   });
   browser = await startBrowser();
   page = await browser.newPage();
-  page.setDefaultTimeout(30_000);
+  user = new User(page);
+  page.setDefaultTimeout(60_000);
   page.on("pageerror", (error) => problems.push(error.message));
   await page.goto(link);
 });
 afterAll(async () => {
   await browser?.close();
   served?.kill("SIGINT");
+  await lab.start(lost); // A failed test may have left it off.
+  await healthy();
+  await docker("m1", "stack", "rm", "pasted");
+  await docker("m1", "node", "update", "--availability", "active", "w1");
+  for (const node of ["w1", "w2"]) await dockerTry("m1", "node", "update", "--label-rm", "pasted", node);
   await emptied();
 });
 
 /** Output that would be a script if any page took it for more than text. */
 const script = `while sleep 1; do echo "<img src=x onerror=document.title='taken'> tick"; done`;
-
-async function open(...names: readonly string[]) {
-  for (const name of names) await page.getByRole("link", { name, exact: true }).first().click();
-}
 
 test("the overview has nodes and services, and follows them", async () => {
   await page.getByText("All is well.").waitFor();
@@ -54,7 +72,7 @@ test("the overview has nodes and services, and follows them", async () => {
 });
 
 test("a service is scaled, and the page shows the command that does the same", async () => {
-  await open("Services", "web");
+  await user.open("Services", "web");
   await page.getByRole("button", { name: "Scale" }).click();
   await page.getByRole("spinbutton", { name: "Tasks" }).fill("3");
   await page.getByText("skein service scale web=3").waitFor();
@@ -64,14 +82,14 @@ test("a service is scaled, and the page shows the command that does the same", a
 });
 
 test("logs of all tasks come as text", async () => {
-  await open("Logs");
+  await user.open("Logs");
   await page.getByRole("log").getByText("<img src=x").first().waitFor();
-  expect(await page.title()).toBe("Skein");
+  expect(await page.title()).toBe("web · Skein");
 });
 
 test("a terminal runs in the container, on whichever node it is", async () => {
-  await open("Tasks", "web.1");
-  await open("Terminal");
+  await user.open("Tasks", "web.1");
+  await user.open("Terminal");
   await page.getByText("#").first().waitFor();
   await page.keyboard.type("echo $((6*7))\n");
   await page.getByText("42").first().waitFor();
@@ -79,42 +97,135 @@ test("a terminal runs in the container, on whichever node it is", async () => {
 
 test("a node's page says what its outage would mean, without any", async () => {
   const [task] = await converged("web", 3);
-  await open("Nodes", task?.host ?? "");
+  await user.open("Nodes", task?.host ?? "");
   await page.getByText(`What if ${task?.host} fails?`).click();
   await page.getByText(/web: \d tasks? would start on /).waitFor();
   expect((await converged("web", 3)).map(({ id }) => id)).toContain(task?.id);
 });
 
-test("a node is drained and taken back", async () => {
-  await open("Nodes", "w1");
-  await page.getByRole("button", { name: "Drain" }).click();
-  await page.getByRole("dialog").getByRole("button", { name: "Drain", exact: true }).click();
-  await page.getByRole("button", { name: "Activate" }).click();
-  await page.getByRole("dialog").getByRole("button", { name: "Activate", exact: true }).click();
+/** `page` is made only once `store` runs, and that waits for a label on a node. */
+const stackFile = (version: number) => `name: pasted
+x-sleeper: &sleeper {image: busybox, command: sleep 9999, stop_grace_period: 0s}
+services:
+  store:
+    <<: *sleeper
+    secrets: [key]
+    deploy: {placement: {constraints: [node.labels.pasted == yes]}, update_config: {monitor: 1s}}
+  page:
+    <<: *sleeper
+    depends_on: [store]
+    configs: [site]
+    environment: {VERSION: ${version}}
+    deploy: {replicas: 2, update_config: {delay: 1h, monitor: 1s}}
+  report:
+    image: busybox
+    command: "true"
+    deploy: {mode: replicated-job, labels: {skein.schedule: 0 0 29 2 *}}
+secrets:
+  key: {environment: KEY}
+configs:
+  site: {content: hello}
+`;
+
+/** The variable of each container of the service `page`, from the engines. */
+async function versions() {
+  const containers = await converged("pasted_page", 2);
+  return (
+    await Promise.all(containers.map(({ host, id }) => engine(host, "exec", id, "sh", "-c", "echo $VERSION")))
+  ).sort();
+}
+
+test("a pasted file is planned and deployed, while the leader dies", async () => {
+  await user.open("Deploy");
+  await user.paste(stackFile(1));
+  await page.getByLabel("Variables").fill("KEY=sesame");
+  await page.getByLabel("Take newer images").uncheck();
+  expect(await user.plan()).toContain("create service pasted_page");
+  await user.press("Deploy");
+  await user.sees("pasted_store: 0/1");
+  await lab.kill(lost);
+  await user.open("Overview");
+  await user.sees(`Node ${lost} is down`);
+  await user.open("w1");
+  await user.act("Label", "--label-add pasted=yes w1", { Key: "pasted", Value: "yes" });
+  await user.open("Deploy");
+  await user.sees("pasted is deployed");
+  await lab.start(lost);
+  const [store] = await converged("pasted_store", 1);
+  expect(await engine("w1", "exec", store.id, "cat", "/run/secrets/key")).toBe("sesame");
+  await user.open("Overview");
+  await user.sees("All is well.");
+});
+
+test("an update is watched step by step, and rolled back", async () => {
+  await user.open("Deploy");
+  await user.paste(stackFile(2));
+  expect((await user.plan()).filter((line) => !line.startsWith("keep"))).toEqual(["restart service pasted_page"]);
+  await user.press("Deploy");
+  await user.sees("1 of 2 tasks replaced");
+  expect(await versions()).toEqual(["1", "2"]);
+  await user.act("Roll back", "skein service rollback pasted_page");
+  await user.sees("The deploy of pasted did not finish");
+  await user.open("page", "History");
+  await user.sees("Its last update was rolled back.");
+  await page.getByRole("insertion").getByText('VERSION: "2"').waitFor();
+  expect(await versions()).toEqual(["1", "1"]);
+  await user.open("pasted", "Compose");
+  await user.press("Edit and deploy");
+  await user.plan();
+  await user.sees("Nothing changes");
+});
+
+test("a node is drained, with what finds no place, and taken back", async () => {
+  await user.open("Nodes", "w1");
+  await user.act("Drain", "pasted_store: 1 task would find no place");
+  await user.sees("finds no place");
+  await docker("m1", "node", "update", "--label-add", "pasted=yes", "w2");
+  await user.sees("No task runs on w1 any more.");
+  expect((await runningContainers()).filter(({ host }) => host === "w1")).toEqual([]);
+  await user.act("Activate", "--availability active w1");
   await page.getByRole("button", { name: "Drain" }).waitFor();
 });
 
-test("the leader dies, and the page goes on by itself", async () => {
-  await open("Overview");
-  await lab.kill(lost);
-  await page.getByRole("link", { name: `Node ${lost} is down` }).waitFor();
-  await lab.start(lost);
-  await page.getByText("All is well.").waitFor();
+test("a job is run, access is granted and revoked, and the activity has it", async () => {
+  await user.open("Jobs");
+  await user.act("Run now", "skein service restart pasted_report");
+  await user.sees(/complete, .* ago/);
+  await user.open("Access");
+  await user.act("Grant access", "--token", { Name: "guest" });
+  await user.press("Revoke", page.getByRole("row", { name: "guest" }));
+  await user.press("Revoke", page.getByRole("dialog"));
+  await user.open("Activity");
+  await user.sees("access revoke guest");
+  await user.open("Events");
+  await user.sees("grant remove guest");
 });
 
-test("axe finds nothing serious, and no page has thrown an error", async () => {
-  for (const path of ["/", "/services", "/nodes"]) {
-    await page.goto(new URL(path, page.url()).href);
-    await page.locator("main h1").waitFor({ state: "attached" });
-    await page
-      .getByRole("link", { name: "w1" })
-      .or(page.getByRole("link", { name: "web" }))
-      .first()
-      .waitFor();
-    const { violations } = (await page.evaluate(`${axe.source}; axe.run()`)) as {
-      violations: { id: string; impact: string }[];
-    };
-    expect(violations.filter(({ impact }) => ["serious", "critical"].includes(impact))).toEqual([]);
+test("networks, secrets, configs and the map name their users, and axe finds nothing serious", async () => {
+  for (const links of [
+    ["Networks", "pasted_default"],
+    ["Secrets", "pasted_key"],
+    ["Configs", "pasted_site"],
+    ["pasted"],
+    ["Overview"],
+  ]) {
+    await user.open(...links);
+    await user.sees(/^(page|store)$/);
+    expect(await user.barriers()).toEqual([]);
   }
+});
+
+test("a service is restarted, taken back, stopped, started and removed, and so is the stack", async () => {
+  await user.open("Services", "web", "History");
+  await user.act("Restart", "skein service restart web");
+  await user.act("Go back to this", "skein service rollback --to");
+  await user.act("Stop", "skein service stop web");
+  await converged("web", 0);
+  await user.act("Start", "skein service start web");
+  await user.act("Remove", "skein service rm web");
+  await user.open("pasted");
+  await user.act("Remove", "skein stack rm pasted");
+  await user.sees("No services yet");
+  expect(await docker("m1", "secret", "ls")).not.toContain("pasted");
   expect(problems).toEqual([]);
 });

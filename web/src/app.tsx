@@ -26,6 +26,7 @@ export function App(): ReactNode {
   const caller = usePart((cluster) => cluster.caller);
   const isStranger = usePart((cluster) => cluster.isStranger);
   const isLoaded = usePart((cluster) => cluster.isLoaded);
+  const failure = usePart((cluster) => cluster.failure);
   const mayDeploy = useRole("deploy");
   const main = useRef<HTMLElement>(null);
   const page = path.split("/", 3).join("/");
@@ -74,7 +75,7 @@ export function App(): ReactNode {
       </header>
       <Freshness />
       <main id="main" ref={main} tabIndex={-1}>
-        <Boundary key={page}>{isLoaded ? <Pages /> : <Waiting />}</Boundary>
+        <Boundary key={page}>{isLoaded ? <Pages /> : <Waiting error={failure} />}</Boundary>
       </main>
     </>
   );
@@ -114,7 +115,7 @@ function stackInAddress(): string {
 }
 
 function isAt(path: string, href: string): boolean {
-  return href === "/" ? path === "/" : path.startsWith(href);
+  return href === "/" ? path === "/" : path.replace(/^\/(?:stacks|tasks)\//, "/services/").startsWith(href);
 }
 
 /** Says how old the data is, when it is not current, or when nothing can be changed. */

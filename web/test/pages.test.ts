@@ -1,8 +1,10 @@
 import { createHash } from "node:crypto";
 import { rmSync, writeFileSync } from "node:fs";
 import type { Browser, Page } from "playwright-core";
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from "vitest";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { asId } from "../../base/id.ts";
+import { RemoteEndpoint, sha256 } from "../../daemon/test/remote-endpoint.ts";
+import { addDashboard } from "../../dashboard/remote-dashboard.ts";
 import { startBrowser } from "./browser.ts";
 import { hardCluster } from "./hard-cluster.ts";
 import { largeCluster } from "./large-cluster.ts";
@@ -28,6 +30,7 @@ beforeEach(async () => {
   cluster = await MemoryCluster.start(pages);
   page = await browser.newPage({ viewport: { width: 1280, height: 800 } });
   user = new User(page);
+  page.on("console", (said) => said.text().includes("Content Security Policy") && errors.push(said.text()));
   page.on("pageerror", ({ message }) => errors.push(message));
 });
 afterEach(async () => {
@@ -177,6 +180,14 @@ test("logs go on after their stream has ended, without a line twice", async () =
   expect(await page.getByRole("log").locator("span").allTextContents()).toEqual(["line 1", "line 2"]);
 });
 
+test("a node that cannot show the cluster says why", async () => {
+  await page.route("**/live", (route) =>
+    route.fulfill({ status: 503, json: { message: "This node is not a swarm manager." } }),
+  );
+  await open();
+  await user.sees("This node is not a swarm manager.");
+});
+
 test("a hidden tab gives its connection back, and catches up when it is shown", async () => {
   await open();
   await user.sees("All is well.");
@@ -188,6 +199,22 @@ test("a hidden tab gives its connection back, and catches up when it is shown", 
   cluster.write(hardCluster());
   await hide(false);
   await link("w4").waitFor();
+});
+
+test("on the API's own address people sign in with a token, and plan a deploy", async () => {
+  const remote = await RemoteEndpoint.start();
+  const other = await browser.newPage({ ignoreHTTPSErrors: true });
+  onTestFinished(() => other.close().then(() => remote.stop()));
+  remote.grant("alice", { kind: "token", digest: sha256("skein_alice") }, { role: "deploy" });
+  remote.base.node.rows = remote.node.rows;
+  const port = await remote.listen({});
+  for (const server of remote.servers) addDashboard(server, pages);
+  await other.goto(`https://127.0.0.1:${port}/deploy`);
+  const alice = new User(other);
+  await other.getByLabel("Access token").fill("skein_alice");
+  await Promise.all([other.waitForEvent("load"), alice.press("Sign in")]);
+  await alice.paste("name: blog\nservices: {web: {image: blog}}");
+  expect(await alice.plan()).toEqual(["create service blog_web", "create network blog_default"]);
 });
 
 describe("with the real planner", () => {
@@ -315,7 +342,7 @@ describe("with the real planner", () => {
     await user.open("shop");
     const map = page.getByRole("region", { name: "Map" });
     await map.getByRole("link", { name: "back", exact: true }).focus();
-    await map.getByText("for shop_backup, shop_db, shop_web").waitFor();
+    await map.getByText("for shop_web, shop_backup, shop_db").waitFor();
     expect([await map.locator("path").count(), await map.locator("path.lit").count()]).toEqual([10, 3]);
     await user.open("Compose");
     await user.press("Edit and deploy");

@@ -24,6 +24,7 @@ export function DraftForm({ draft, hasError }: { readonly draft: Draft; readonly
         <Field
           label="Stack"
           list="stacks"
+          placeholder="Its name, unless the file has one"
           value={draft.stack}
           set={(stack) => deployment.edit({ stack: stack.trim() })}
         />

@@ -1,6 +1,7 @@
 import type { ReactNode } from "react";
 import type { StackChange } from "../../../cli/stack/preview.ts";
 import { Badge, type Tone } from "../parts/common.tsx";
+import { shortDigests } from "../parts/text.ts";
 import { Difference } from "./difference.tsx";
 
 /** The gravest first. */
@@ -33,7 +34,7 @@ export function Plan({ changes }: { readonly changes: readonly StackChange[] }):
               <span>
                 {kind} <b>{name}</b>
               </span>
-              <span className="soft">{details.join(", ")}</span>
+              <span className="soft">{shortDigests(details.join(", "))}</span>
               {before !== undefined && after !== undefined && <Difference before={before} after={after} />}
             </li>
           )),

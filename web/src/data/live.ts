@@ -1,7 +1,7 @@
 import { useSyncExternalStore } from "react";
 import type { Caller } from "../../../model/access.ts";
 import type { LiveLine, LiveManager, LiveRows, Problem } from "../../../model/live.ts";
-import { jsonLines } from "./api.ts";
+import { jsonLines, messageOf } from "./api.ts";
 import { follow } from "./follow.ts";
 import { authorization } from "./session.ts";
 
@@ -22,6 +22,8 @@ export interface Cluster {
   readonly isLoaded: boolean;
   /** Since when nothing was heard, in this browser's time; undefined while the connection is good. */
   readonly lostSince: number | undefined;
+  /** Why the latest connection has failed. */
+  readonly failure: string;
   /** The cluster's clock minus this browser's. */
   readonly clockOffset: number;
 }
@@ -51,6 +53,7 @@ class Live {
     isStranger: false,
     isLoaded: false,
     lostSince: undefined,
+    failure: "",
     clockOffset: 0,
   };
   #coming: Tables | undefined;
@@ -70,7 +73,8 @@ class Live {
     // However a connection has ended, the next one begins with everything.
     return follow(
       (signal) => this.#read(signal),
-      () => this.#change({ lostSince: this.#heardAt }),
+      (error = "") =>
+        this.#change({ lostSince: this.#cluster.isLoaded ? this.#heardAt : undefined, failure: messageOf(error) }),
     );
   }
 

@@ -1,4 +1,5 @@
 import type { LiveService } from "../../../model/live.ts";
+import type { ServiceRow } from "./derive.ts";
 import type { Cluster } from "./live.ts";
 
 /** Something that services of a stack use. */
@@ -49,4 +50,14 @@ export function stackGraph(
     ways: sorted([...ports, ...objects("network")]),
     mounts: sorted([...volumes, ...objects("secret"), ...objects("config")]),
   };
+}
+
+/** Services in the order in which a request reaches them: those with published ports, then their neighbours, and so on. */
+export function fromOutsideIn(rows: readonly ServiceRow[]): readonly ServiceRow[] {
+  const reached = new Set(rows.filter(({ service }) => service.ports.length > 0));
+  // The loop also visits what it adds.
+  for (const { service } of reached) {
+    for (const row of rows) if (row.service.networks.some((id) => service.networks.includes(id))) reached.add(row);
+  }
+  return [...new Set([...reached, ...rows])];
 }

@@ -6,6 +6,7 @@ import { useRole } from "../data/places.ts";
 import { Ago, Badge, Heading, Waiting } from "../parts/common.tsx";
 import { Table } from "../parts/table.tsx";
 import { Tabs } from "../parts/tabs.tsx";
+import { shortDigests } from "../parts/text.ts";
 
 /** Who changed what, for admins, and what has happened, for all. The newest comes first. */
 export function ActivityPage({ tab }: { readonly tab: string }): ReactNode {
@@ -50,7 +51,7 @@ function drawChange({ Time, By, From, Asked, Details, Error: refusal, Count = 1 
       </td>
       <td title={From}>{By}</td>
       <td className="said">
-        {Asked} <span className="soft">{Details}</span>
+        {Asked} <span className="soft">{shortDigests(Details)}</span>
       </td>
       <td className="said">
         {refusal === undefined ? <Badge tone="good">done</Badge> : <Badge tone="bad">refused</Badge>} {refusal}{" "}
@@ -79,7 +80,7 @@ function drawEvent(event: SwarmEvent): ReactNode {
       <td>
         {Type} {Action} <b>{Attributes["name"]}</b>
       </td>
-      <td className="soft">{details.join(", ")}</td>
+      <td className="soft">{shortDigests(details.join(", "))}</td>
       <td>{Attributes["by"]}</td>
     </tr>
   );

@@ -118,10 +118,19 @@ function NetworkFacts({
     Driver: answer.Driver,
     Internal: answer.Internal ? "yes" : "no",
     Attachable: answer.Attachable ? "yes" : "no",
-    Options: pairs(answer.Options ?? {}),
-    Labels: pairs(answer.Labels ?? {}),
+    Options: ownPairs(answer.Options),
+    Labels: ownPairs(answer.Labels),
   };
   return <Facts of={{ ...facts, ...more }} />;
+}
+
+/** Without the stack's label and the VXLAN id, which nobody has written. */
+function ownPairs(labels: Network["Labels"] | null): string {
+  return pairs(
+    Object.fromEntries(
+      Object.entries(labels ?? {}).filter(([key]) => !/\.(?:stack\.namespace|vxlanid_list)$/.test(key)),
+    ),
+  );
 }
 
 function factOf(row: Resource): ReactNode {

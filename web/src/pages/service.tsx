@@ -85,6 +85,7 @@ function Actions({ row: { service } }: { readonly row: ServiceRow }): ReactNode 
   if (isStopped) {
     return (
       <Action
+        key="start"
         label="Start"
         explain={`Starts ${name} with the tasks it had.`}
         command={`skein service start ${name}`}

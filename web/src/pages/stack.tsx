@@ -4,6 +4,7 @@ import { ComposeText } from "../compose/lazy.ts";
 import { serviceRows, stackNames } from "../data/derive.ts";
 import { useCluster } from "../data/live.ts";
 import { stackPath } from "../data/places.ts";
+import { fromOutsideIn } from "../data/stack-graph.ts";
 import { Action } from "../parts/action.tsx";
 import { Boundary } from "../parts/boundary.tsx";
 import { Heading, Missing } from "../parts/common.tsx";
@@ -43,7 +44,7 @@ export function StackPage({ name, tab }: { readonly name: string; readonly tab: 
         </Boundary>
       ) : (
         <>
-          <StackMap stack={name} rows={rows} />
+          <StackMap stack={name} rows={fromOutsideIn(rows)} />
           <ServiceTable rows={rows} isOneStack />
         </>
       )}

@@ -7,6 +7,7 @@ import { useAnswer } from "../data/asked.ts";
 import { Action } from "./action.tsx";
 import { Boundary } from "./boundary.tsx";
 import { Badge, Waiting } from "./common.tsx";
+import { shortDigests } from "./text.ts";
 
 /** The specs that the service had, the newest first: each with what it changed, and a way back to it. */
 export function History({ service }: { readonly service: LiveService }): ReactNode {
@@ -23,7 +24,7 @@ export function History({ service }: { readonly service: LiveService }): ReactNo
             <li key={number}>
               <b>{number}</b>
               <time dateTime={CreatedAt}>{new Date(CreatedAt).toLocaleString()}</time>
-              <span className="soft">{[By, Changes.join(", ")].filter(Boolean).join(" · ")}</span>
+              <span className="soft">{[By, shortDigests(Changes.join(", "))].filter(Boolean).join(" · ")}</span>
               <div className="actions">
                 {Running ? (
                   <Badge tone="good">runs</Badge>

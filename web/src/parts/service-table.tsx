@@ -57,7 +57,7 @@ function StackRow({ stack }: { readonly stack: string }): ReactNode {
   return (
     <tr className="group">
       <th colSpan={6} scope="rowgroup">
-        <StackLink name={stack} />
+        Stack <StackLink name={stack} />
       </th>
     </tr>
   );

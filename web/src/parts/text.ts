@@ -33,3 +33,8 @@ export function nameInStack(name: string, stack: string): string {
 export function shellWord(text: string): string {
   return /^[\w.,:=@/-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }
+
+/** A text with the digests of images cut to what tells them apart. */
+export function shortDigests(text: string): string {
+  return text.replace(/@sha256:([0-9a-f]{7})[0-9a-f]+/g, "@$1");
+}
