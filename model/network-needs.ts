@@ -1,6 +1,7 @@
 import { asId } from "../base/id.ts";
-import { hasSeveralSubnets } from "./addressing.ts";
-import { needsEncryption, whyCannotEncrypt } from "./encryption.ts";
+import { hasSeveralSubnets, ipv6MtuMin } from "./addressing.ts";
+import { isEncrypted, isMeshEncrypted, needsEncryption, whyCannotEncrypt } from "./encryption.ts";
+import { familyOf } from "./ip-address.ts";
 import type { Node } from "./node.ts";
 import type { TaskSpec } from "./service-spec.ts";
 import type { View } from "./view.ts";
@@ -10,6 +11,9 @@ interface Need {
   /** What `service explain` says of a node that lacks it; undefined for a node that has it. */
   lack(node: Node): string | undefined;
 }
+
+/** The kernel fragments no VXLAN packet over IPv6, so the 70 bytes of its headers must fit besides. Inside of WireGuard it runs over IPv4. */
+const ipv6PathMin = ipv6MtuMin + 70;
 
 /** What networks may need of a node, and not every node has. */
 const needs = {
@@ -25,6 +29,18 @@ const needs = {
       Networks.some(({ Target }) => view.network(asId(Target))?.ipv6 !== undefined),
     lack: ({ description }) =>
       description?.hasIpv6 === false ? "its kernel has no IPv6: boot it without ipv6.disable=1" : undefined,
+  },
+  widePath: {
+    concerns: ({ Networks = [] }, view) =>
+      Networks.some(({ Target }) => {
+        const network = view.network(asId(Target));
+        return network?.ipv6 !== undefined && !(isEncrypted(network) && isMeshEncrypted(view.cluster()));
+      }),
+    lack({ dataPathAddress, description }) {
+      const mtu = description?.pathMtu ?? ipv6PathMin;
+      if (familyOf(dataPathAddress) === 4 || mtu >= ipv6PathMin) return undefined;
+      return `its path MTU is ${mtu}, and dual-stack networks over IPv6 need ${ipv6PathMin}: raise it, or encrypt the swarm and the network`;
+    },
   },
   encryption: {
     concerns: needsEncryption,

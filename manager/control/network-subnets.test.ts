@@ -3,6 +3,7 @@ import { present } from "../../base/assert.ts";
 import { SkeinError } from "../../base/error.ts";
 import type { Command } from "../../model/command.ts";
 import type { Network, NetworkSpec } from "../../model/network.ts";
+import { networkNeedsOf, unmetNeeds } from "../../model/network-needs.ts";
 import { validateNetworkSpec } from "../../model/parse/network-spec.ts";
 import type { NetworkAttachmentConfig } from "../../model/service-spec.ts";
 import { convertNetwork } from "../api/convert-network.ts";
@@ -134,4 +135,17 @@ test("dual-stack networks and managers of a former version exclude each other", 
   const { id, meta, spec } = present(world.state.get("node", "w1"), "the worker");
   const promotion = { kind: "updateNode", id, version: meta.version, spec: { ...spec, Role: "manager" } } as const;
   expect(() => submit(world, promotion)).toThrow("upgrade node w1");
+});
+
+test.each([
+  ["fd99::1", 1_349, [expect.stringContaining("need 1350")]],
+  ["fd99::1", 1_350, []],
+  ["10.99.0.1", 1_280, []],
+])("what a node at %s with a path MTU of %d lacks for dual-stack networks", (dataPathAddress, pathMtu, lacks) => {
+  const world = upgraded();
+  const Networks = [{ Target: create(world, [], { EnableIPv6: true }).id }];
+  const needs = networkNeedsOf({ ...serviceSpec("web", []).TaskTemplate, Networks }, world.state);
+  const node = present(world.state.get("node", "m1"), "the node");
+  const description = { ...present(node.description, "a description"), pathMtu };
+  expect(unmetNeeds(needs, { ...node, dataPathAddress, description })).toEqual(lacks);
 });
