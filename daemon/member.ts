@@ -19,6 +19,8 @@ import type { Manager } from "../manager/io/manager.ts";
 import { managerAddresses } from "../manager/io/manager-addresses.ts";
 import { callLeader, type LeaderCallSettings } from "../manager/io/rpc.ts";
 import { Trust } from "../manager/io/trust.ts";
+import type { AttachedTask, HandContainer } from "../model/attached-task.ts";
+import { connectedContainer } from "../model/attachment-label.ts";
 import type { Cluster } from "../model/cluster.ts";
 import type { Role } from "../model/node.ts";
 import { signingRoot, trustedRoots } from "../model/root.ts";
@@ -265,11 +267,28 @@ export class Member {
     const given = await callLeader(dispatcher.attach, { request: document }, this.#leaderCall(signal));
     const [id, taskId] = [asId<"service">(given.id ?? ""), asId<"task">(given.taskId ?? "")];
     try {
-      return { id, taskId, networking: await worker.networkingOf(taskId, signal) };
+      const targets = request.Networks.map(({ Target }) => Target);
+      const { task, networking } = await worker.attachedTask(
+        taskId,
+        request.Id === undefined ? undefined : targets,
+        signal,
+      );
+      // A leader of a former version takes every request for that of a new container.
+      const isUnderstood =
+        request.Id === undefined ? connectedContainer(task.spec) === request.Container : request.Id === id;
+      if (isUnderstood) return { id, taskId, networking };
+      throw new SkeinError("NOT_IMPLEMENTED", {
+        reason: "the leader's version cannot change the networks of a container: upgrade the managers",
+      });
     } catch (error) {
-      await this.detach(id);
+      if (id !== request.Id) await this.detach(id);
       throw error;
     }
+  }
+
+  async attachmentOf(container: HandContainer, signal: AbortSignal): Promise<AttachedTask | undefined> {
+    await abortable(this.#autolock.idle(), signal);
+    return await this.#worker?.attachmentOf(container, signal);
   }
 
   /**

@@ -80,11 +80,12 @@ async function beWorker(): Promise<void> {
 function workerPart(): { readonly part: WorkerPart; readonly calls: readonly string[] } {
   const calls: string[] = [];
   const noted = (call: string) => async (): Promise<void> => void calls.push(call);
-  const networkingOf = () => Promise.reject(new Error("it has no tasks"));
+  const noTask = () => Promise.reject(new Error("it has no tasks"));
   const part = {
     managers: () => [],
     reconsider: () => undefined,
-    networkingOf,
+    attachedTask: noTask,
+    attachmentOf: noTask,
     stop: noted("stop"),
     leave: noted("leave"),
   };

@@ -14,6 +14,7 @@ import type {
   SwarmState,
 } from "../manager/api/port.ts";
 import type { Credentials } from "../manager/io/trust.ts";
+import type { AttachedTask, HandContainer } from "../model/attached-task.ts";
 import { hostOf } from "../model/host-port.ts";
 import type { View } from "../model/view.ts";
 import type { RaftStatus } from "../raft/io/types.ts";
@@ -245,6 +246,12 @@ export class SwarmNode implements NodePort {
     if (this.#membership.kind === "locked") throw new SkeinError("LOCKED", {});
     if (this.#membership.kind !== "member") throw new SkeinError("NOT_IN_SWARM", {});
     return await this.#membership.member.attach(request, signal);
+  }
+
+  async attachmentOf(container: HandContainer, signal: AbortSignal): Promise<AttachedTask | undefined> {
+    await abortable(this.#resumed.promise, signal);
+    if (this.#membership.kind !== "member") return undefined;
+    return await this.#membership.member.attachmentOf(container, signal);
   }
 
   async detach(id: ServiceId): Promise<void> {

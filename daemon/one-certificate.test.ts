@@ -98,8 +98,15 @@ async function started(identity: Identity): Promise<WorkerContext> {
     log: createLogger({ level: "error", now: realClock.now, print: () => undefined }),
     startWorker: async (context) => {
       resolve(context);
-      const networkingOf = () => Promise.reject(new Error("it has no containers"));
-      return { managers: () => [], networkingOf, reconsider: () => undefined, stop: nothing, leave: nothing };
+      const noTask = () => Promise.reject(new Error("it has no containers"));
+      return {
+        managers: () => [],
+        attachedTask: noTask,
+        attachmentOf: noTask,
+        reconsider: () => undefined,
+        stop: nothing,
+        leave: nothing,
+      };
     },
     handle: () => Promise.reject(new Error("nobody asks")),
     onFatal: () => undefined,

@@ -71,7 +71,8 @@ export function workerStarter(options: WorkerStartOptions): StartWorker {
     });
     return {
       managers: () => worker.managers(),
-      networkingOf: (task, signal) => worker.networkingOf(task, signal),
+      attachedTask: (task, targets, signal) => worker.attachedTask(task, targets, signal),
+      attachmentOf: (container, signal) => worker.attachmentOf(container, signal),
       reconsider: (leader) => worker.reconsider(leader),
       stop: () => worker.stop(),
       leave: () => worker.leave(),

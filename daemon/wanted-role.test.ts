@@ -77,10 +77,11 @@ test("what the leader says while a certificate for the former role is on its way
     startWorker: ({ onWantedRole }) => {
       say = onWantedRole;
       const nothing = () => Promise.resolve();
-      const networkingOf = () => Promise.reject(new Error("it has no containers"));
+      const noTask = () => Promise.reject(new Error("it has no containers"));
       return Promise.resolve({
         managers: () => [],
-        networkingOf,
+        attachedTask: noTask,
+        attachmentOf: noTask,
         reconsider: () => undefined,
         stop: nothing,
         leave: nothing,

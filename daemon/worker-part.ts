@@ -1,8 +1,8 @@
 import type * as grpc from "@grpc/grpc-js";
-import type { NodeId, TaskId } from "../base/id.ts";
+import type { NodeId } from "../base/id.ts";
 import type { TrustItem } from "../model/assignment.ts";
-import type { ContainerNetworking } from "../model/dataplane.ts";
 import type { Role } from "../model/node.ts";
+import type { Worker } from "../worker/io/worker.ts";
 import type { Identity } from "./identity.ts";
 
 /** What the worker part needs from the member that it belongs to. */
@@ -23,11 +23,9 @@ interface WorkerContext {
 }
 
 /** The running worker part. */
-export interface WorkerPart {
+export interface WorkerPart extends Pick<Worker, "attachedTask" | "attachmentOf"> {
   /** The managers' addresses as leaders sent them. */
   managers(): readonly string[];
-  /** The engine networks for a container that is started by hand. Resolves when the networks exist. */
-  networkingOf(task: TaskId, signal: AbortSignal): Promise<ContainerNetworking>;
   /** Moves the worker's session to the leader that this node's Raft has announced. */
   reconsider(leader: string): void;
   /** Leaves containers and traffic as they are. */

@@ -61,6 +61,10 @@ type CommandKind =
   | { readonly kind: "restartService"; readonly id: ServiceId }
   | {
       readonly kind: "attach";
+      /** An attachment of the node that is to have these networks instead of its present ones. It keeps its ports. */
+      readonly id?: ServiceId;
+      /** Set for a new attachment of a container that exists already. */
+      readonly containerId?: string;
       readonly nodeId: NodeId;
       /** In the container's order, with its aliases on each network. */
       readonly networks: readonly NetworkAttachmentConfig[];

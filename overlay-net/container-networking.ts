@@ -84,7 +84,9 @@ export function containerNetworking(task: TaskItem, assignments: Assignments): C
 function overlayNetworking(task: TaskItem, attached: readonly AttachedNetwork[], self: SelfItem): ContainerNetworking {
   const mesh = bareAddress(task.gatewayAddress);
   const gateway = { network: gatewayNetworkOf(task, self), address: mesh };
-  if (attached.length === 0 && task.ports.length === 0) return { attachments: [enginesBridge], dns: [], gateway };
+  // A container that was started by hand may have been created with Skein's DNS server, and then always needs a way there.
+  if (attached.length === 0 && task.ports.length === 0 && task.spec.Runtime !== "attachment")
+    return { attachments: [enginesBridge], dns: [], gateway };
   const open = attached.filter(({ network }) => !network.internal);
   // A dual-stack network is preferred, because the engine takes the gateways of both families from one network.
   const exit = open.find(({ network }) => network.ipv6 !== undefined) ?? open[0];

@@ -1,5 +1,6 @@
 import { SkeinError } from "../../base/error.ts";
 import { asId, type NodeId, type ServiceId } from "../../base/id.ts";
+import type { Command } from "../../model/command.ts";
 import { choice, count, labels, list, readDocument, shape, text } from "../../model/parse/schema.ts";
 import type { NetworkAttachmentConfig } from "../../model/service-spec.ts";
 import type { AttachedPort, AttachmentRequest, ManagerPort } from "./port.ts";
@@ -15,14 +16,31 @@ export async function attach(
   nodeId: NodeId,
   { document, signal }: { readonly document: unknown; readonly signal: AbortSignal },
 ): Promise<{ readonly id: string; readonly taskId: string }> {
-  const { Networks, Ports } = readDocument(request, document);
+  const { Networks, Ports, Id, Container } = readDocument(request, document);
   const networks = Networks.map((one) => ({ ...one, Target: findNetwork(manager.view(), one.Target).id }));
   const ports = Ports.map((port) => ({ ...port, PublishMode: "host" }) as const);
-  const { id = "" } = await manager.submit({ kind: "attach", nodeId, networks, ports }, signal);
+  const command = { kind: "attach", nodeId, networks, ports } as const;
+  if (Id !== undefined) return await change(manager, { ...command, id: asId(Id) }, signal);
+  const { id = "" } = await manager.submit(
+    { ...command, ...(Container !== undefined && { containerId: Container }) },
+    signal,
+  );
   const [task] = manager.view().tasksOfService(asId(id));
   if (task?.gatewayAddress !== undefined) return { id, taskId: task.id };
   await manager.submit({ kind: "removeService", id: asId(id) }, signal);
   throw new SkeinError("BAD_REQUEST", { reason: `no place on the network: ${task?.status.error ?? "no address"}` });
+}
+
+async function change(manager: ManagerPort, command: Command & { kind: "attach"; id: ServiceId }, signal: AbortSignal) {
+  const { id, networks } = command;
+  await manager.submit(command, signal);
+  const view = manager.view();
+  const [task] = view.tasksOfService(id);
+  const given = view.service(id)?.spec.TaskTemplate.Networks ?? [];
+  const full = networks.find(({ Target }) => !given.some((one) => one.Target === Target));
+  if (task !== undefined && full === undefined) return { id, taskId: task.id };
+  const name = view.network(asId(full?.Target ?? ""))?.spec.Name ?? "";
+  throw new SkeinError("BAD_REQUEST", { reason: `no address left on network ${name}` });
 }
 
 /** Removes the attachment. One that is gone already, or is another node's, is left alone. */
@@ -33,6 +51,8 @@ export async function detach(manager: ManagerPort, nodeId: NodeId, id: ServiceId
 
 const request = shape<AttachmentRequest>(
   {
+    Id: text,
+    Container: text,
     Networks: list(
       shape<NetworkAttachmentConfig>(
         { Target: text, Aliases: list(text), DriverOpts: labels, Address: text, IPv6Address: text },

@@ -1,6 +1,7 @@
 import type { Duplex } from "node:stream";
 import type { Instant } from "../../base/clock.ts";
 import type { NodeId, ServiceId, TaskId } from "../../base/id.ts";
+import type { AttachedTask, HandContainer } from "../../model/attached-task.ts";
 import type { CaConfig, SwarmSpec } from "../../model/cluster.ts";
 import type { Command, CommandResult } from "../../model/command.ts";
 import type { ContainerNetworking } from "../../model/dataplane.ts";
@@ -50,6 +51,8 @@ export interface NodePort {
    * itself.
    */
   detach(id: ServiceId): Promise<void>;
+  /** The attachment of a container of this node, by the container's id and its label `skein.attachment`. Asks no manager. */
+  attachmentOf(container: HandContainer, signal: AbortSignal): Promise<AttachedTask | undefined>;
   /**
    * Connects this manager to another node's engine. Like a socket, the stream emits "connect" when the engine is
    * reached, or an error that says why not. Throws NO_LEADER or NOT_MANAGER.
@@ -64,6 +67,10 @@ export interface NodePort {
 }
 
 export interface AttachmentRequest {
+  /** An attachment that is to have these networks instead of its present ones. */
+  readonly Id?: string;
+  /** The id of the container, if it exists already. */
+  readonly Container?: string;
   /** By id or name, in the container's order, with the container's aliases on each network. */
   readonly Networks: readonly NetworkAttachmentConfig[];
   readonly Ports: readonly AttachedPort[];

@@ -12,6 +12,7 @@ import {
   legsWith,
   portsOf,
   withFirstLeg,
+  withoutGateway,
 } from "./engine/container-legs.ts";
 import { refuseUnknownFields, takesManyNetworks, withOldMac } from "./engine/older-engine.ts";
 import { readJson } from "./http/body.ts";
@@ -68,7 +69,7 @@ type Targets = ReadonlyMap<string, string>;
 /** Networks of every engine. Clients send "default" if the user named none. */
 const everyEngines: ReadonlySet<string> = new Set(["default", "bridge", "host", "none"]);
 
-async function targetsOf(here: Here, call: Call, wanted: readonly Leg[]): Promise<Targets> {
+export async function targetsOf(here: Here, call: Call, wanted: readonly Leg[]): Promise<Targets> {
   if (here.node.state().local !== "active") return new Map();
   // The managers are not asked about the engine's own networks, because they may have no leader.
   const named = wanted.filter(({ network }) => !everyEngines.has(network));
@@ -117,7 +118,10 @@ async function createOnSwarm(
   call: Call,
   { wanted, targets, body, place }: Wish & { readonly place: Attachment },
 ): Promise<Answer> {
-  const legs = legsWith(wanted, place, ({ network }) => targets.has(network));
+  const isServed = place.networking.dns.length > 0 || (targets.size === wanted.length && portsOf(body).length > 0);
+  const legs = legsWith(wanted, isServed ? place.networking : withoutGateway(place.networking), ({ network }) =>
+    targets.has(network),
+  );
   const host = objectOf(body["HostConfig"]);
   const { dns, dnsOptions = [] } = place.networking;
   const attached = {
@@ -168,6 +172,6 @@ async function createOn(
   return answer;
 }
 
-function withBody(call: Call, value: unknown): Call {
+export function withBody(call: Call, value: unknown): Call {
   return { ...call, body: Buffer.from(JSON.stringify(value)) };
 }

@@ -36,6 +36,7 @@ import {
 import { membersOf } from "./network-members.ts";
 import type { ManagerPort, ReadPort } from "./port.ts";
 import { pruneNetworks } from "./prune-networks.ts";
+import { connectRoutes } from "./route-connect.ts";
 import { findNetwork } from "./rows.ts";
 
 /** The swarm's networks, at the leader. */
@@ -58,8 +59,7 @@ export function localNetworkRoutes(clock: Clock): readonly LocalRoute[] {
     { method: "POST", path: "/networks/prune", handle: (here, call) => pruneNetworks(here, call, clock) },
     { method: "GET", path: "/networks/:id", handle: getAnywhere },
     { method: "DELETE", path: "/networks/:id", handle: removeAnywhere },
-    { method: "POST", path: "/networks/:id/connect", handle: changeMembers },
-    { method: "POST", path: "/networks/:id/disconnect", handle: changeMembers },
+    ...connectRoutes(),
   ];
 }
 
@@ -216,13 +216,6 @@ async function removeAnywhere(here: Here, call: Call): Promise<Answer> {
   if (found.kind === "engine") return here.engine.relay(call);
   const path = `/networks/${encodeURIComponent(found.id)}`;
   return here.cluster({ ...call, path, url: `/v1.${call.minor}${path}` });
-}
-
-/** The engine connects and disconnects containers. It has its own ids for the swarm's networks. */
-async function changeMembers(here: Here, call: Call): Promise<Answer> {
-  const { id = "" } = call.params;
-  const side = (await ownNetworks(here.engine, call.signal)).find((network) => swarmIdOf(network) === id);
-  return here.engine.relay(call, side === undefined ? call.url : call.url.replace(id, textOf(memberOf(side, "Id"))));
 }
 
 /** The containers that this node's engine has on a network of the swarm. */

@@ -106,8 +106,12 @@ export class AssignmentChanges {
     const isAlike =
       row !== undefined && before !== undefined && this.#guard.make(row, () => isAssignedAlike(row, before));
     if (isAlike !== true) this.own.add(task.nodeId);
-    if (isThere(row) !== isThere(before)) this.#endpoint(task);
-    if (serves(row) === serves(before)) return;
+    // Containers that were started by hand change their networks while they run.
+    const isReconnected =
+      isAlike === false && before !== undefined && isThere(before) && !isSame(task.attachments, before.attachments);
+    if (isReconnected) this.#endpoint(before);
+    if (isReconnected || isThere(row) !== isThere(before)) this.#endpoint(task);
+    if (!isReconnected && serves(row) === serves(before)) return;
     this.#tell(
       task.serviceId,
       task.attachments.map(({ networkId }) => networkId),

@@ -1,6 +1,7 @@
 import { invalid, SkeinError } from "../../base/error.ts";
 import type { NodeId } from "../../base/id.ts";
 import { limits } from "../../base/limit.ts";
+import { containerLabel } from "../../model/attachment-label.ts";
 import type { Command, CommandResult } from "../../model/command.ts";
 import type { Network } from "../../model/network.ts";
 import type { NetworkAttachmentConfig } from "../../model/service-spec.ts";
@@ -19,19 +20,33 @@ import { createService } from "./service.ts";
  */
 export function attach(draft: Draft, command: Command & { kind: "attach" }, context: Context): CommandResult {
   const node = requireRow(draft, "node", command.nodeId);
-  requireRoom(draft, node.id);
+  const before = command.id === undefined ? undefined : requireRow(draft, "service", command.id);
+  if (before === undefined) requireRoom(draft, node.id);
+  else if (before.attachedTo !== node.id) throw new SkeinError("NOT_FOUND", { kind: "service", name: before.id });
+  const held = before?.spec.TaskTemplate.Networks ?? [];
+  if (command.networks.length > limits.networksMax)
+    throw invalid(`a container can be on at most ${limits.networksMax} networks`);
   const networks = command.networks.map((wanted) => byIpv4(draft, wanted));
   for (const { Target, Address } of networks) {
+    if (held.some((one) => one.Target === Target)) continue;
     const network = resolveNetwork(draft, Target);
     const { Name, Attachable } = network.spec;
     if (!Attachable) throw new SkeinError("FORBIDDEN", { reason: `network ${Name} not manually attachable` });
     if (Address !== undefined) requireFree(draft, network, Address);
   }
+  if (before !== undefined) {
+    if (new Set(command.networks.map(({ Target }) => Target)).size < command.networks.length)
+      throw new SkeinError("FORBIDDEN", { reason: "the container is on that network already" });
+    const TaskTemplate = { ...before.spec.TaskTemplate, Networks: networks };
+    draft.put("service", { ...before, spec: { ...before.spec, TaskTemplate } });
+    return { id: before.id, warnings: [] };
+  }
+  const { containerId } = command;
   const spec = {
     Name: `attachment-${context.mint()}`,
     Labels: {},
     TaskTemplate: {
-      ContainerSpec: { Image: "" },
+      ContainerSpec: { Image: "", ...(containerId !== undefined && { Labels: { [containerLabel]: containerId } }) },
       RestartPolicy: { Condition: "none" },
       Networks: networks,
       ForceUpdate: 0,

@@ -17,6 +17,7 @@ import type { Budget } from "./index/budget.ts";
 import { PlaceTasks } from "./index/place-tasks.ts";
 import type { PlanTurn } from "./index/plan-turn.ts";
 import { withAttachments } from "./place/allocate.ts";
+import { connect } from "./place/connect.ts";
 import { Homes } from "./place/home.ts";
 import { type Action, isFurther, type StartAction } from "./reconcile/action.ts";
 import { isFenced } from "./reconcile/away.ts";
@@ -69,6 +70,9 @@ function perform(draft: Draft, service: Service, action: Action, turn: Performin
     }
     case "rebalance":
       draft.put("service", { ...(draft.service(service.id) ?? service), rebalance: action.status });
+      return;
+    case "connect":
+      connect(draft, service, action.task);
       return;
     case "end":
       draft.put("service", { ...(draft.service(service.id) ?? service), removedAt: turn.now });

@@ -35,6 +35,8 @@ export interface EndpointRecord {
   readonly isAside?: boolean;
   /** Set for a gateway endpoint that takes the place of the container's way outside over the engine's bridge. */
   readonly isOverride?: boolean;
+  /** Set if the container got this endpoint after its creation. */
+  readonly isConnected?: boolean;
   /** What the interface's name in the container begins with; "eth" if absent. */
   readonly prefix?: string;
   /** The path of the container's network namespace; set while the container runs. */

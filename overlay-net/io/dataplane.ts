@@ -40,6 +40,7 @@ import { listenAsPlugin } from "./plugin-server.ts";
 import { Prober } from "./reachability.ts";
 import { recoverEndpoints } from "./recover-endpoints.ts";
 import { Resolver } from "./resolver.ts";
+import { SandboxResolvers } from "./sandbox-resolvers.ts";
 import { Sandboxes } from "./sandboxes.ts";
 import { removeEndpointLinks, removeStaleEndpoints } from "./stale-endpoints.ts";
 import { setSysctls, taskLinkSettings } from "./sysctl.ts";
@@ -112,6 +113,7 @@ class KernelDataplane implements Dataplane {
   readonly #ipv6: HostIpv6;
   readonly #sandboxes: Sandboxes;
   readonly #resolver: Resolver;
+  readonly #sandboxResolvers: SandboxResolvers;
   readonly #prober: Prober;
   readonly #forwarding = new Forwarding();
   readonly #reconciler = new CoalescedJob(() => this.#reconcile());
@@ -165,6 +167,7 @@ class KernelDataplane implements Dataplane {
     const tunnel = tunnelNamespace(`${options.stateDir}/wireguard`);
     this.underlay = new Underlay({ log: options.log, signal: this.#ended.signal, tunnel, onChange });
     this.#endpointMtus = new EndpointMtus(this.#store, this.#overlays, this.underlay);
+    this.#sandboxResolvers = new SandboxResolvers({ store: this.#store, zone: () => this.#zone, log: options.log });
     this.#resolver = new Resolver({
       resolvConf: options.resolvConf ?? "/etc/resolv.conf",
       fallback: dockerFallback,
@@ -223,6 +226,7 @@ class KernelDataplane implements Dataplane {
     this.#ipv6.stop();
     await this.#doctor?.close();
     await this.#sandboxes.stop();
+    await this.#sandboxResolvers.close();
     await this.#overlays.close();
     await this.encryption.close();
     await this.#resolver.close();
@@ -251,11 +255,14 @@ class KernelDataplane implements Dataplane {
   readonly #endpoints: EndpointHandler = {
     add: (endpointId, endpoint, network) => this.#addEndpoint(endpointId, endpoint, network),
     added: async (sandbox, network) => {
-      this.#sandboxes.expect(sandbox);
+      const isConnected = this.#sandboxResolvers.isWanted(sandbox);
+      this.#sandboxes.expect(sandbox, isConnected);
+      if (isConnected) await this.#sandboxResolvers.expect(sandbox, this.#sandboxes.ready(sandbox));
       if (network.kind === "overlay") await this.#setMappings(network);
     },
     remove: async (endpointId, network) => {
       this.#sandboxes.keepOnly(this.#sandboxPaths());
+      await this.#sandboxResolvers.apply();
       if (network?.kind === "overlay") {
         await this.#setMappings(network);
         await this.#overlays.get(network.network).removeEndpoint(linkNames.port(endpointId));
@@ -356,6 +363,7 @@ class KernelDataplane implements Dataplane {
       mesh(),
       this.#applyOverlays(desired),
       this.#sandboxes.apply(this.#sandboxPaths()),
+      this.#sandboxResolvers.apply(),
       this.#forwarding.ensure(),
     ]);
     await this.encryption.removeIfUnused();

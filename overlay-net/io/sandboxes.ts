@@ -103,8 +103,8 @@ export class Sandboxes {
    * Writes the rules as soon as the namespace exists. The engine creates it between the driver's "Join" and the start of the container's
    * process, without telling the driver. The process starts a tenth of a second after that, and the rules take a tenth of that time.
    */
-  expect(sandbox: string): void {
-    if (!this.#applied.has(sandbox)) this.#applied.set(sandbox, { services: [], rules: "" });
+  expect(sandbox: string, mayHaveRules = false): void {
+    if (!mayHaveRules && !this.#applied.has(sandbox)) this.#applied.set(sandbox, { services: [], rules: "" });
     const before = this.#starting.get(sandbox) ?? Promise.resolve();
     const born: Promise<void> = before
       .then(() => untilNamespace(sandbox, AbortSignal.any([this.#stopped.signal, AbortSignal.timeout(namespaceMs)])))

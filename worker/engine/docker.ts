@@ -144,6 +144,14 @@ export class DockerEngine implements Engine {
     await unless("absent", this.#http.call({ method: "DELETE", path: `/containers/${containerId}`, query }));
   }
 
+  async untilRemoved(containerId: string, signal: AbortSignal): Promise<void> {
+    const path = `/containers/${containerId}/wait`;
+    await unless(
+      "absent",
+      this.#http.call({ method: "POST", path, query: { condition: "removed" }, signal, endless: true }),
+    );
+  }
+
   async removeImage(idOrName: string): Promise<void> {
     // Removed by id, because the engine stores no name that has both a tag and a digest.
     const id = await this.imageId(idOrName);

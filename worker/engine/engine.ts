@@ -31,6 +31,8 @@ export interface Engine {
   signal(containerId: string, signal: string): Promise<void>;
   /** Removes the container and its anonymous volumes, even if it runs. Does nothing if it is gone. */
   remove(containerId: string): Promise<void>;
+  /** Resolves when somebody has removed the container. */
+  untilRemoved?(containerId: string, signal: AbortSignal): Promise<void>;
   inspect(containerIdOrName: string): Promise<ContainerStatus | undefined>;
   /** All containers with that label, whatever their state. */
   list(label: string): Promise<readonly ContainerListing[]>;

@@ -5,12 +5,14 @@ import { messageOf, SkeinError } from "../../base/error.ts";
 import type { NodeId, TaskId } from "../../base/id.ts";
 import { abortable } from "../../base/io/abortable.ts";
 import type { AssignmentItem, Assignments, TaskItem, TaskReport } from "../../model/assignment.ts";
-import type { ContainerNetworking } from "../../model/dataplane.ts";
+import type { AttachedTask, HandContainer } from "../../model/attached-task.ts";
+import { connectedContainer } from "../../model/attachment-label.ts";
 import type { NodeDescription } from "../../model/node.ts";
 import { isTerminal } from "../../model/task.ts";
 import type { Dataplane } from "../dataplane.ts";
 import { type Engine, isEngineError } from "../engine/engine.ts";
 import { Actions } from "./actions.ts";
+import { ConnectedContainers, isOnExactly } from "./connected-containers.ts";
 import { DataPath } from "./data-path.ts";
 import { Disk, type Remembered } from "./disk.ts";
 import { doctorTopics } from "./doctor-topics.ts";
@@ -69,9 +71,11 @@ export interface Worker {
   managers(): readonly string[];
   /**
    * How to connect the container that a user starts by hand for this task. Waits until its networks are ready. Throws
-   * the signal's reason.
+   * the signal's reason. With `targets`, the names or ids of networks, it also waits until the task is on just those.
    */
-  networkingOf(id: TaskId, signal: AbortSignal): Promise<ContainerNetworking>;
+  attachedTask(id: TaskId, targets: readonly string[] | undefined, signal: AbortSignal): Promise<AttachedTask>;
+  /** The same for the task that stands for a container, if there is one. */
+  attachmentOf(container: HandContainer, signal: AbortSignal): Promise<AttachedTask | undefined>;
   /** Moves the session to `leader` at once, for callers that know who leads. */
   reconsider(leader: string): void;
   /** Ends the session and every watch. Touches no container. */
@@ -102,6 +106,7 @@ class Running implements Worker {
   readonly #imageCleaner: ImageCleaner;
   readonly #executor: Executor;
   readonly #watcher: Watcher;
+  readonly #connected: ConnectedContainers;
   readonly #logs: LogDesk;
   readonly #session: Session;
   readonly #fitness: Fitness;
@@ -115,7 +120,7 @@ class Running implements Worker {
   #complete = false;
   #described: Promise<NodeDescription> | undefined;
   #saving: NodeJS.Timeout | undefined;
-  /** Resolves with the next report, and is then replaced by a new promise. */
+  /** Resolves with the next report or change of the data path, and is then replaced by a new promise. */
   #news = Promise.withResolvers<void>();
   /** Why tidying up failed last. */
   #untidy: string | undefined;
@@ -128,7 +133,13 @@ class Running implements Worker {
     const { engine, dataplane, clock, chance, log, nodeId } = options;
     const { signal } = this.#abort;
     const common = { engine, dataplane, clock, chance, log, nodeId, signal };
-    this.#dataPath = new DataPath({ ...common, onChange: (version) => this.#executor.advanceNewer(version) });
+    this.#dataPath = new DataPath({
+      ...common,
+      onChange: (version) => {
+        this.#executor.advanceNewer(version);
+        this.#announce();
+      },
+    });
     this.#actions = new Actions({
       nodeId,
       engine,
@@ -157,6 +168,7 @@ class Running implements Worker {
       onReport: (report) => this.#reported(report),
       onForget: () => this.#save(),
     });
+    this.#connected = new ConnectedContainers(engine, (record) => this.#executor.look(record), signal);
     this.#watcher = new Watcher({ ...common, watched: this.#watched() });
     this.#logs = new LogDesk(engine, (task) => this.#executor.records.get(task)?.containerId, signal);
     this.#usage = new UsageRecorder({
@@ -235,11 +247,25 @@ class Running implements Worker {
     this.#session.reconsider(leader);
   }
 
-  async networkingOf(id: TaskId, signal: AbortSignal): Promise<ContainerNetworking> {
+  async attachmentOf(container: HandContainer, signal: AbortSignal): Promise<AttachedTask | undefined> {
+    for (const item of this.#living().values()) {
+      if (item.kind !== "task" || item.spec.Runtime !== "attachment") continue;
+      if (item.id === container.taskId || connectedContainer(item.spec) === container.id)
+        return await this.attachedTask(item.id, undefined, signal);
+    }
+    return undefined;
+  }
+
+  async attachedTask(id: TaskId, targets: readonly string[] | undefined, signal: AbortSignal): Promise<AttachedTask> {
     for (;;) {
-      const item = this.#assignments.get(`task/${id}`);
-      const report = this.#executor.records.get(id)?.facts.report;
-      if (item?.kind === "task" && report?.state === "running") return await this.#actions.attach(item);
+      const task = this.#assignments.get(`task/${id}`);
+      const { facts: { report } = {}, version = 0 } = this.#executor.records.get(id) ?? {};
+      if (task?.kind === "task" && report?.state === "running") {
+        const isReady =
+          targets === undefined ||
+          (isOnExactly(task, targets, this.#assignments) && this.#dataPath.facts(version).ready);
+        if (isReady) return { task, networking: await this.#actions.attach(task) };
+      }
       if (report !== undefined && isTerminal({ status: report }))
         throw new SkeinError("UNAVAILABLE", { reason: report.error ?? report.message });
       await abortable(this.#news.promise, signal);
@@ -307,6 +333,7 @@ class Running implements Worker {
     const record = this.#executor.record(item.id);
     record.version = this.#version;
     record.learn({ item, gone: false });
+    this.#connected.watch(record);
     this.#executor.advance(record);
   }
 
@@ -315,6 +342,7 @@ class Running implements Worker {
     if (record === undefined || record.facts.gone) return;
     record.version = this.#version;
     record.learn({ gone: true });
+    this.#connected.forget(record);
     this.#executor.advance(record);
   }
 
@@ -380,9 +408,13 @@ class Running implements Worker {
 
   #reported(report: TaskReport): void {
     this.#session.report(report, { moreFollow: this.#executor.isStartingMany });
+    this.#announce();
+    this.#save();
+  }
+
+  #announce(): void {
     this.#news.resolve();
     this.#news = Promise.withResolvers();
-    this.#save();
   }
 
   /**

@@ -1,10 +1,10 @@
 import { SkeinError } from "../../../base/error.ts";
 import { limits } from "../../../base/limit.ts";
-import { defaultRouteOption } from "../../../model/attachment-label.ts";
-import type { EngineAttachment } from "../../../model/dataplane.ts";
+import { attachmentLabel, defaultRouteOption } from "../../../model/attachment-label.ts";
+import type { ContainerNetworking, EngineAttachment } from "../../../model/dataplane.ts";
 import type { NetworkAttachmentConfig } from "../../../model/service-spec.ts";
 import { listOf, memberOf, objectOf, textOf } from "../json.ts";
-import type { AttachedPort, Attachment } from "../port.ts";
+import type { AttachedPort } from "../port.ts";
 
 export type Document = Readonly<Record<string, unknown>>;
 
@@ -73,7 +73,7 @@ export function portsOf(body: Document): readonly AttachedPort[] {
  */
 export function legsWith(
   wanted: readonly Leg[],
-  { networking }: Attachment,
+  networking: ContainerNetworking,
   isOurs: (leg: Leg) => boolean,
 ): readonly Leg[] {
   const given = networking.attachments.map(legAt);
@@ -87,7 +87,15 @@ export function legsWith(
   return [...legs, ...aside]; // What is left is the gateway network, if there is one.
 }
 
-function legAt({ network, address, ipv6Address, driverOptions, aliases }: EngineAttachment): Leg {
+/** The connections without the one to the gateway network, for a container that needs neither names nor ports from it. */
+export function withoutGateway(networking: ContainerNetworking): ContainerNetworking {
+  return {
+    ...networking,
+    attachments: networking.attachments.filter(({ network }) => !(attachmentLabel in network.labels)),
+  };
+}
+
+export function legAt({ network, address, ipv6Address, driverOptions, aliases }: EngineAttachment): Leg {
   const options = driverOptions === undefined ? {} : { DriverOpts: driverOptions };
   return {
     network: network.name,

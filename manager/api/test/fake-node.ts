@@ -91,6 +91,10 @@ export class FakeNode implements NodePort {
     return this.route();
   }
 
+  async attachmentOf(): Promise<undefined> {
+    return undefined;
+  }
+
   async attach(request: AttachmentRequest): Promise<Attachment> {
     this.attached.push(request);
     return this.place(request);

@@ -231,7 +231,7 @@ function refuseUnreadable({ id, status, desiredState, gatewayAddress }: Task): v
 /** Whether the change frees addresses on networks. */
 function frees(before: Task, after: Task | undefined): boolean {
   if (before.attachments.length === 0 || isTerminal(before)) return false;
-  return after === undefined || isTerminal(after) || after.attachments.length === 0;
+  return after === undefined || isTerminal(after) || after.attachments.length < before.attachments.length;
 }
 
 /** Whether the change frees a virtual address. */

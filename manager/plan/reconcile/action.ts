@@ -16,6 +16,8 @@ export type Action =
   | { readonly kind: "away"; readonly task: Task; readonly since: Instant }
   | { readonly kind: "updateStatus"; readonly status: UpdateStatus }
   | { readonly kind: "rebalance"; readonly status: RebalanceStatus }
+  /** Gives the task of a container that was started by hand the networks that its service has now. */
+  | { readonly kind: "connect"; readonly task: Task }
   /** Removes the service, as if a user had asked for it. */
   | { readonly kind: "end" }
   /** Writes the runs of a scheduled job. With an iteration, the job runs again. */

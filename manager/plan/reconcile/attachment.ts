@@ -1,6 +1,7 @@
 import { never } from "../../../base/clock.ts";
+import { isSame } from "../../../model/same.ts";
 import type { Service } from "../../../model/service.ts";
-import { isLive } from "../../../model/task.ts";
+import { isAssigned, isLive } from "../../../model/task.ts";
 import type { View } from "../../../model/view.ts";
 import type { Verdict } from "./action.ts";
 
@@ -9,10 +10,14 @@ import type { Verdict } from "./action.ts";
  * task is on the container's node and never moves. Once the node reports the container's end, or has left the swarm,
  * the service is removed.
  */
-export function reconcileAttachment({ id, attachedTo }: Service, view: View): Verdict | undefined {
+export function reconcileAttachment({ id, attachedTo, spec }: Service, view: View): Verdict | undefined {
   if (attachedTo === undefined) return undefined;
   const tasks = [...view.tasksOfService(id)];
-  if (tasks.some(isLive)) return { actions: [], wakeAt: never };
+  const task = tasks.find(isLive);
+  if (task !== undefined) {
+    const isOutdated = isAssigned(task) && !isSame(task.spec.Networks ?? [], spec.TaskTemplate.Networks ?? []);
+    return { actions: isOutdated ? [{ kind: "connect", task }] : [], wakeAt: never };
+  }
   if (tasks.length > 0 || view.node(attachedTo) === undefined) return { actions: [{ kind: "end" }], wakeAt: never };
   return { actions: [{ kind: "start", slot: 1, nodeId: attachedTo, desired: "running" }], wakeAt: never };
 }

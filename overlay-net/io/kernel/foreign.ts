@@ -199,12 +199,13 @@ export function subscribe(socket: number, groups: number): void {
 }
 
 /** A socket of the current namespace that is bound to a port on all of its IPv4 addresses, for Node.js to serve. */
-export function boundSocket(kind: "stream" | "datagram", port: number): number {
+export function boundSocket(kind: "stream" | "datagram", port: number, host: readonly number[] = []): number {
   const socket = checked("socket", c().socket(families.inet, kinds[kind] | closeOnExec | nonBlocking, 0));
   const address = new Uint8Array(16);
   const view = new DataView(address.buffer);
   view.setUint16(0, families.inet, true);
   view.setUint16(2, port);
+  address.set(host, 4);
   try {
     setOption(socket, options.reuseAddress);
     checked(`bind to port ${port}`, c().bind(socket, address, address.length));

@@ -1,0 +1,210 @@
+import { SkeinError } from "../../base/error.ts";
+import { withTimeout } from "../../base/io/with-timeout.ts";
+import { times } from "../../base/limit.ts";
+import type { AttachedTask } from "../../model/attached-task.ts";
+import { attachmentLabel } from "../../model/attachment-label.ts";
+import type { ContainerNetworking } from "../../model/dataplane.ts";
+import type { NetworkAttachmentConfig } from "../../model/service-spec.ts";
+import { type Answer, type Call, empty, type Here, type LocalRoute, whole } from "./call.ts";
+import { type Container, connectionChanges, containerFrom } from "./connections.ts";
+import { attachmentOf, type Document, type Leg } from "./engine/container-legs.ts";
+import { readJson } from "./http/body.ts";
+import { listOf, memberOf, objectOf, textOf } from "./json.ts";
+import { ownNetworks, swarmIdOf } from "./network-lookup.ts";
+import type { Attachment } from "./port.ts";
+import { targetsOf, withBody } from "./route-container.ts";
+
+/** One request to connect or disconnect a container. */
+interface Change {
+  readonly here: Here;
+  readonly call: Call;
+  readonly body: Document;
+  /** As it was before. */
+  readonly container: Container;
+  readonly held: AttachedTask | undefined;
+}
+
+/** Changes the container's networks of the swarm. `target` is the name or id of the one that the user means. */
+type Action = (change: Change, target: string) => Promise<Answer>;
+
+/**
+ * `docker network connect` and `disconnect`. A container has one attachment for all its networks of the swarm. The
+ * managers change that first, and then the engine's connections are made to match it.
+ */
+export function connectRoutes(): readonly LocalRoute[] {
+  // Each request reads what the one before it has made of the container.
+  const queues = new Map<string, Promise<unknown>>();
+  const route = (path: string, action: Action): LocalRoute => ({
+    method: "POST",
+    path,
+    handle: async (here, call) => {
+      const { id } = await inspect(here, call, textOf(memberOf(readJson(call), "Container")));
+      if (id === "") return await relay(here, call);
+      const answer = (queues.get(id) ?? Promise.resolve()).then(() => perform(here, call, id, action));
+      const over: Promise<unknown> = answer.catch(() => {}).then(() => queues.get(id) === over && queues.delete(id));
+      queues.set(id, over);
+      return await answer;
+    },
+  });
+  return [route("/networks/:id/connect", connect), route("/networks/:id/disconnect", disconnect)];
+}
+
+async function perform(here: Here, asked: Call, id: string, action: Action): Promise<Answer> {
+  // A client that goes away must not leave the container half connected.
+  const call = { ...asked, signal: AbortSignal.timeout(4 * times.requestMs) };
+  const container = await inspect(here, call, id);
+  const held = await here.node.attachmentOf({ id, taskId: textOf(container.labels[attachmentLabel]) }, call.signal);
+  const change = { here, call, body: objectOf(readJson(call)), container, held };
+  const [target] = (await targetsOf(here, call, [{ network: call.params["id"] ?? "", endpoint: {} }])).values();
+  if (target !== undefined) return await action(change, target);
+  const answer = await relay(here, call);
+  // The container may have got or lost another way outside.
+  return answer.status === 200 && held !== undefined ? await match(change, held.networking) : answer;
+}
+
+async function connect(change: Change, target: string): Promise<Answer> {
+  const { container, body } = change;
+  if (isTask(container)) {
+    const reason = `container ${container.name} is a task: use "docker service update --network-add ${target}"`;
+    throw new SkeinError("FORBIDDEN", { reason });
+  }
+  const present = connectionTo(container, target);
+  if (present !== undefined) {
+    throw new SkeinError("FORBIDDEN", {
+      reason: `endpoint with name ${container.name} already exists in network ${present.network}`,
+    });
+  }
+  const before = networksOf(change);
+  // What an interrupted request has left would keep its address and aliases.
+  if (before.length < (change.held?.task.attachments.length ?? 0)) await attach(change, before);
+  const endpoint = objectOf(body["EndpointConfig"]);
+  const added = {
+    Target: target,
+    ...attachmentOf({ network: target, endpoint }, container.name),
+    DriverOpts: Object.fromEntries(
+      Object.entries(objectOf(endpoint["DriverOpts"])).map(([key, value]) => [key, textOf(value)]),
+    ),
+  };
+  let made: Attachment | undefined;
+  let answer: Answer | undefined;
+  try {
+    made = await attach(change, [...before, added]);
+    answer = await match(change, made.networking);
+    return answer;
+  } finally {
+    // The first failure is the one to tell, and the container's next change puts right what is left.
+    if (answer?.status !== 200) await undo(change, made, before).catch(() => {});
+  }
+}
+
+async function undo(
+  change: Change,
+  made: Attachment | undefined,
+  before: readonly NetworkAttachmentConfig[],
+): Promise<void> {
+  if (change.held === undefined && before.length === 0) {
+    await match(change, noNetworks);
+    if (made !== undefined) await change.here.node.detach(made.id);
+  } else await match(change, (await attach(change, before, made?.id)).networking);
+}
+
+const noNetworks: ContainerNetworking = { attachments: [], dns: [] };
+
+async function disconnect(change: Change, target: string): Promise<Answer> {
+  const { here, call, container, held, body } = change;
+  const present = connectionTo(container, target);
+  if (held === undefined) return await relay(here, call);
+  const rest = networksOf(change).filter(({ Target }) => Target !== present?.swarmId);
+  if (rest.length === held.task.attachments.length) return await relay(here, call);
+  let networking: ContainerNetworking;
+  try {
+    ({ networking } = await attach(change, rest));
+  } catch (error) {
+    if (body["Force"] !== true) throw error;
+    return await relay(here, call);
+  }
+  const answer = await match(change, networking);
+  // A container that was created on the swarm's networks has its DNS server and its ports by the attachment.
+  if (rest.length === 0 && !(attachmentLabel in container.labels)) await here.node.detach(held.task.serviceId);
+  return answer;
+}
+
+function isTask({ labels }: Container): boolean {
+  return "com.docker.swarm.task.id" in labels;
+}
+
+function connectionTo({ connections }: Container, target: string): Container["connections"][number] | undefined {
+  const own = connections.filter(({ swarmId }) => swarmId !== "");
+  // A short name of another network may happen to be the start of an id.
+  return (
+    own.find(({ network }) => network === target) ??
+    own.find(({ swarmId }) => target.length >= 5 && swarmId.startsWith(target))
+  );
+}
+
+/** The container's networks of the swarm. Those that the managers do not know of are asked for with their addresses. */
+function networksOf({ container, held }: Change): readonly NetworkAttachmentConfig[] {
+  const own = container.connections.filter(({ swarmId }) => swarmId !== "");
+  const known = (held?.task.spec.Networks ?? []).filter(({ Target }) => own.some(({ swarmId }) => swarmId === Target));
+  const unknown = own.filter(({ swarmId }) => !known.some(({ Target }) => Target === swarmId));
+  return [...known, ...unknown.map((leg) => ({ Target: leg.swarmId, ...attachmentOf(leg, container.name) }))];
+}
+
+function attach(
+  { here, call, container, held }: Change,
+  Networks: readonly NetworkAttachmentConfig[],
+  Id = held?.task.serviceId,
+): Promise<Attachment> {
+  const request = { Networks, Ports: [], ...(Id === undefined ? { Container: container.id } : { Id }) };
+  return withTimeout(times.requestMs, call.signal, (signal) => here.node.attach(request, signal));
+}
+
+/** Gives the container these connections. The answer is the engine's first refusal, if there is one. */
+async function match(change: Change, networking: ContainerNetworking): Promise<Answer> {
+  const { here, call, container, held } = change;
+  const hasPorts = (held?.task.ports.length ?? 0) > 0;
+  const changes = connectionChanges(await inspect(here, call, container.id), networking, hasPorts);
+  const requests = [
+    ...changes.disconnect.map((network) => ({ network, verb: "disconnect", body: {} })),
+    ...changes.connect.map((leg) => ({
+      network: leg.network,
+      verb: "connect",
+      body: { EndpointConfig: settingsOf(change, leg) },
+    })),
+  ];
+  for (const { network, verb, body } of requests) {
+    const path = `/networks/${encodeURIComponent(network)}/${verb}`;
+    const answer = await whole(here.engine.relay(withBody(call, { Container: container.id, ...body }), path));
+    if (answer.status !== 200) return answer;
+  }
+  return empty(200);
+}
+
+/** Adds the user's settings that concern only the engine: those of the request, or of the connection that is made again. */
+function settingsOf({ container, body }: Change, { network, endpoint }: Leg): Document {
+  if (network.startsWith("skein_gateway_")) return endpoint;
+  const former = container.connections.find((one) => one.network === network);
+  const { Links, MacAddress, GwPriority, IPAMConfig } = former?.endpoint ?? objectOf(body["EndpointConfig"]);
+  return {
+    Links,
+    MacAddress,
+    GwPriority,
+    ...endpoint,
+    IPAMConfig: { ...objectOf(IPAMConfig), ...objectOf(endpoint["IPAMConfig"]) },
+  };
+}
+
+/** The id is "" if the engine has no such container. */
+async function inspect({ engine }: Here, { signal }: Call, key: string): Promise<Container> {
+  const { value } = await engine.get(`/containers/${encodeURIComponent(key)}/json`, signal);
+  return containerFrom(value, listOf((await engine.get("/networks", signal)).value));
+}
+
+/** Leaves the request to the engine, which has its own ids for the swarm's networks. */
+async function relay(here: Here, call: Call): Promise<Answer> {
+  const { id = "" } = call.params;
+  const side = (await ownNetworks(here.engine, call.signal)).find((network) => swarmIdOf(network) === id);
+  return await whole(
+    here.engine.relay(call, side === undefined ? call.url : call.url.replace(id, textOf(memberOf(side, "Id")))),
+  );
+}

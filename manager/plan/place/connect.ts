@@ -1,0 +1,23 @@
+import type { Service } from "../../../model/service.ts";
+import type { NetworkAttachmentConfig } from "../../../model/service-spec.ts";
+import type { Task } from "../../../model/task.ts";
+import type { Draft } from "../../store/draft.ts";
+import { networksOf } from "../../store/index.ts";
+import { withAttachments } from "./allocate.ts";
+
+/**
+ * Puts a running task on the networks of its service, and on no others. It keeps the addresses that it has. If a new
+ * network is full, the service gets the task's networks back.
+ */
+export function connect(draft: Draft, service: Service, task: Task): void {
+  const Networks = networksOf(service);
+  const kept = task.attachments.filter(({ networkId }) => Networks.some(({ Target }) => Target === networkId));
+  const added = Networks.filter(({ Target }) => !kept.some(({ networkId }) => networkId === Target));
+  const { attachments } = withAttachments(draft, onNetworks(service, added), { ...task, attachments: [] }, new Set());
+  if (attachments.length < added.length) draft.put("service", onNetworks(service, task.spec.Networks ?? []));
+  else draft.put("task", { ...task, spec: { ...task.spec, Networks }, attachments: [...kept, ...attachments] });
+}
+
+function onNetworks(service: Service, Networks: readonly NetworkAttachmentConfig[]): Service {
+  return { ...service, spec: { ...service.spec, TaskTemplate: { ...service.spec.TaskTemplate, Networks } } };
+}

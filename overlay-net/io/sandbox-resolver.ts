@@ -1,0 +1,165 @@
+import { createSocket } from "node:dgram";
+import { once } from "node:events";
+import { type AddressInfo, createServer, Socket } from "node:net";
+import { abortable } from "../../base/io/abortable.ts";
+import { withTimeout } from "../../base/io/with-timeout.ts";
+import { limits } from "../../base/limit.ts";
+import { type Answer, formatErrorOf, messageOf } from "../dns-answer.ts";
+import { FrameReader, framed } from "../dns-frames.ts";
+import { type Question, questionOf } from "../dns-message.ts";
+import { defineTable } from "../rule-text.ts";
+import { joined, type Script, script, word } from "../script.ts";
+import { vipRules } from "../vip-rules.ts";
+import { serveStream } from "./dns-stream.ts";
+import { boundSocket, inside } from "./kernel/foreign.ts";
+import { NetworkStack } from "./kernel/network-stack.ts";
+import { forgetFlows } from "./udp-flows.ts";
+
+/** The addresses of the engine's resolver and of this one, in every container. */
+const [engine, own] = ["127.0.0.11", "127.0.0.12"];
+/** The engine gives each of three nameservers four seconds. */
+const answerMs = 13_000;
+
+/** Undefined for a name that the cluster does not know. */
+type Lookup = (question: Question) => Promise<Answer | undefined>;
+
+/**
+ * Answers the cluster's names inside of one container. A container's DNS servers are fixed when it is created, so this one stands in front of
+ * the engine's resolver, and passes all other questions on to it.
+ */
+export class SandboxResolver {
+  readonly #sandbox: string;
+  readonly #lookup: Lookup;
+  readonly #stack: NetworkStack;
+  readonly #closed = new AbortController();
+  readonly #streams = new Set<Socket>();
+  #questions = 0;
+
+  private constructor(sandbox: string, lookup: Lookup) {
+    this.#sandbox = sandbox;
+    this.#lookup = lookup;
+    this.#stack = new NetworkStack(sandbox);
+  }
+
+  static async start(sandbox: string, lookup: Lookup): Promise<SandboxResolver> {
+    const resolver = new SandboxResolver(sandbox, lookup);
+    try {
+      await resolver.#stack.nft(
+        redirection({ udp: await resolver.#serveDatagrams(), tcp: await resolver.#serveStreams() }),
+      );
+      await resolver.#forgetQuestions();
+      return resolver;
+    } catch (error) {
+      await resolver.#release();
+      throw error;
+    }
+  }
+
+  /** A container that `hasLeft` its last overlay loses the virtual IPs, too: those addresses may be anybody's now. */
+  async close({ hasLeft }: { readonly hasLeft: boolean }): Promise<void> {
+    try {
+      await this.#stack.nft(script`delete table ${table}`);
+      await this.#forgetQuestions();
+      if (hasLeft) await this.#stack.nft(vipRules([]));
+    } finally {
+      await this.#release();
+    }
+  }
+
+  async #release(): Promise<void> {
+    this.#closed.abort();
+    for (const stream of this.#streams) stream.destroy();
+    await this.#stack.close();
+  }
+
+  /** A client that keeps its socket, as nginx does, would go on asking whoever it has asked first. */
+  #forgetQuestions(): Promise<void> {
+    return forgetFlows(this.#stack, ({ address }) => address === engine);
+  }
+
+  async #serveDatagrams(): Promise<number> {
+    const { signal } = this.#closed;
+    const socket = createSocket({ type: "udp4", signal }, (message, { port, address }) => {
+      this.#answer(message, "udp")
+        .then((reply) => reply !== undefined && socket.send(reply, port, address))
+        .catch(() => {}); // The resolver has closed meanwhile.
+    });
+    const listening = once(
+      socket.on("error", () => {}),
+      "listening",
+    ); // A client whose answer is lost asks again.
+    socket.bind({ fd: this.#socket("datagram") });
+    await listening;
+    return socket.address().port;
+  }
+
+  async #serveStreams(): Promise<number> {
+    const server = createServer({ allowHalfOpen: true }, (stream) => {
+      this.#streams.add(stream.on("close", () => this.#streams.delete(stream)));
+      void serveStream(stream, (message) => this.#answer(message, "tcp"));
+    });
+    server.maxConnections = limits.nameConnectionsPerTaskMax;
+    server.on("error", () => {}); // A connection could not be accepted; the client connects again.
+    this.#closed.signal.addEventListener("abort", () => server.close());
+    await once(server.listen({ fd: this.#socket("stream") }), "listening");
+    return (server.address() as AddressInfo).port; // It is a TCP socket.
+  }
+
+  async #answer(message: Uint8Array, protocol: "udp" | "tcp"): Promise<Uint8Array | undefined> {
+    const question = questionOf(message);
+    if (question === undefined) return formatErrorOf(message);
+    // The query's id is random, and so is the address that comes first.
+    const say = (answer: Answer): Uint8Array => messageOf(question, answer, { protocol, turn: message[1] ?? 0 });
+    if (this.#questions >= limits.nameQuestionsPerTaskMax) return say({ code: "refused" });
+    this.#questions += 1;
+    try {
+      return await withTimeout(answerMs, this.#closed.signal, async (signal) => {
+        const answer = await abortable(this.#lookup(question), signal);
+        if (answer !== undefined) return say(answer);
+        return await (protocol === "udp" ? this.#askByUdp(message, signal) : this.#askByTcp(message, signal));
+      });
+    } catch {
+      return say({ code: "serverFailure" });
+    } finally {
+      this.#questions -= 1;
+    }
+  }
+
+  async #askByUdp(message: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
+    const socket = createSocket("udp4");
+    try {
+      socket.bind({ fd: this.#socket("datagram") }).send(message, 53, engine);
+      const [reply] = await once(socket, "message", { signal });
+      return reply;
+    } finally {
+      socket.close();
+    }
+  }
+
+  async #askByTcp(message: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
+    // Node would otherwise begin to read before the socket is connected.
+    const options = { fd: this.#socket("stream"), signal, pauseOnCreate: true };
+    const socket = new Socket(options).connect(53, engine);
+    socket.write(framed(message));
+    const frames = new FrameReader();
+    for await (const chunk of socket as AsyncIterable<Buffer>) for (const reply of frames.take(chunk)) return reply;
+    throw new Error("the engine's resolver gave no answer");
+  }
+
+  #socket(kind: "datagram" | "stream"): number {
+    return inside(this.#sandbox, () => boundSocket(kind, 0, own.split(".").map(Number)));
+  }
+}
+
+const table = script`ip skein-names`;
+
+/** The kernel removes the table when this process ends, and the engine's resolver gets the questions again. */
+function redirection(ports: Readonly<Record<"udp" | "tcp", number>>): Script {
+  const asked = script`ip saddr != ${word.address(own)} ip daddr ${word.address(engine)}`;
+  const rules = (["udp", "tcp"] as const).map(
+    (protocol) =>
+      script`${asked} ${word.protocol(protocol)} dport 53 dnat to ${word.address(own)}:${word.port(ports[protocol])};`,
+  );
+  const chain = script`chain questions { type nat hook output priority -110; ${joined(rules, " ")} }`;
+  return joined(defineTable(table, [script`flags owner;`, chain]), "\n");
+}

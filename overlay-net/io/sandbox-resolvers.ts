@@ -1,0 +1,83 @@
+import { asId } from "../../base/id.ts";
+import { CoalescedJob } from "../../base/io/coalesced-job.ts";
+import { type Answer, answerOf } from "../dns-answer.ts";
+import type { Question } from "../dns-message.ts";
+import type { Zone } from "../dns-zone.ts";
+import type { AttachmentStore, EndpointRecord } from "./attachment-store.ts";
+import { isNamespace } from "./namespace.ts";
+import type { SandboxResolver } from "./sandbox-resolver.ts";
+
+interface Options {
+  readonly store: AttachmentStore;
+  readonly zone: () => Promise<Zone>;
+  readonly log: (message: string, error?: unknown) => void;
+}
+
+/** Keeps a resolver in each running container that `docker network connect` has put on an overlay. */
+export class SandboxResolvers {
+  readonly #options: Options;
+  readonly #open = new Map<string, SandboxResolver>();
+  readonly #job = new CoalescedJob(() => this.#reconcile());
+  #isClosed = false;
+
+  constructor(options: Options) {
+    this.#options = options;
+  }
+
+  isWanted(sandbox: string): boolean {
+    return this.#endpointsIn(sandbox).some(({ isConnected }) => isConnected);
+  }
+
+  /** Answers in the namespace once it is `ready`. Waits only if it exists: for a container that starts, the engine makes it later. */
+  async expect(sandbox: string, ready: Promise<void>): Promise<void> {
+    const applied = ready.then(() => this.apply());
+    if (isNamespace(sandbox)) await applied;
+  }
+
+  /** Never rejects, because one container must not fail the node's data path. The next call tries again. */
+  apply(): Promise<void> {
+    return this.#job.request();
+  }
+
+  close(): Promise<void> {
+    this.#isClosed = true;
+    return this.apply();
+  }
+
+  async #reconcile(): Promise<void> {
+    const { store, log } = this.#options;
+    const endpoints = this.#isClosed ? [] : [...store.endpoints.values()];
+    const wanted = new Set(endpoints.flatMap(({ isConnected, sandbox }) => (isConnected && sandbox) || []));
+    for (const sandbox of new Set([...this.#open.keys(), ...wanted])) {
+      try {
+        if (!wanted.has(sandbox)) await this.#stopIn(sandbox);
+        else if (!this.#open.has(sandbox) && isNamespace(sandbox)) await this.#startIn(sandbox);
+      } catch (error) {
+        if (isNamespace(sandbox)) log(`the names in the container at ${sandbox} are not as assigned`, error);
+      }
+    }
+  }
+
+  async #startIn(sandbox: string): Promise<void> {
+    const { SandboxResolver } = await import("./sandbox-resolver.ts");
+    this.#open.set(sandbox, await SandboxResolver.start(sandbox, (question) => this.#answer(sandbox, question)));
+  }
+
+  async #stopIn(sandbox: string): Promise<void> {
+    const resolver = this.#open.get(sandbox);
+    this.#open.delete(sandbox);
+    await resolver?.close({ hasLeft: this.#endpointsIn(sandbox).length === 0 });
+  }
+
+  async #answer(sandbox: string, question: Question): Promise<Answer | undefined> {
+    const { store, zone } = this.#options;
+    const records = this.#endpointsIn(sandbox).map(({ network }) => store.network(network));
+    const networks = records.flatMap((record) => (record?.kind === "overlay" ? [record.network] : []));
+    const client = { id: asId<"task">(""), gatewayAddress: "", networks, confined: false, hasNameservers: false };
+    return answerOf({ ...(await zone()), tasks: new Map([[sandbox, client]]) }, sandbox, question);
+  }
+
+  #endpointsIn(sandbox: string): readonly EndpointRecord[] {
+    return [...this.#options.store.endpoints.values()].filter((endpoint) => endpoint.sandbox === sandbox);
+  }
+}

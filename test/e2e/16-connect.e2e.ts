@@ -1,0 +1,119 @@
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { answers, dockerLine as on, refusal, shell } from "./shell.ts";
+import { converged, docker, dockerTry, emptied, eventually, fetchFromClient, healthy, lab } from "./world.ts";
+
+/* `docker network connect` and `disconnect` on attachable networks, and the options of overlays. */
+
+const serve = (page: string) => [
+  "busybox",
+  "sh",
+  "-c",
+  `mkdir -p /w; echo ${page} >/w/index.html; exec httpd -f -h /w`,
+];
+const outside = "ping -c 1 -W 2 10.99.0.250";
+const plain = { host: "w1", id: "plain" };
+const born = { host: "m2", id: "born" };
+let web = plain;
+
+beforeAll(async () => {
+  await healthy();
+  const options = "-o com.docker.network.driver.mtu=1300 -o com.docker.network.driver.overlay.vxlanid_list=77";
+  await on("m1", `network create -d overlay --attachable --subnet 10.61.0.0/24 ${options} front`);
+  await on("m1", "network create -d overlay --attachable --subnet 10.62.0.0/24 --ip-range 10.62.0.8/30 back");
+  await on("m1", "network create -d overlay closed");
+  const where = "--network front --network back --constraint node.hostname==w2 --stop-signal KILL";
+  await on("m1", `service create -d --name web ${where}`, ...serve("web"));
+  await on("w1", "run -d --name plain -p 8061:80", ...serve("plain"));
+  await on("m2", "run -d --name born --network front -p 8062:80", ...serve("born"));
+  [web = plain] = await converged("web", 1);
+});
+
+afterAll(async () => {
+  await dockerTry("w1", "rm", "-f", "plain", "other", "hosted");
+  await dockerTry("w1", "network", "rm", "own");
+  await dockerTry("m2", "rm", "-f", "born");
+  await emptied();
+  for (const name of ["front", "back", "closed"])
+    await eventually(`${name} to be unused`, async () => (await dockerTry("m1", "network", "rm", name)).code === 0);
+});
+
+const unknown = (name: string) => answers(web, `nslookup -type=a ${name} | grep -c 'Address: 10.6' || :`, "0");
+
+test("a running container on a worker gets an address, names and virtual IPs, and keeps what it had", async () => {
+  await on("w1", "network connect --alias nick --ip 10.61.0.77 front plain");
+  expect(await shell(plain, "ip -4 address")).toMatch(/mtu 1300.*\n +inet 10.61.0.77\/24/);
+  expect((await lab.exec("w1", ["ls", "/sys/class/net"])).stdout).toContain("sku77\n");
+  await answers(plain, "wget -qO- web", "web");
+  for (const name of ["plain", "nick", "10.61.0.77"]) await answers(web, `wget -qO- ${name}`, "plain");
+  expect(await fetchFromClient("http://w1:8061")).toBe("plain\n");
+  await shell(plain, outside);
+});
+
+test("the engine's own names resolve beside the swarm's, over TCP, too", async () => {
+  await on("w1", "network create --subnet 10.63.0.0/24 own");
+  await on("w1", "run -d --name other --network own --ip 10.63.0.9", ...serve("other"));
+  await on("w1", "network connect own plain");
+  expect(await shell(plain, "wget -qO- other")).toBe("other");
+  const query = String.raw`\0\27\1\1\1\0\0\1\0\0\0\0\0\0\5other\0\0\1\0\1`;
+  expect(await shell(plain, `printf '${query}' | nc 127.0.0.11 53 | tail -c 4 | od -An -tu1 | xargs`)).toBe(
+    "10 63 0 9",
+  );
+});
+
+test("what cannot be connected is refused, and holds no address", async () => {
+  await on("w1", "create --name hosted --network host busybox true");
+  expect(await refusal("w1", "network connect front plain")).toContain("already exists in network front");
+  expect(await refusal("w1", "network connect closed plain")).toContain("not manually attachable");
+  expect(await refusal("w1", "network connect nowhere plain")).toContain("network nowhere not found");
+  expect(await refusal("w1", "network connect front nobody")).toContain("No such container");
+  expect(await refusal("w1", "network connect --ip 10.61.0.77 front other")).toContain("already in use");
+  expect(await refusal("w1", "network connect --ip 10.1.1.1 back plain")).toContain("--ip");
+  expect(await refusal("w1", "network connect --ip 10.61.0.78 front hosted")).toContain("sharing network namespace");
+  expect(await refusal("w2", `network connect closed ${web.id}`)).toContain("--network-add");
+  await Promise.all([on("w1", "network connect --ip 10.61.0.78 front other"), on("w1", "network connect back other")]);
+  await on("w1", "network connect back plain");
+  expect(await refusal("m2", "network connect back born")).toContain("no address left on network back");
+  await answers(web, "wget -qO- other.front other.back | xargs", "other other");
+  await on("w1", "rm -f other");
+  await unknown("other");
+});
+
+test("connections outlive a kill of skeind and a restart of the container", async () => {
+  await lab.killAgent("w1");
+  expect(await shell(web, "wget -qO- 10.61.0.77")).toBe("plain");
+  await lab.start("w1");
+  await answers(plain, "wget -qO- web", "web");
+  await on("w1", "restart -t 0 plain");
+  await answers(plain, "wget -qO- web.back", "web");
+  await answers(web, "wget -qO- nick", "plain");
+  await healthy();
+});
+
+test("the way outside moves to the networks that are left, and the names go with a network", async () => {
+  for (const network of ["own", "bridge", "front"]) {
+    await on("w1", `network disconnect ${network} plain`);
+    await shell(plain, outside);
+  }
+  await unknown("nick");
+  await answers(plain, "wget -qO- web", "web");
+  await on("w1", "network disconnect back plain");
+  expect(await shell(plain, "ip -4 -o address | wc -l")).toBe("1");
+  await unknown("plain");
+});
+
+test("a container that was started on an overlay moves to others with its published port", async () => {
+  const back = await docker("m1", "network", "ls", "-q", "--filter", "name=^back$");
+  for (const change of [
+    `connect ${back}`,
+    "disconnect front",
+    "connect bridge",
+    `disconnect ${back}`,
+    "connect front",
+  ]) {
+    await on("m2", `network ${change} born`);
+    expect([change, await fetchFromClient("http://m2:8062")]).toEqual([change, "born\n"]);
+    await shell(born, outside);
+  }
+  await answers(born, "wget -qO- web", "web");
+  await unknown("born.back");
+});

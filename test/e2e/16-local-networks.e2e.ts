@@ -1,0 +1,118 @@
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { answers, dockerLine as on, refusal, shell } from "./shell.ts";
+import {
+  type Container,
+  converged,
+  dockerTry,
+  emptied,
+  engine,
+  eventually,
+  fetchFromClient,
+  healthy,
+  lab,
+  linesOf,
+  nodeNames,
+  skein,
+} from "./world.ts";
+
+/* Services on macvlan, ipvlan and bridge networks, alone and beside overlays. */
+
+const script = "mkdir /w; echo here >/w/index.html; exec httpd -f -h /w";
+const create = (line: string) => on("m1", `service create -d --stop-signal KILL ${line} busybox sh -c`, script);
+const served = (url: string) =>
+  eventually(url, async () => (await fetchFromClient(`http://${url}`)) === "here\n", 40_000);
+const addressOf = (container: Container) =>
+  shell(container, "ip -4 -o address show eth0 | awk -F '[ /]+' '{ print $4 }'");
+const says = (service: string, error: string) =>
+  expect.poll(() => on("m1", `service ps --no-trunc ${service}`), { timeout: 40_000, interval: 200 }).toContain(error);
+
+beforeAll(async () => {
+  await healthy();
+  await on("m1", "network create -d overlay --subnet 10.64.0.0/24 across");
+});
+
+afterAll(async () => {
+  await emptied();
+  await dockerTry("m1", "network", "rm", "across", "lan", "near", "slim", "home_lan");
+  for (const host of ["m2", "m3"]) await dockerTry(host, "network", "rm", "lan-config");
+  const left = () =>
+    Promise.all(nodeNames.map((host) => engine(host, "network", "ls", "-q", "--filter", "driver=macvlan")));
+  await eventually("the engines to lose the networks", async () => linesOf((await left()).join("")).length === 0);
+});
+
+test("tasks have addresses of the local network by each node's configuration, beside an overlay and published ports", async () => {
+  const config =
+    "network create --config-only -o parent=eth0 --subnet 10.99.0.0/24 --gateway 10.99.0.1 lan-config --ip-range";
+  await on("m2", `${config} 10.99.0.200/30`);
+  await on("m1", "network create -d macvlan --scope swarm --attachable --config-from lan-config lan");
+  expect(await on("m3", "network inspect lan -f {{.Scope}},{{.Driver}},{{.ConfigFrom.Network}}")).toBe(
+    "swarm,macvlan,lan-config",
+  );
+  const where = "--mode global --constraint node.role==manager --constraint node.hostname!=m1";
+  await create(`--name both --network across --network lan -p 8064:80 --restart-delay 1s ${where}`);
+  await says("both", "this node has no configuration network lan-config");
+  await skein("m3", ...`${config} 10.99.0.204/30`.split(" "));
+  for (const container of await converged("both", 2)) {
+    const address = await addressOf(container);
+    expect(address).toMatch(container.host === "m2" ? /^10.99.0.20[0-3]$/ : /^10.99.0.20[4-7]$/);
+    await served(address);
+    expect(await shell(container, "hostname -i; ip route")).toMatch(/^10.64.0.\d+\ndefault via 10.99.0.1 /);
+    await answers(container, "nslookup -type=a tasks.both | grep -c 10.64", "2");
+    await answers(container, "wget -qO- both", "here");
+  }
+  for (const host of nodeNames) await served(`${host}:8064`);
+  expect(await on("m2", "run --rm --network lan busybox ip -4 -o address")).toMatch(/^.* lo .*\n.* 10.99.0.20.*$/);
+  expect(await refusal("m1", "network rm lan")).toContain("in use");
+  await on("m1", "service rm both");
+});
+
+test("bridges work beside an overlay, and publish a port that is added later", async () => {
+  await skein("m1", "network", "create", "-d", "bridge", "--scope", "swarm", "near");
+  await create("--name alone --network name=near,alias=lonely --constraint node.hostname==m1");
+  await create(
+    "--name mixed --network bridge --network near --network across -p 8065:80 --constraint node.hostname==m1",
+  );
+  for (const mixed of await converged("mixed", 1)) await answers(mixed, "wget -qO- lonely mixed | xargs", "here here");
+  await served("w1:8065");
+  await on("m1", "service update -d --publish-add 8066:80 alone");
+  await served("w1:8066");
+  await on("m1", "service rm alone mixed");
+});
+
+test("a task runs on ipvlan, or says that the kernel has none", async () => {
+  await on("m1", "network create -d ipvlan --scope swarm -o parent=eth0 --subnet 10.65.0.0/24 slim");
+  const probe = await lab.exec("m1", ["sh", "-c", "ip link add probe link eth0 type ipvlan && ip link delete probe"]);
+  await create("--name slim --network slim --constraint node.hostname==m1");
+  if (probe.code !== 0) await says("slim", "this node's kernel lacks the module ipvlan");
+  else for (const task of await converged("slim", 1)) expect(await addressOf(task)).toMatch(/^10.65.0/);
+  await on("m1", "service rm slim");
+});
+
+test("the one address of a compose file's range follows its task through an update and the loss of its node", async () => {
+  const ipam = { config: [{ subnet: "10.99.0.0/24", gateway: "10.99.0.1", ip_range: "10.99.0.210/32" }] };
+  const deploy = { placement: { constraints: ["node.role==worker"] } };
+  const file = {
+    services: {
+      dns: { image: "busybox", command: ["sh", "-c", script], stop_signal: "KILL", networks: ["lan"], deploy },
+    },
+    networks: { lan: { driver: "macvlan", driver_opts: { parent: "eth0" }, ipam } },
+  };
+  expect(
+    await lab.exec("m1", ["skein", "stack", "deploy", "--detach", "-c", "-", "home"], JSON.stringify(file)),
+  ).toMatchObject({ code: 0 });
+  await served("10.99.0.210");
+  const [first] = await converged("home_dns", 1);
+  await on("m1", "service update -d --force home_dns");
+  const { host } = await eventually("the next task", async () =>
+    (await converged("home_dns", 1)).find(({ id }) => id !== first?.id),
+  );
+  await served("10.99.0.210");
+  await lab.kill(host);
+  try {
+    await converged("home_dns", 1);
+    await served("10.99.0.210");
+  } finally {
+    await lab.start(host);
+    await healthy();
+  }
+});
