@@ -74,6 +74,9 @@ export async function findNamed(here: Here, call: Call): Promise<FoundNetwork> {
     throw new SkeinError("NOT_FOUND", { kind: "network", name: key });
   if (scope === "local") return { kind: "engine" };
   if (local.status === 200 && isOwn(local.value)) {
+    // The engine has taken the key for the start of an id, but it may be another network's name.
+    const named = rankOf(local.value, key) === ranks.start ? await askCluster(here, call, key) : undefined;
+    if (named?.status === 200) return inSwarm(named, key);
     const swarm = await askCluster(here, call, swarmIdOf(local.value));
     // The engine loses a network a little later than the swarm: by now another one may have its name.
     return inSwarm(swarm.status === 404 ? await askCluster(here, call, key) : swarm, key);

@@ -56,7 +56,12 @@ async function perform(here: Here, asked: Call, id: string, action: Action): Pro
   const held = await here.node.attachmentOf({ id, taskId: textOf(container.labels[attachmentLabel]) }, call.signal);
   const change = { here, call, body: objectOf(readJson(call)), container, held };
   const [target] = (await targetsOf(here, call, [{ network: call.params["id"] ?? "", endpoint: {} }])).values();
-  if (target !== undefined) return await action(change, target);
+  try {
+    if (target !== undefined) return await action(change, target);
+  } catch (error) {
+    // The swarm has no such network: the engine has one whose id begins like this, or says that there is none.
+    if (!(error instanceof SkeinError && error.code === "NOT_FOUND")) throw error;
+  }
   const answer = await relay(here, call);
   // The container may have got or lost another way outside.
   return answer.status === 200 && held !== undefined ? await match(change, held.networking) : answer;

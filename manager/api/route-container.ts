@@ -69,6 +69,9 @@ type Targets = ReadonlyMap<string, string>;
 /** Networks of every engine. Clients send "default" if the user named none. */
 const everyEngines: ReadonlySet<string> = new Set(["default", "bridge", "host", "none"]);
 
+/** Of an id as `docker network ls` prints it. */
+const shortIdLength = 12;
+
 export async function targetsOf(here: Here, call: Call, wanted: readonly Leg[]): Promise<Targets> {
   if (here.node.state().local !== "active") return new Map();
   // The managers are not asked about the engine's own networks, because they may have no leader.
@@ -77,10 +80,12 @@ export async function targetsOf(here: Here, call: Call, wanted: readonly Leg[]):
     named.map(async ({ network }): Promise<readonly [string, string][]> => {
       const local = await here.engine.get(`/networks/${encodeURIComponent(network)}`, call.signal);
       if (local.status !== 200) return [[network, network]];
+      const isName = memberOf(local.value, "Name") === network;
+      // The engine takes a name that it lacks, such as "db", for the start of an id.
+      if (!isName && network.length < shortIdLength) return [[network, network]];
       if (!isOwn(local.value)) return [];
       // If the user gave a name, the swarm is asked for that name: the engine loses a network a little later than the
       // swarm, and another one may have the name by now.
-      const isName = memberOf(local.value, "Name") === network;
       return [[network, isName ? network : swarmIdOf(local.value)]];
     }),
   );

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { answers, dockerLine as on, refusal, shell } from "./shell.ts";
-import { converged, docker, dockerTry, emptied, eventually, fetchFromClient, healthy, lab } from "./world.ts";
+import { converged, docker, dockerTry, emptied, engine, eventually, fetchFromClient, healthy, lab } from "./world.ts";
 
 /* `docker network connect` and `disconnect` on attachable networks, and the options of overlays. */
 
@@ -116,4 +116,14 @@ test("a container that was started on an overlay moves to others with its publis
   }
   await answers(born, "wget -qO- web", "web");
   await unknown("born.back");
+});
+
+test("a network's name may be the start of another one's id on the engine", async () => {
+  const name = (await engine("m2", "network", "inspect", "-f", "{{.Id}}", "front")).slice(0, 4);
+  await on("m2", `network create -d overlay --attachable --subnet 10.66.0.0/24 ${name}`);
+  expect(await on("m2", `network inspect -f {{.Name}} ${name}`)).toBe(name);
+  await on("m2", `network connect ${name} born`);
+  expect(await shell(born, "ip -4 address")).toContain("10.66.0.");
+  await on("m2", `network disconnect ${name} born`);
+  await on("m2", `network rm ${name}`);
 });

@@ -1,3 +1,4 @@
+import { messageOf } from "../../base/error.ts";
 import { poolsOf } from "../../model/addressing.ts";
 import type { EngineNetwork } from "../../model/dataplane.ts";
 import { localDrivers } from "../../model/local-network.ts";
@@ -30,11 +31,13 @@ function isPredefined({ name, driver }: EngineNetwork): boolean {
   return name === driver && ["host", "none", "bridge"].includes(name);
 }
 
+/** The network of exactly this name. Where there is none, the engine takes a name such as "db" for the start of an id. */
 async function inspect(http: DockerHttp, name: string): Promise<NetworkAnswer | undefined> {
   try {
-    return (await http.call({ path: `/networks/${encodeURIComponent(name)}` })) as NetworkAnswer; // The Docker API's answer.
+    const found = (await http.call({ path: `/networks/${encodeURIComponent(name)}` })) as NetworkAnswer; // The Docker API's answer.
+    return found.Name === name ? found : undefined;
   } catch (error) {
-    if (isEngineError(error, "absent")) return undefined;
+    if (isEngineError(error, "absent") || /based on ID prefix/.test(messageOf(error))) return undefined;
     throw error;
   }
 }
@@ -49,7 +52,8 @@ async function discard(http: DockerHttp, found: NetworkAnswer, ownerLabel: strin
 /** Removes the network if it exists. Throws "conflict" while containers use it. */
 export async function removeDockerNetwork(http: DockerHttp, name: string): Promise<void> {
   try {
-    await http.call({ method: "DELETE", path: `/networks/${name}` });
+    const found = await inspect(http, name);
+    if (found !== undefined) await http.call({ method: "DELETE", path: `/networks/${found.Id}` });
   } catch (error) {
     // The engine answers 403 if containers use the network.
     if (error instanceof EngineError && /active endpoints/.test(error.message)) {
@@ -89,4 +93,8 @@ function createBody(network: EngineNetwork, ownerLabel: string): Readonly<Record
     Options: options,
     Labels: { ...labels, [ownerLabel]: "" },
   };
+}
+
+export async function hasDockerNetwork(http: DockerHttp, name: string): Promise<boolean> {
+  return (await inspect(http, name)) !== undefined;
 }

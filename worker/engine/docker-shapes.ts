@@ -56,6 +56,7 @@ export interface EventAnswer {
 }
 
 export interface NetworkAnswer {
+  readonly Id: string;
   readonly Name: string;
   readonly Driver: string;
   readonly Internal: boolean;

@@ -4,7 +4,7 @@ import type { ContainerStatus } from "../container.ts";
 import { droppedReason, unsupportedReason } from "./api-needs.ts";
 import { createBody, endpointSettings } from "./create-body.ts";
 import { awayError, DockerHttp, type SilenceMax } from "./docker-http.ts";
-import { ensureDockerNetwork, removeDockerNetwork } from "./docker-network.ts";
+import { ensureDockerNetwork, hasDockerNetwork, removeDockerNetwork } from "./docker-network.ts";
 import {
   type CreateAnswer,
   containerEvent,
@@ -226,8 +226,8 @@ export class DockerEngine implements Engine {
     return answer.map(({ Name, Labels }) => ({ name: Name, labels: Labels ?? {} }));
   }
 
-  async hasNetwork(name: string): Promise<boolean> {
-    return (await unless("absent", this.#http.call({ path: `/networks/${name}` }))) !== undefined;
+  hasNetwork(name: string): Promise<boolean> {
+    return hasDockerNetwork(this.#http, name);
   }
 
   ensureNetwork(network: EngineNetwork, ownerLabel: string): Promise<void> {
