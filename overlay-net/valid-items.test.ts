@@ -79,7 +79,10 @@ const items: readonly AssignmentItem[] = [
       spec: { ContainerSpec: { Image: "x" }, ForceUpdate: 0, Runtime: "container" },
       desiredState: "running",
       ...{
-        attachments: [{ networkId, address: `10.0.1.${host}/24`, aliases: [] }],
+        attachments: [
+          { networkId, address: `10.0.1.${host}/24`, aliases: [] },
+          { networkId: asId("bridge"), address: "", aliases: [] },
+        ],
         gatewayAddress: `10.200.1.${host}`,
       },
     }),

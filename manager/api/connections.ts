@@ -73,8 +73,6 @@ function wantedLegs(
   const isOnAny = others.length + bare.attachments.length > 0;
   const needsGateway = isOnAny && (hasPorts || dns.includes(gateway?.network.gateway));
   const hasWayOut = others.some(({ isInternal }) => !isInternal);
-  // Answers from ports that Skein publishes must leave the way that the requests came.
-  const route = hasWayOut && hasPorts ? "override" : "false";
   const isAside = hasWayOut || bare.attachments.length === 0;
   return (needsGateway ? networking : bare).attachments.map((one) => {
     if (localDrivers.includes(one.network.driver)) return legAt(one);
@@ -82,7 +80,7 @@ function wantedLegs(
     const own = { [connectedOption]: "true", ...(others.length > 0 && { "skein.interface": "eth1" }) };
     return legAt({
       ...one,
-      driverOptions: { ...(isAside && { [defaultRouteOption]: route }), ...one.driverOptions, ...own },
+      driverOptions: { ...(isAside && { [defaultRouteOption]: "false" }), ...one.driverOptions, ...own },
     });
   });
 }

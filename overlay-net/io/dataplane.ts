@@ -34,6 +34,7 @@ import { ChangeWatch } from "./kernel/change-watch.ts";
 import { NetworkStack } from "./kernel/network-stack.ts";
 import { Mesh } from "./mesh.ts";
 import { type EndpointHandler, gatewayWithPrefix, networkDriver } from "./network-driver.ts";
+import { withOtherRoutes } from "./other-routes.ts";
 import { Overlays } from "./overlays.ts";
 import { allOf, inParallel } from "./parallel.ts";
 import { listenAsPlugin } from "./plugin-server.ts";
@@ -257,7 +258,10 @@ class KernelDataplane implements Dataplane {
     added: async (sandbox, network) => {
       const isConnected = this.#sandboxResolvers.isWanted(sandbox);
       this.#sandboxes.expect(sandbox, isConnected);
-      if (isConnected) await this.#sandboxResolvers.expect(sandbox, this.#sandboxes.ready(sandbox));
+      if (isConnected) {
+        await this.#sandboxResolvers.expect(sandbox, this.#sandboxes.ready(sandbox));
+        await this.#reconciler.request().catch(() => {}); // For withOtherRoutes. A failure is repeated by #repair.
+      }
       if (network.kind === "overlay") await this.#setMappings(network);
     },
     remove: async (endpointId, network) => {
@@ -341,7 +345,7 @@ class KernelDataplane implements Dataplane {
     const mtu = this.underlay.follow(assignments);
     const assigned = this.#read(mtu);
     if (assigned === undefined) return;
-    const desired = this.#prober.heard(assigned);
+    const desired = this.#prober.heard(withOtherRoutes(assigned, this.#store));
     const { self } = desired;
     // The names come first: after a restart, tasks already send queries, and answering them needs no change in the kernel.
     this.#zone = Promise.resolve(zoneOf(desired));

@@ -4,7 +4,7 @@ import { hasManagedAddresses } from "../../../model/local-network.ts";
 import type { Network } from "../../../model/network.ts";
 import type { Service, VirtualIp } from "../../../model/service.ts";
 import type { PortConfig } from "../../../model/service-spec.ts";
-import type { NetworkAttachment, Task } from "../../../model/task.ts";
+import { isTerminal, type NetworkAttachment, type Task } from "../../../model/task.ts";
 import { parseSubnet } from "../../../overlay-net/ipv4.ts";
 import { ipv6AddressOf, nextAddress, poolAt } from "../../../overlay-net/network-address.ts";
 import { allocatePort } from "../../../overlay-net/published-port.ts";
@@ -45,7 +45,8 @@ function allocateAttachments(
     const network = draft.get("network", Target);
     if (network === undefined || attachments.some(({ networkId }) => networkId === network.id)) continue;
     const isSearched = hasManagedAddresses(network) && (Address !== undefined || !full.has(network.id));
-    const free = isSearched ? freeAddress(draft, network, Address) : undefined;
+    const free =
+      (isSearched ? freeAddress(draft, network, Address) : undefined) ?? lostAddress(draft, service, network);
     if (free === undefined && hasManagedAddresses(network)) {
       if (Address === undefined) full.add(network.id);
       return { full: network };
@@ -138,6 +139,21 @@ function freeAddress(draft: Draft, given: Network, wanted?: string): FreeAddress
     return isAddressTaken(draft, network.id, wanted) ? undefined : { network, ...placed(network, wanted) };
   const allocated = nextAddress(network, (address) => isAddressTaken(draft, network.id, address));
   return allocated === undefined ? undefined : { network, ...allocated };
+}
+
+/**
+ * On a full network of the machines, the address of one of the service's tasks that was lost with its node. A range of
+ * one address is how users give a service a fixed one, and it would otherwise stay away for as long as that node.
+ */
+function lostAddress(draft: Draft, service: Service, network: Network): FreeAddress | undefined {
+  if (network.kind !== "local" || network.subnet === "") return undefined;
+  const tasks = [...draft.tasksOfService(service.id)].filter((task) => !isTerminal(task));
+  const isLost = ({ nodeId, away }: Task): boolean =>
+    away === undefined && nodeId !== undefined && draft.node(nodeId)?.status.state === "down";
+  const addressOf = (task: Task) => task.attachments.find(({ networkId }) => networkId === network.id)?.address ?? [];
+  const used = new Set(tasks.filter((task) => !isLost(task)).flatMap(addressOf));
+  const address = tasks.flatMap(addressOf).find((one) => !used.has(one));
+  return address === undefined ? undefined : { network, address, nextHost: network.nextHost };
 }
 
 function placed(network: Network, address: string): Pick<FreeAddress, "address" | "nextHost"> {

@@ -1,0 +1,14 @@
+import type { Desired } from "../desired.ts";
+import type { AttachmentStore } from "./attachment-store.ts";
+
+/** Marks the containers that users have connected to a network of the engine, of which the managers know nothing. */
+export function withOtherRoutes(desired: Desired, { endpoints }: AttachmentStore): Desired {
+  const aside = new Set(
+    [...endpoints.values()].flatMap(({ isAside, address, mesh = address }) => (isAside ? [mesh] : [])),
+  );
+  if (aside.size === 0) return desired;
+  return {
+    ...desired,
+    tasks: desired.tasks.map((task) => (aside.has(task.gatewayAddress) ? { ...task, hasOtherRoutes: true } : task)),
+  };
+}
