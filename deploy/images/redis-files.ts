@@ -1,6 +1,6 @@
 import { copyFileSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { basename, dirname } from "node:path";
-import { fetchPackages } from "../setup/packages.ts";
+import { unpackPackages } from "../setup/packages.ts";
 import { run } from "../tools/command.ts";
 
 const programs = ["redis-server", "redis-cli"];
@@ -17,7 +17,7 @@ export async function redisFiles(cache: string): Promise<string> {
   for (const path of [half, unpacked]) rmSync(path, { recursive: true, force: true });
   mkdirSync(half, { recursive: true });
   const source = existsSync("/usr/bin/redis-server") ? "" : unpacked;
-  if (source !== "") await unpackPackages(unpacked);
+  if (source !== "") await unpackPackages(["redis-server", "redis-tools"], unpacked);
   for (const program of programs) {
     const file = `${source}/usr/bin/${program}`;
     place(file, `${half}/usr/bin/${program}`);
@@ -31,14 +31,6 @@ export async function redisFiles(cache: string): Promise<string> {
 /** Whether redisFiles works without a network. */
 export function isRedisAvailable(cache: string): boolean {
   return existsSync(`${cache}/redis-${process.arch}`) || existsSync("/usr/bin/redis-server");
-}
-
-async function unpackPackages(directory: string): Promise<void> {
-  const archives = `${directory}/archives`;
-  await fetchPackages(["redis-server", "redis-tools"], archives);
-  for (const file of readdirSync(archives).filter((name) => name.endsWith(".deb"))) {
-    await run(["dpkg-deb", "--extract", `${archives}/${file}`, directory]);
-  }
 }
 
 /**

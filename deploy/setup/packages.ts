@@ -1,4 +1,13 @@
-import { chmodSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { attempt, CommandError, run } from "../tools/command.ts";
 
 const quiet = { env: { DEBIAN_FRONTEND: "noninteractive", LC_ALL: "C" } };
@@ -22,8 +31,17 @@ export async function installPackages(names: readonly string[]): Promise<void> {
   if (added.length > 0) await attempt(["systemctl", "disable", "--quiet", ...added]);
 }
 
+/** Puts the files of packages and their missing dependencies into `directory`, without installing them. */
+export async function unpackPackages(names: readonly string[], directory: string): Promise<void> {
+  const archives = `${directory}/archives`;
+  await fetchPackages(names, archives);
+  for (const file of readdirSync(archives).filter((name) => name.endsWith(".deb"))) {
+    await run(["dpkg-deb", "--extract", `${archives}/${file}`, directory]);
+  }
+}
+
 /** Downloads packages and their missing dependencies into `directory`, without installing them. */
-export async function fetchPackages(names: readonly string[], directory: string): Promise<void> {
+async function fetchPackages(names: readonly string[], directory: string): Promise<void> {
   mkdirSync(`${directory}/partial`, { recursive: true });
   const flags = ["--yes", "--reinstall", "--download-only", "--no-install-recommends"];
   await apt(["install", ...flags, "-o", `Dir::Cache::archives=${directory}`, ...names], names);

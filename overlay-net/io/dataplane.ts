@@ -25,8 +25,9 @@ import type { Doctor } from "./doctor/doctor.ts";
 import { Encryption } from "./encryption.ts";
 import { EndpointMtus } from "./endpoint-mtus.ts";
 import { removeEngineNetworks } from "./engine-networks.ts";
+import { leaveFirewalldZone } from "./firewalld.ts";
 import { disallowForwarding } from "./forward-rules.ts";
-import { Forwarding } from "./forwarding.ts";
+import { Forwarding, hostForwarding } from "./forwarding.ts";
 import { HostIpv6 } from "./host-ipv6.ts";
 import { hostLinks } from "./host-links.ts";
 import { ipamDriver } from "./ipam-driver.ts";
@@ -116,7 +117,7 @@ class KernelDataplane implements Dataplane {
   readonly #resolver: Resolver;
   readonly #sandboxResolvers: SandboxResolvers;
   readonly #prober: Prober;
-  readonly #forwarding = new Forwarding();
+  readonly #forwarding = new Forwarding(hostForwarding((message, error) => this.#options.log(message, error)));
   readonly #reconciler = new CoalescedJob(() => this.#reconcile());
   readonly #ended = new AbortController();
   #repairing: Promise<void> = Promise.resolve();
@@ -249,6 +250,9 @@ class KernelDataplane implements Dataplane {
     await this.#mesh.remove((this.#desired?.self ?? this.#store.self)?.meshPool);
     await this.encryption.remove();
     await disallowForwarding();
+    await leaveFirewalldZone().catch((error: unknown) =>
+      this.#options.log("firewalld still lists the interfaces", error),
+    );
     await this.#host.close();
     rmSync(stateDir, { recursive: true, force: true });
   }

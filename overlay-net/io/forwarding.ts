@@ -1,3 +1,4 @@
+import { joinFirewalldZone } from "./firewalld.ts";
 import { allowForwarding } from "./forward-rules.ts";
 import { enableForwarding } from "./ip-forward.ts";
 import type { HostChanges } from "./kernel/change-watch.ts";
@@ -9,6 +10,17 @@ export interface ForwardingPort {
   readonly allow: () => Promise<void>;
 }
 
+/** The real machine. A refusal of firewalld is only logged, because the administrator's own rules may let the packets pass. */
+export function hostForwarding(log: (message: string, error: unknown) => void): ForwardingPort {
+  return {
+    enable: enableForwarding,
+    allow: async () => {
+      await allowForwarding();
+      await joinFirewalldZone().catch((error: unknown) => log("firewalld may reject the packets of tasks", error));
+    },
+  };
+}
+
 /** Keeps this machine forwarding packets of the cluster. Starts `iptables` only after packet rules have changed. */
 export class Forwarding {
   readonly #port: ForwardingPort;
@@ -16,7 +28,7 @@ export class Forwarding {
   #isAllowed = false;
   #hasOwnChanges = false;
 
-  constructor(port: ForwardingPort = { enable: enableForwarding, allow: allowForwarding }) {
+  constructor(port: ForwardingPort) {
     this.#port = port;
   }
 

@@ -1,0 +1,90 @@
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { demoImages } from "../../deploy/images/build.ts";
+import { Lab } from "../../deploy/lab/lab.ts";
+import { firewalldFiles } from "../../deploy/setup/firewalld.ts";
+import { run } from "../../deploy/tools/command.ts";
+import { silentSteps } from "../../deploy/tools/steps.ts";
+
+/* A swarm whose nodes run Debian's firewalld, with its defaults and the documented ports open. */
+
+const lab = new Lab(`${process.env["SKEIN_LAB"] ?? "ovl"}fwd`);
+const hosts = ["m1", "w1"];
+const soon = { timeout: 60_000, interval: 300 };
+
+async function on(host: string, script: string): Promise<string> {
+  return (await run(lab.inside(host, ["sh", "-ec", script]))).stdout.trim();
+}
+
+/** The host's /usr gets the files as a layer of its own, and the host a system bus of its own. */
+const install = (files: string) => `
+  mkdir -p /run/usr/upper /run/usr/work /run/dbus
+  [ ! -d ${files}/lib ] || cp -a ${files}/lib /run/usr/upper/
+  mount -t overlay -o lowerdir=${files}/usr:/usr,upperdir=/run/usr/upper,workdir=/run/usr/work overlay /usr
+  cp -a ${files}/etc/firewalld /etc/
+  dbus-daemon --session --address=unix:path=/run/dbus/system_bus_socket --fork
+  firewall-offline-cmd --add-port=2377/tcp --add-port=4789/udp`;
+const stop = (pidFile: string) => `pid=$(cat ${pidFile}); kill $pid; while kill -0 $pid; do sleep 0.1; done`;
+
+async function startFirewalld(host: string): Promise<void> {
+  await on(host, "firewalld --log-target file --log-file /run/firewalld.log");
+  await expect.poll(() => on(host, "firewall-cmd --state"), soon).toBe("running");
+}
+
+beforeAll(async () => {
+  const files = await firewalldFiles();
+  await lab.up({ managers: 1, workers: 1, agents: true, images: await silentSteps.step("demo images", demoImages) });
+  const create = "docker service create -d --mode global --hostname {{.Node.Hostname}} --stop-signal KILL";
+  const serve = "busybox sh -c 'mkdir /w; hostname >/w/index.html; exec httpd -f -h /w'";
+  await on("m1", "docker network create -d overlay app");
+  await on("m1", `${create} --name web --network app -p 8080:80 ${serve}`);
+  await on("m1", `${create} --name bare -p 8081:80 ${serve}`);
+  await Promise.all(hosts.map((host) => on(host, install(files))));
+  await untilAllFlows();
+}, 240_000);
+
+afterAll(() => lab.down());
+
+/** Prints who has answered twenty requests; "none" stands for a request without an answer. */
+const requests = (url: string) =>
+  `for i in $(seq 20); do busybox timeout 2 busybox wget -qO- http://${url} || { echo none; break; }; done | sort -u | xargs`;
+
+async function expectAllFlows(): Promise<void> {
+  for (const host of hosts) {
+    const inTask = (service: string, script: string) =>
+      on(host, `docker exec $(docker ps -qf name=${service}) sh -c '${script}'`);
+    for (const url of [`${host}:8080`, `${host}:8081`]) expect(await on("client", requests(url)), url).toBe("m1 w1");
+    expect(await on(host, requests("127.0.0.1:8080"))).toBe("m1 w1");
+    expect(await inTask("web", requests("web"))).toBe("m1 w1");
+    for (const service of ["web", "bare"]) await inTask(service, `ping -c 1 -W 2 ${lab.host("client").address}`);
+  }
+}
+
+const untilAllFlows = () => vi.waitFor(expectAllFlows, soon);
+
+test("traffic flows after firewalld has started, and the host's other ports are closed", async () => {
+  const metrics = "busybox nc -w 2 w1 9324 -e true";
+  await on("client", metrics);
+  await Promise.all(hosts.map(startFirewalld));
+  await untilAllFlows();
+  await expect(on("client", metrics)).rejects.toThrow();
+});
+
+test("it flows after a reload", async () => {
+  await Promise.all(hosts.map((host) => on(host, "firewall-cmd --reload")));
+  await untilAllFlows();
+});
+
+test("it flows where firewalld starts before the engine and skeind, as at a boot", async () => {
+  await on("w1", stop("/run/docker.pid"));
+  await lab.killAgent("w1");
+  await on("w1", stop("/run/firewalld.pid"));
+  await startFirewalld("w1");
+  await lab.start("w1");
+  await untilAllFlows();
+  expect(await on("w1", "firewall-cmd --get-zone-of-interface=mesh0")).toMatch(/^(docker|trusted)$/);
+});
+
+test("a node that leaves takes its interfaces out of the zone", async () => {
+  await on("w1", "docker swarm leave");
+  await expect.poll(() => on("w1", "firewall-cmd --get-active-zones"), soon).not.toMatch(/mesh0|sk/);
+});
