@@ -104,7 +104,14 @@ export function containerKeeper(
 export async function describe(engine: Pick<Engine, "info">): Promise<NodeDescription> {
   const description = descriptionOf(await engine.info(), hostname());
   const engineLabels = { ...description.engineLabels, [versionLabel]: version };
-  return { ...description, engineLabels, followsRoot: true, canLock: true, hasIpv6: kernelHasIpv6() };
+  return {
+    ...description,
+    engineLabels,
+    followsRoot: true,
+    canLock: true,
+    hasLocalNetworks: true,
+    hasIpv6: kernelHasIpv6(),
+  };
 }
 
 type Tls = NonNullable<NodeDescription["tls"]>;

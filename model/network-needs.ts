@@ -2,6 +2,7 @@ import { asId } from "../base/id.ts";
 import { hasSeveralSubnets, ipv6MtuMin } from "./addressing.ts";
 import { isEncrypted, isMeshEncrypted, needsEncryption, whyCannotEncrypt } from "./encryption.ts";
 import { familyOf } from "./ip-address.ts";
+import { lacksLocalNetworks, needsLocalNetworks } from "./local-network.ts";
 import type { Node } from "./node.ts";
 import type { TaskSpec } from "./service-spec.ts";
 import type { View } from "./view.ts";
@@ -48,6 +49,11 @@ const needs = {
       const problem = whyCannotEncrypt(node);
       return problem && `cannot encrypt: ${problem}`;
     },
+  },
+  localNetworks: {
+    concerns: needsLocalNetworks,
+    lack: (node) =>
+      lacksLocalNetworks(node) ? "its version of Skein cannot connect tasks to these networks: upgrade it" : undefined,
   },
 } as const satisfies Record<string, Need>;
 

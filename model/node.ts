@@ -101,6 +101,8 @@ export interface NodeDescription {
   readonly canLock?: boolean;
   /** Whether the kernel has IPv6. Absent in versions whose networks have one subnet. */
   readonly hasIpv6?: boolean;
+  /** Set by versions that know local networks, and connect tasks on the engine's networks to overlays and the mesh. */
+  readonly hasLocalNetworks?: boolean;
   /** Absent in versions without encrypted networks. */
   readonly encryption?: NodeEncryption;
   /** From the node's certificate, for the TLS status in `node ls`. */

@@ -4,13 +4,14 @@ import { limits } from "../../base/limit.ts";
 import { containerLabel } from "../../model/attachment-label.ts";
 import type { Command, CommandResult } from "../../model/command.ts";
 import type { Network } from "../../model/network.ts";
+import { networkNeedsOf, unmetNeeds } from "../../model/network-needs.ts";
 import type { NetworkAttachmentConfig } from "../../model/service-spec.ts";
 import { addressForIpv6, poolAt, reservedForIpv6 } from "../../overlay-net/network-address.ts";
 import { hostIn } from "../../overlay-net/subnet.ts";
 import type { Draft } from "../store/draft.ts";
 import { isAddressTaken } from "../store/reads.ts";
 import { resolveNetwork } from "../store/references.ts";
-import { requireRow } from "./check.ts";
+import { precondition, requireRow } from "./check.ts";
 import type { Context } from "./context.ts";
 import { createService } from "./service.ts";
 
@@ -27,8 +28,8 @@ export function attach(draft: Draft, command: Command & { kind: "attach" }, cont
   if (command.networks.length > limits.networksMax)
     throw invalid(`a container can be on at most ${limits.networksMax} networks`);
   const networks = command.networks.map((wanted) => byIpv4(draft, wanted));
-  for (const { Target, Address } of networks) {
-    if (held.some((one) => one.Target === Target)) continue;
+  const added = networks.filter(({ Target }) => !held.some((one) => one.Target === Target));
+  for (const { Target, Address } of added) {
     const network = resolveNetwork(draft, Target);
     const { Name, Attachable } = network.spec;
     if (!Attachable) throw new SkeinError("FORBIDDEN", { reason: `network ${Name} not manually attachable` });
@@ -38,6 +39,9 @@ export function attach(draft: Draft, command: Command & { kind: "attach" }, cont
     if (new Set(command.networks.map(({ Target }) => Target)).size < command.networks.length)
       throw new SkeinError("FORBIDDEN", { reason: "the container is on that network already" });
     const TaskTemplate = { ...before.spec.TaskTemplate, Networks: networks };
+    // The task has its node already, so the scheduler does not look at it again.
+    const [lack] = unmetNeeds(networkNeedsOf({ ...TaskTemplate, Networks: added }, draft), node);
+    if (added.length > 0 && lack !== undefined) throw precondition(`this node cannot join the network: ${lack}`);
     draft.put("service", { ...before, spec: { ...before.spec, TaskTemplate } });
     return { id: before.id, warnings: [] };
   }

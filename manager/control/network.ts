@@ -2,7 +2,7 @@ import { invalid, SkeinError } from "../../base/error.ts";
 import type { NetworkId } from "../../base/id.ts";
 import type { CommandResult } from "../../model/command.ts";
 import { asksEncryption, vniOf } from "../../model/encryption.ts";
-import { localDrivers } from "../../model/local-network.ts";
+import { lacksLocalNetworks, localDrivers } from "../../model/local-network.ts";
 import { newMeta } from "../../model/meta.ts";
 import type { NetworkSpec } from "../../model/network.ts";
 import { isSame } from "../../model/same.ts";
@@ -114,6 +114,9 @@ function usesNetwork(task: Task): boolean {
  * nodes use the same one on a cable that they share.
  */
 function createLocalNetwork(draft: Draft, spec: NetworkSpec, context: Context): CommandResult {
+  const former = [...draft.nodes()].find((node) => node.spec.Role === "manager" && lacksLocalNetworks(node));
+  if (former !== undefined)
+    throw precondition(`Driver: manager ${hostnameOf(former)} knows no ${spec.Driver} networks: upgrade it first`);
   const [{ Subnet = "", Gateway, IPRange = "" } = {}] = spec.IPAM.Config;
   const row = {
     id: context.mint<"network">(),

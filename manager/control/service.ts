@@ -6,7 +6,8 @@ import { validateAffinity } from "../../model/affinity.ts";
 import { scaledAsAsked, scaledAsNow, validateAutoscale } from "../../model/autoscale.ts";
 import { isSameSpec, isSameWork } from "../../model/canonical-spec.ts";
 import type { Command, CommandResult } from "../../model/command.ts";
-import { isExclusive } from "../../model/local-network.ts";
+import { hostnameOf } from "../../model/description.ts";
+import { isExclusive, lacksLocalNetworks } from "../../model/local-network.ts";
 import { newMeta } from "../../model/meta.ts";
 import { validateMinAvailable } from "../../model/move-first.ts";
 import { isSameRegistry, withAuthFor } from "../../model/registry-auth.ts";
@@ -172,6 +173,7 @@ export function checkedSpec(draft: Draft, spec: ServiceSpec, service: Service | 
   validateAutoscale(spec);
   const resolved = resolvedSpec(draft, spec, service);
   refuseBesideExclusive(draft, resolved);
+  refuseBridgePortsOnFormer(draft, resolved);
   return resolved;
 }
 
@@ -184,6 +186,17 @@ function refuseBesideExclusive(draft: Draft, spec: ServiceSpec): void {
   // A task on the host's network can listen on the host's ports itself.
   if (name === "host" || (spec.EndpointSpec?.Ports ?? []).length === 0) return;
   throw notImplemented(`EndpointSpec.Ports: network ${name} publishes no ports`);
+}
+
+/** Former versions run a task on `bridge`, but lead no request to it. */
+function refuseBridgePortsOnFormer(draft: Draft, spec: ServiceSpec): void {
+  const isOnBridge = networksOf({ spec }).some(({ Target }) => draft.get("network", Target)?.spec.Name === "bridge");
+  if (!isOnBridge || (spec.EndpointSpec?.Ports ?? []).length === 0) return;
+  const former = [...draft.nodes()].find(lacksLocalNetworks);
+  if (former !== undefined)
+    throw precondition(
+      `EndpointSpec.Ports: node ${hostnameOf(former)} publishes no ports from network bridge: upgrade it first`,
+    );
 }
 
 function refuseChangeOfKind(before: ServiceSpec, after: ServiceSpec): void {

@@ -147,6 +147,7 @@ const description: Field<NodeDescription> = shape<NodeDescription>(
     fullDisks: list(words),
     canLock: flag,
     hasIpv6: kept(flag),
+    hasLocalNetworks: flag,
     encryption: kept(
       shape<NodeEncryption>({ problem: words, publicKey, generation: count }, { defaults: { problem: "" } }),
     ),

@@ -8,7 +8,7 @@ import { CommandError, run } from "./command.ts";
  */
 
 /** Skein's interfaces on the host. To firewalld, "+" stands for any end of a name. */
-const interfaces: readonly string[] = [linkNames.mesh, linkNames.gateway("+"), "sku+", "skein-wg"];
+const interfaces: readonly string[] = [linkNames.mesh, linkNames.gateway("+"), "sku+"];
 /** Zones that accept everything: the one that the engine makes for its bridges, and one that is always there. */
 const [dockerZone, trustedZone] = ["docker", "trusted"];
 

@@ -9,7 +9,7 @@ import { FrameReader, framed } from "../dns-frames.ts";
 import { type Question, questionOf } from "../dns-message.ts";
 import { defineTable } from "../rule-text.ts";
 import { joined, type Script, script, word } from "../script.ts";
-import { vipRules } from "../vip-rules.ts";
+import { deleteVipTable6, vipRules } from "../vip-rules.ts";
 import { serveStream } from "./dns-stream.ts";
 import { boundSocket, inside } from "./kernel/foreign.ts";
 import { NetworkStack } from "./kernel/network-stack.ts";
@@ -60,7 +60,7 @@ export class SandboxResolver {
     try {
       await this.#stack.nft(script`delete table ${table}`);
       await this.#forgetQuestions();
-      if (hasLeft) await this.#stack.nft(vipRules([]));
+      if (hasLeft) await this.#stack.nft(joined([vipRules([]), deleteVipTable6], "\n"));
     } finally {
       await this.#release();
     }

@@ -19,7 +19,7 @@ beforeAll(async () => {
   await healthy();
   const options = "-o com.docker.network.driver.mtu=1300 -o com.docker.network.driver.overlay.vxlanid_list=77";
   await on("m1", `network create -d overlay --attachable --subnet 10.61.0.0/24 ${options} front`);
-  await on("m1", "network create -d overlay --attachable --subnet 10.62.0.0/24 --ip-range 10.62.0.8/30 back");
+  await on("m1", "network create -d overlay --attachable --subnet 10.62.0.0/24 --ip-range 10.62.0.8/30 --ipv6 back");
   await on("m1", "network create -d overlay closed");
   const where = "--network front --network back --constraint node.hostname==w2 --stop-signal KILL";
   await on("m1", `service create -d --name web ${where}`, ...serve("web"));
@@ -85,6 +85,7 @@ test("connections outlive a kill of skeind and a restart of the container", asyn
   await answers(plain, "wget -qO- web", "web");
   await on("w1", "restart -t 0 plain");
   await answers(plain, "wget -qO- web.back", "web");
+  await answers(plain, "ping -6 -c 1 tasks.web.back | grep -c from", "1");
   await answers(web, "wget -qO- nick", "plain");
   await healthy();
 });

@@ -341,14 +341,14 @@ test("a config that speaks of a secret is expanded for the task, in memory", asy
 test("a container that is started by hand gets its networks once its place on them has come", async () => {
   path.network = sampleNetwork;
   const worker = await world.start();
-  const asked = worker.networkingOf(asId("t1"), AbortSignal.timeout(10_000));
+  const asked = worker.attachedTask(asId("t1"), undefined, AbortSignal.timeout(10_000));
   const { spec } = aTask("t1");
   world.leader.assign(aTask("t1", { spec: { ...spec, Runtime: "attachment" } }));
-  expect((await asked).attachments.map(({ network }) => network)).toEqual([sampleNetwork]);
+  expect((await asked).networking.attachments.map(({ network }) => network)).toEqual([sampleNetwork]);
   expect(await engine.networks(label.managed)).toMatchObject([{ name: sampleNetwork.name }]);
   expect(engine.containers.size).toBe(0);
   const givenUp = new AbortController();
-  const other = worker.networkingOf(asId("t2"), givenUp.signal);
+  const other = worker.attachedTask(asId("t2"), undefined, givenUp.signal);
   givenUp.abort(new Error("nobody waits for it"));
   await expect(other).rejects.toThrow("nobody waits for it");
 });

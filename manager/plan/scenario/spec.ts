@@ -178,7 +178,7 @@ export function networkSpec(name: string, words: readonly string[]): NetworkSpec
   return {
     Name: name,
     Labels: {},
-    Driver: "overlay",
+    Driver: words.includes("macvlan") ? "macvlan" : "overlay",
     EnableIPv4: true,
     EnableIPv6: false,
     Internal: words.includes("internal"),

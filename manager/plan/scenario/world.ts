@@ -191,6 +191,7 @@ export function joining(
       engineVersion: "20.10",
       engineLabels: {},
       plugins: [],
+      hasLocalNetworks: true,
       networks,
     },
   };

@@ -1,0 +1,47 @@
+import { expect, test } from "vitest";
+import { present } from "../../base/assert.ts";
+import { omit } from "../../base/omit.ts";
+import { networkNeedsOf, unmetNeeds } from "../../model/network-needs.ts";
+import { parseNetworkSpec } from "../../model/parse/network-spec.ts";
+import { parseServiceSpec } from "../../model/parse/service-spec.ts";
+import { joining, World } from "../plan/scenario/world.ts";
+
+const lan = parseNetworkSpec({ Name: "lan", Driver: "macvlan", ConfigFrom: { Network: "config" } });
+
+function withFormer(role: "manager" | "worker"): World {
+  const world = new World();
+  const node = joining("old", role);
+  world.must({ ...node, description: omit(present(node.description, "a description"), ["hasLocalNetworks"]) });
+  return world;
+}
+
+function serviceOn(targets: readonly string[], Ports: readonly object[] = []) {
+  const TaskTemplate = { ContainerSpec: { Image: "x" }, Networks: targets.map((Target) => ({ Target })) };
+  return parseServiceSpec({ Name: "web", TaskTemplate, EndpointSpec: { Ports } });
+}
+
+test("no local network is made while a manager of a former version may come to lead", () => {
+  expect(() => withFormer("manager").must({ kind: "createNetwork", spec: lan })).toThrow(
+    "manager old knows no macvlan",
+  );
+});
+
+test("no port is published from the bridge while a node of a former version may get the task", () => {
+  const spec = serviceOn(["bridge"], [{ TargetPort: 80 }]);
+  expect(() => withFormer("worker").must({ kind: "createService", spec })).toThrow("node old publishes no ports");
+});
+
+test.each([
+  [["lan"], ["old"]],
+  [["bridge", "shop"], ["old"]],
+  [["bridge"], []],
+  [["shop"], []],
+])("tasks on %j are kept off %j", (networks, nodes) => {
+  const world = withFormer("worker");
+  for (const spec of [lan, parseNetworkSpec({ Name: "shop" })]) world.must({ kind: "createNetwork", spec });
+  world.must({ kind: "createService", spec: serviceOn(networks) });
+  const needs = networkNeedsOf(present(world.state.serviceByName("web"), "the service").spec.TaskTemplate, world.state);
+  expect([...world.state.nodes()].filter((node) => unmetNeeds(needs, node).length > 0).map(({ id }) => id)).toEqual(
+    nodes,
+  );
+});
