@@ -1,6 +1,7 @@
 import { invalid, SkeinError } from "../../base/error.ts";
 import type { NetworkId } from "../../base/id.ts";
 import type { CommandResult } from "../../model/command.ts";
+import { hostnameOf } from "../../model/description.ts";
 import { asksEncryption, vniOf } from "../../model/encryption.ts";
 import { lacksLocalNetworks, localDrivers } from "../../model/local-network.ts";
 import { newMeta } from "../../model/meta.ts";

@@ -37,6 +37,7 @@ export function isAddressed(draft: Draft, id: string): boolean {
 function allocateAttachments(
   draft: Draft,
   service: Service,
+  task: Task,
   full: Set<NetworkId>,
 ): { readonly attachments: readonly NetworkAttachment[] } | { readonly full: Network } {
   const attachments: NetworkAttachment[] = [];
@@ -45,8 +46,7 @@ function allocateAttachments(
     const network = draft.get("network", Target);
     if (network === undefined || attachments.some(({ networkId }) => networkId === network.id)) continue;
     const isSearched = hasManagedAddresses(network) && (Address !== undefined || !full.has(network.id));
-    const free =
-      (isSearched ? freeAddress(draft, network, Address) : undefined) ?? lostAddress(draft, service, network);
+    const free = (isSearched ? freeAddress(draft, network, Address) : undefined) ?? lostAddress(draft, task, network);
     if (free === undefined && hasManagedAddresses(network)) {
       if (Address === undefined) full.add(network.id);
       return { full: network };
@@ -72,7 +72,7 @@ function allocateAttachments(
  * that are known to be `full` are not searched, and those that turn out to be are added.
  */
 export function withAttachments(draft: Draft, service: Service, task: Task, full: Set<NetworkId>): Task {
-  const allocated = allocateAttachments(draft, service, full);
+  const allocated = allocateAttachments(draft, service, task, full);
   if ("full" in allocated) {
     const { id: networkId, spec } = allocated.full;
     return withBlocked(task, { kind: "networkFull", networkId, error: `no address left on network ${spec.Name}` });
@@ -142,14 +142,14 @@ function freeAddress(draft: Draft, given: Network, wanted?: string): FreeAddress
 }
 
 /**
- * On a full network of the machines, the address of one of the service's tasks that was lost with its node. A range of
+ * On a full network of the machines, the address of the slot's task that was lost with its node. A range of
  * one address is how users give a service a fixed one, and it would otherwise stay away for as long as that node.
+ * Only within a slot, because there one of the two tasks is stopped when the node returns.
  */
-function lostAddress(draft: Draft, service: Service, network: Network): FreeAddress | undefined {
-  if (network.kind !== "local" || network.subnet === "") return undefined;
-  const tasks = [...draft.tasksOfService(service.id)].filter((task) => !isTerminal(task));
-  const isLost = ({ nodeId, away }: Task): boolean =>
-    away === undefined && nodeId !== undefined && draft.node(nodeId)?.status.state === "down";
+function lostAddress(draft: Draft, { serviceId, slot }: Task, network: Network): FreeAddress | undefined {
+  if (network.kind !== "local" || network.subnet === "" || slot === 0) return undefined;
+  const tasks = [...draft.tasksOfService(serviceId)].filter((task) => task.slot === slot && !isTerminal(task));
+  const isLost = ({ nodeId }: Task): boolean => nodeId !== undefined && draft.node(nodeId)?.status.state === "down";
   const addressOf = (task: Task) => task.attachments.find(({ networkId }) => networkId === network.id)?.address ?? [];
   const used = new Set(tasks.filter((task) => !isLost(task)).flatMap(addressOf));
   const address = tasks.flatMap(addressOf).find((one) => !used.has(one));
