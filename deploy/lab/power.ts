@@ -4,7 +4,7 @@ import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { until } from "../tools/until.ts";
 import { removeCgroups } from "./cgroups.ts";
-import { type HostPlan, hostsFileOf, labPaths, repositoryRoot, router } from "./plan.ts";
+import { type HostPlan, hasIpv4, hostsFileOf, labPaths, repositoryRoot, router } from "./plan.ts";
 import { hostProcesses, labMark, type ProcessRow, readProcesses } from "./processes.ts";
 import { ensureUnderlay, plugIn, readCable, unplug } from "./underlay.ts";
 
@@ -85,7 +85,7 @@ async function startInit(host: HostPlan): Promise<void> {
       HOST_ROLE: host.role,
       RUN_DIRECTORY: host.runDirectory,
       STATE_DIRECTORY: host.stateDirectory,
-      ROUTER: router.address,
+      ROUTER: hasIpv4(host) ? router.address : router.address6,
       REPOSITORY: repositoryRoot,
     },
   });

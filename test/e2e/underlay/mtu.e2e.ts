@@ -88,6 +88,7 @@ test("a node joins over a narrow path, and the MTU rises again when it is remove
   await narrowPath("m1", "w2", 1_280);
   await docker("w2", "swarm", "join", "--token", await docker("m1", "swarm", "join-token", "-q", "worker"), "m1");
   await expectEverywhere(1_230);
+  expect(await onHost("w2", "ss -tin dport = 2377")).toContain(" mss:1208 ");
   await expectReach("third", "w2", "near");
   await lab.kill("w2");
   await docker("m1", "node", "rm", "-f", "w2");
