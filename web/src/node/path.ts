@@ -1,0 +1,1 @@
+export { dirname, join, relative, resolve } from "pathe";
