@@ -158,6 +158,7 @@ async function takeShop(built: string): Promise<void> {
 }
 
 async function take(from: string, pages: Readonly<Record<string, string>>): Promise<void> {
+  await page.locator(".who").waitFor({ state: "attached" }); // The link has been taken.
   for (const [name, path] of Object.entries(pages)) {
     await page.goto(new URL(path, from).href);
     await page.locator("main h1, main .empty").first().waitFor({ state: "attached" });

@@ -25,7 +25,10 @@ export function DeployPage(): ReactNode {
     failed: `The deploy of ${stack} did not finish`,
   }[step];
   // biome-ignore lint/correctness/useExhaustiveDependencies: Each step takes away the button that had the focus.
-  useEffect(() => heading.current?.focus(), [step]);
+  useEffect(() => {
+    heading.current?.focus();
+    scrollTo(0, 0);
+  }, [step]);
   // Who has seen a deploy end well begins with the file the next time.
   useEffect(() => () => void (deployment.snapshot().step === "done" && deployment.edit()), []);
   if (!useRole("deploy")) return <p className="empty">This needs the role deploy.</p>;

@@ -1,4 +1,4 @@
-import { type KeyboardEvent, type ReactNode, useEffect, useMemo, useRef, useState } from "react";
+import { type KeyboardEvent, type ReactNode, useCallback, useEffect, useMemo, useRef, useState } from "react";
 import { useLocation } from "wouter";
 import type { Grant } from "../../../model/answer.ts";
 import { ask } from "../data/api.ts";
@@ -16,6 +16,12 @@ export function Search(): ReactNode {
   const cluster = usePart((all) => (isOpen ? all : undefined));
   const grants = useGrants(isOpen);
   const hits = useMemo(() => (cluster === undefined ? [] : hitsFor(cluster, grants, text)), [cluster, grants, text]);
+  const show = useCallback((): void => {
+    setText("");
+    setAt(0);
+    setOpen(true);
+    dialog.current?.showModal();
+  }, []);
   useEffect(() => {
     const open = (event: globalThis.KeyboardEvent): void => {
       const isTyping =
@@ -23,12 +29,11 @@ export function Search(): ReactNode {
       const isAsked = (event.key === "k" && (event.ctrlKey || event.metaKey)) || (event.key === "/" && !isTyping);
       if (!isAsked || document.querySelector("dialog[open]") !== null) return;
       event.preventDefault();
-      setOpen(true);
-      dialog.current?.showModal();
+      show();
     };
     addEventListener("keydown", open);
     return () => removeEventListener("keydown", open);
-  }, []);
+  }, [show]);
   const go = (hit: Hit | undefined): void => {
     if (hit === undefined) return;
     dialog.current?.close();
@@ -47,25 +52,14 @@ export function Search(): ReactNode {
   };
   return (
     <>
-      <button
-        type="button"
-        className="search"
-        onClick={() => {
-          setOpen(true);
-          dialog.current?.showModal();
-        }}
-      >
+      <button type="button" className="search" onClick={show}>
         Search <kbd>/</kbd>
       </button>
       <dialog
         ref={dialog}
         className="palette"
         aria-label="Search"
-        onClose={() => {
-          setText("");
-          setAt(0);
-          setOpen(false);
-        }}
+        onClose={({ currentTarget }) => setOpen(currentTarget.open)}
       >
         <input
           type="search"

@@ -14,7 +14,7 @@ interface TableProps<Row> {
 export function Table<Row>({ columns, rows, draw, empty }: TableProps<Row>): ReactNode {
   if (rows.length === 0) return <p className="empty">{empty}</p>;
   return (
-    <table className="list" style={{ "--columns": Object.values(columns).join(" ") } as CSSProperties}>
+    <table style={{ "--columns": Object.values(columns).join(" ") } as CSSProperties}>
       <thead>
         <tr>
           {Object.keys(columns).map((title) => (
