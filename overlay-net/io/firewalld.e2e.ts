@@ -5,7 +5,7 @@ import { firewalldFiles } from "../../deploy/setup/firewalld.ts";
 import { run } from "../../deploy/tools/command.ts";
 import { silentSteps } from "../../deploy/tools/steps.ts";
 
-/* A swarm whose nodes run Debian's firewalld, with its defaults and the documented ports open. */
+/* A swarm whose nodes run Debian's firewalld, set up as docs/OPERATIONS.md says. */
 
 const lab = new Lab(`${process.env["SKEIN_LAB"] ?? "ovl"}fwd`);
 const hosts = ["m1", "w1"];
@@ -21,8 +21,9 @@ const install = (files: string) => `
   [ ! -d ${files}/lib ] || cp -a ${files}/lib /run/usr/upper/
   mount -t overlay -o lowerdir=${files}/usr:/usr,upperdir=/run/usr/upper,workdir=/run/usr/work overlay /usr
   cp -a ${files}/etc/firewalld /etc/
+  sed -i s/^IPv6_rpfilter=.*/IPv6_rpfilter=no/ /etc/firewalld/firewalld.conf
   dbus-daemon --session --address=unix:path=/run/dbus/system_bus_socket --fork
-  firewall-offline-cmd --add-port=2377/tcp --add-port=4789/udp`;
+  firewall-offline-cmd --add-port=2377/tcp --add-port=4789-4790/udp`;
 const stop = (pidFile: string) => `pid=$(cat ${pidFile}); kill $pid; while kill -0 $pid; do sleep 0.1; done`;
 
 async function startFirewalld(host: string): Promise<void> {
@@ -36,6 +37,8 @@ beforeAll(async () => {
   const create = "docker service create -d --mode global --hostname {{.Node.Hostname}} --stop-signal KILL";
   const serve = "busybox sh -c 'mkdir /w; hostname >/w/index.html; exec httpd -f -h /w'";
   await on("m1", "docker network create -d overlay app");
+  await on("m1", "docker network create -d overlay --ipv6 --opt encrypted safe");
+  await on("m1", `${create} --name dual --network safe -p 8082:80 ${serve}`);
   await on("m1", `${create} --name web --network app -p 8080:80 ${serve}`);
   await on("m1", `${create} --name bare -p 8081:80 ${serve}`);
   await Promise.all(hosts.map((host) => on(host, install(files))));
@@ -52,9 +55,10 @@ async function expectAllFlows(): Promise<void> {
   for (const host of hosts) {
     const inTask = (service: string, script: string) =>
       on(host, `docker exec $(docker ps -qf name=${service}) sh -c '${script}'`);
-    for (const url of [`${host}:8080`, `${host}:8081`]) expect(await on("client", requests(url)), url).toBe("m1 w1");
+    for (const url of [`${host}:8080`, `${host}:8081`, `[${lab.host(host).address6}]:8082`])
+      expect(await on("client", requests(url)), url).toBe("m1 w1");
     expect(await on(host, requests("127.0.0.1:8080"))).toBe("m1 w1");
-    expect(await inTask("web", requests("web"))).toBe("m1 w1");
+    for (const name of ["web", "dual"]) expect(await inTask(name, requests(name)), name).toBe("m1 w1");
     for (const service of ["web", "bare"]) await inTask(service, `ping -c 1 -W 2 ${lab.host("client").address}`);
   }
 }
@@ -72,6 +76,15 @@ test("traffic flows after firewalld has started, and the host's other ports are 
 test("it flows after a reload", async () => {
   await Promise.all(hosts.map((host) => on(host, "firewall-cmd --reload")));
   await untilAllFlows();
+});
+
+test("an interface stays in the zone that the administrator has chosen, even if that rejects requests", async () => {
+  await on(
+    "w1",
+    "firewall-cmd --zone=public --change-interface=mesh0; firewall-cmd --zone=trusted --remove-interface=sku+",
+  );
+  await expect.poll(() => on("w1", "firewall-cmd --get-zone-of-interface=sku+"), soon).toBe("trusted");
+  expect(await on("client", requests("m1:8080"))).toContain("none");
 });
 
 test("it flows where firewalld starts before the engine and skeind, as at a boot", async () => {

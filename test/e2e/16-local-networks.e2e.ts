@@ -33,7 +33,7 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await emptied();
-  await dockerTry("m1", "network", "rm", "across", "lan", "near", "slim", "home_lan");
+  await dockerTry("m1", "network", "rm", "across", "lan", "near", "slim", "astray", "home_lan");
   for (const host of ["m2", "m3"]) await dockerTry(host, "network", "rm", "lan-config");
   const left = () =>
     Promise.all(nodeNames.map((host) => engine(host, "network", "ls", "-q", "--filter", "driver=macvlan")));
@@ -86,6 +86,13 @@ test("a task runs on ipvlan, or says that the kernel has none", async () => {
   if (probe.code !== 0) await says("slim", "this node's kernel lacks the module ipvlan");
   else for (const task of await converged("slim", 1)) expect(await addressOf(task)).toMatch(/^10.65.0/);
   await on("m1", "service rm slim");
+});
+
+test("a task says which interface its node lacks", async () => {
+  await on("m1", "network create -d macvlan --scope swarm -o parent=eth9 --subnet 10.67.0.0/24 astray");
+  await create("--name astray --network astray");
+  await says("astray", "cannot make the macvlan network astray: it has no interface eth9");
+  await on("m1", "service rm astray");
 });
 
 test("the one address of a compose file's range follows its task through an update and the loss of its node", async () => {

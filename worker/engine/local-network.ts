@@ -23,5 +23,7 @@ export async function withConfig(
 /** The engine's refusal of a network of its own drivers, with the network's name, which the engine leaves out. */
 export function explained(error: unknown, { name, driver }: EngineNetwork): unknown {
   if (!(error instanceof EngineError) || error.kind === "away" || !localDrivers.includes(driver)) return error;
-  return new EngineError(error.kind, `this node cannot make the ${driver} network ${name}: ${error.message}`, error);
+  // The engine takes a parent that it does not find for a VLAN that it is to create.
+  const reason = error.message.replace(/invalid subinterface vlan name ([^\s,]+),.*/, "it has no interface $1");
+  return new EngineError(error.kind, `this node cannot make the ${driver} network ${name}: ${reason}`, error);
 }
