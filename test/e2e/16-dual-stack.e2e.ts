@@ -84,9 +84,9 @@ function askUdp(node: string, port = 8061): Promise<string> {
 
 beforeAll(async () => {
   await healthy();
-  await run("network create -d overlay --attachable --ipv6 --subnet 10.60.0.0/24 --subnet fd60::/64 dual");
+  await run("network create -d overlay --attachable --ipv6 --subnet 10.44.0.0/24 --subnet fd60::/64 dual");
   await run("network create -d overlay plain");
-  await run("network create -d overlay --internal --ipv6 --subnet 10.61.0.0/29 --subnet 10.62.0.0/29 small");
+  await run("network create -d overlay --internal --ipv6 --subnet 10.45.0.0/29 --subnet 10.46.0.0/29 small");
   await create("--name web --network dual --mode global --constraint node.role==worker -p 8060:80 -p 8061:90/udp");
   web = await converged("web", 2);
   for (const container of web) await serveUdp(container, "udp6");
@@ -164,7 +164,7 @@ test("tasks in two IPv4 subnets of an internal network reach each other in both 
     const inside = (line: string): Promise<string> => engine(host, "exec", id, "sh", "-c", line);
     const reached = `for one in $(${lookUp}); do nc -w 2 $one 80 </dev/null >/dev/null && echo $one; done; :`;
     await expect.poll(async () => linesOf(await inside(reached)), { timeout: 30_000 }).toHaveLength(10);
-    expect(await inside(lookUp)).toContain("10.62.0.");
+    expect(await inside(lookUp)).toContain("10.46.0.");
     expect(await inside(`${get(at("m1"))} 2>&1; :`)).toContain("unreachable");
   }
   await run("service rm many");
