@@ -80,10 +80,22 @@ class TopLevel implements Declarations {
   }
 }
 
-/** Subnets and VXLAN ids are left out: most are the managers' choice, and a copy of the stack could not have them. */
-function settingsOf({ Internal, Attachable, EnableIPv6, Options, Labels }: Network): object {
+/**
+ * Undefined for a network that no compose file can create. Subnets and VXLAN ids of overlays are left out: most are the managers'
+ * choice, and a copy of the stack could not have them.
+ */
+function settingsOf(network: Network): object | undefined {
+  const { Driver, ConfigFrom, IPAM, Internal, Attachable, EnableIPv6, Options, Labels } = network;
+  if (Driver === "bridge" || ConfigFrom.Network !== "") return undefined;
+  const config = IPAM.Config.map((pool) => ({
+    subnet: pool.Subnet,
+    gateway: pool.Gateway,
+    ip_range: pool.IPRange,
+    aux_addresses: pool.AuxiliaryAddresses,
+  }));
   const { "com.docker.network.driver.overlay.vxlanid_list": _, ...options } = Options ?? {};
   return {
+    ...(Driver !== "overlay" && { driver: Driver, ipam: { config } }),
     internal: Internal || undefined,
     attachable: Attachable || undefined,
     enable_ipv6: EnableIPv6 || undefined,

@@ -10,6 +10,7 @@ import { waitFlags } from "../service/flags.ts";
 import { deployStack, type StackRequest } from "./deploy-stack.ts";
 import { composeFlags, dataReader, loadFiles } from "./files.ts";
 import { stackServices } from "./put-services.ts";
+import { isViewer } from "./viewer.ts";
 
 const flags = {
   ...waitFlags,
@@ -100,6 +101,8 @@ async function mustBeManager(api: Api, stack: string): Promise<void> {
 }
 
 async function printPreview(context: Context, request: StackRequest): Promise<number> {
+  if (await isViewer(context.api))
+    throw new CliFailure("--dry-run needs the role deploy: the role view does not see the values to compare");
   const { previewStack } = await import("./preview.ts");
   for (const { effect, kind, name, details } of await previewStack(context, request)) {
     context.terminal.printLine(

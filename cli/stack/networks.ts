@@ -1,6 +1,7 @@
 import type { Network } from "../../model/answer.ts";
 import { type Api, ApiFailure } from "../api/client.ts";
 import type { ServiceSpec } from "../api/service-spec.ts";
+import type { NetworkRequest } from "../compose/plan.ts";
 import { CliFailure } from "../failure.ts";
 
 export async function checkExternal(api: Api, names: readonly string[]): Promise<void> {
@@ -34,4 +35,23 @@ export async function networksOf(api: Api, specs: readonly ServiceSpec[]): Promi
   const targets = [...new Set(attachments.map(({ Target }) => Target))];
   const found = await Promise.all(targets.map((target) => findNetwork(api, target, "swarm")));
   return found.filter((network) => network !== undefined);
+}
+
+/** The keys of a compose file's network whose values the existing network does not have. */
+export function differingKeys(found: Network, wanted: NetworkRequest): readonly string[] {
+  const differs = {
+    driver: found.Driver !== wanted.Driver,
+    enable_ipv6: wanted.EnableIPv6 === true && !found.EnableIPv6,
+    internal: found.Internal !== wanted.Internal,
+    attachable: found.Attachable !== wanted.Attachable,
+    ipam: (wanted.IPAM?.Config ?? []).some(({ Subnet }) => !found.IPAM.Config.some((pool) => pool.Subnet === Subnet)),
+  };
+  const meaning = (value: string | undefined): string => (value === "" ? "true" : (value ?? "false"));
+  const options = Object.entries(wanted.Options ?? {}).filter(
+    ([key, value]) => meaning(found.Options?.[key]) !== meaning(value),
+  );
+  return [
+    ...Object.entries(differs).flatMap(([key, isDifferent]) => (isDifferent ? [key] : [])),
+    ...options.map(([key]) => `driver_opts.${key}`),
+  ];
 }

@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { parse } from "yaml";
 import { Cluster } from "../test/cluster.ts";
 import { skein } from "../test/session.ts";
 
@@ -115,4 +116,64 @@ test("an export has later changes, and names what it cannot say", async () => {
   await run("service", "create", "-d", "--no-resolve-image", ...job, ...labels, "job:1");
   await run("service", "update", "-d", "--no-resolve-image", "--image", "job:2", "shop_job");
   expect(await run("stack", "export", "shop")).toMatch(/^# job also has MaxConcurrent, .*image: job:2\n/s);
+});
+
+const lan = {
+  driver: "macvlan",
+  driver_opts: { parent: "eth0" },
+  ipam: { config: [{ subnet: "192.0.2.0/24", gateway: "192.0.2.254", ip_range: "192.0.2.64/28" }] },
+};
+
+test("an export keeps a macvlan network with its addresses", async () => {
+  await deploy({ ...shop(), networks: { default: lan } });
+  expect(parse(await run("stack", "export", "shop")).networks).toEqual({ default: lan });
+});
+
+test.each(["--driver=bridge", "--driver=macvlan --config-from=here"])(
+  "a network with %s is exported as external",
+  async (flags) => {
+    await run(
+      "network",
+      "create",
+      "--scope=swarm",
+      "--label=com.docker.stack.namespace=shop",
+      ...flags.split(" "),
+      "lan",
+    );
+    const networks = { lan: { external: true } };
+    await deploy({ ...shop({ networks: ["lan"] }), networks });
+    expect(parse(await run("stack", "export", "shop")).networks).toEqual(networks);
+  },
+);
+
+test.each([
+  [{}, { driver: "macvlan" }],
+  [{}, { enable_ipv6: true }],
+  [{ driver_opts: { encrypted: "false" } }, { driver_opts: { encrypted: "true" } }],
+])("a dry run tells that a network %j does not become %j", async (before, after) => {
+  const file = (network) => ({ ...shop(), networks: { default: network } });
+  await deploy(file(before));
+  expect(await deploy(file(before), "--dry-run")).toContain("keep network shop_default");
+  expect((await deploy(file(after), "--dry-run"))[1]).toContain("differs from the file");
+});
+
+test("a viewer's export says that it lacks the values, and no plan is made from them", async () => {
+  const file = shop({ environment: { TOKEN: "secret" } });
+  await deploy(file);
+  cluster.callAs({ name: "ann", role: "view" });
+  expect(await run("stack", "export", "shop")).toMatch(/^# The role view .*TOKEN: ""/s);
+  await expect(deploy(file, "--dry-run")).rejects.toThrow("--dry-run needs the role deploy");
+});
+
+test("a deploy warns that a network which exists does not become encrypted", async () => {
+  const warnings = async (network) => {
+    writeFileSync(join(directory, "compose.yml"), JSON.stringify({ ...shop(), networks: { default: network } }));
+    return (await skein(["stack", "deploy", "-d", "--resolve-image=never", "shop"], { host: cluster.host, directory }))
+      .stderr;
+  };
+  await deploy(shop());
+  expect(await warnings({})).toBe("");
+  expect(await warnings({ driver_opts: { encrypted: "" } })).toContain(
+    "shop_default differs from the file in driver_opts.encrypted",
+  );
 });

@@ -9,7 +9,7 @@ import { CliFailure } from "../failure.ts";
 import type { WantedFile } from "../service/attachment.ts";
 import { fileReferences } from "../service/look-up.ts";
 import { orphansOf, type StackRequest } from "./deploy-stack.ts";
-import { checkExternal, findNetwork } from "./networks.ts";
+import { checkExternal, differingKeys, findNetwork } from "./networks.ts";
 import { specToSend, stackServices } from "./put-services.ts";
 import { type FilePreview, previewFile } from "./store-file.ts";
 
@@ -54,7 +54,7 @@ export async function previewStack(context: Context, request: StackRequest): Pro
 }
 
 async function networkChange(api: Api, wanted: NetworkRequest): Promise<StackChange> {
-  const { Name, Labels, Options, IPAM } = wanted;
+  const { Name, Labels } = wanted;
   const found = await findNetwork(api, Name, "swarm");
   if (found?.Name !== Name) return plain("network", Name, "create");
   if (found.Labels?.[namespaceLabel] !== Labels[namespaceLabel]) {
@@ -62,11 +62,7 @@ async function networkChange(api: Api, wanted: NetworkRequest): Promise<StackCha
       `network ${Name} exists and is not this stack's: declare it as external, or give it another name`,
     );
   }
-  const isAsWanted =
-    found.Internal === wanted.Internal &&
-    found.Attachable === wanted.Attachable &&
-    Object.keys(Options ?? {}).every((key) => key in (found.Options ?? {})) &&
-    (IPAM?.Config ?? []).every(({ Subnet }) => found.IPAM.Config.some((pool) => pool.Subnet === Subnet));
+  const isAsWanted = differingKeys(found, wanted).length === 0;
   return plain(
     "network",
     Name,

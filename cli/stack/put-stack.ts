@@ -5,6 +5,7 @@ import type { Context } from "../command.ts";
 import { type NetworkRequest, namespaceLabel, type StackPlan } from "../compose/plan.ts";
 import { CliFailure } from "../failure.ts";
 import type { Awaited } from "../service/convergence.ts";
+import { differingKeys } from "./networks.ts";
 import { type Deployment, type Progress, putServices, stackServices } from "./put-services.ts";
 import { removeOutdated, storeFiles } from "./store-file.ts";
 
@@ -46,7 +47,15 @@ async function putOnce(context: Context, { plan, ...request }: Request, progress
 }
 
 async function createNetworks(context: Context, stack: string, wanted: readonly NetworkRequest[]): Promise<void> {
-  const existing = await networkNames(context.api, stack);
+  const existing = await networksByName(context.api, stack);
+  for (const network of wanted) {
+    const found = existing.get(network.Name);
+    const keys = found === undefined ? "" : differingKeys(found, network).join(", ");
+    if (keys === "") continue;
+    context.terminal.warn(
+      `network ${network.Name} differs from the file in ${keys}, and stays as it is: give it another name to get a new one\n`,
+    );
+  }
   for (const network of wanted.filter(({ Name }) => !existing.has(Name))) {
     context.terminal.printLine(`Creating network ${network.Name}`);
     try {
@@ -54,14 +63,14 @@ async function createNetworks(context: Context, stack: string, wanted: readonly 
     } catch (error) {
       // Another deploy of the stack has made the network first. It stays as it is, like one from an earlier deploy.
       const isTaken = error instanceof ApiFailure && error.status === 409;
-      if (!isTaken || !(await networkNames(context.api, stack)).has(network.Name)) throw error;
+      if (!isTaken || !(await networksByName(context.api, stack)).has(network.Name)) throw error;
     }
   }
 }
 
-async function networkNames(api: Api, stack: string): Promise<ReadonlySet<string>> {
+async function networksByName(api: Api, stack: string): Promise<ReadonlyMap<string, Network>> {
   const filters = filtersOf([], { label: [`${namespaceLabel}=${stack}`] });
-  return new Set((await api.get<readonly Network[]>("/networks", { filters })).map(({ Name }) => Name));
+  return new Map((await api.get<readonly Network[]>("/networks", { filters })).map((one) => [one.Name, one]));
 }
 
 /** Whether only some of the services are gone. If all are, the stack was removed after it was deployed. */

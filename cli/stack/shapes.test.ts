@@ -95,7 +95,12 @@ describe.each(shapes)("%s", (title, { compose, files = {}, environment = {}, mea
     await makeExternal(parse((await run("config")).stdout) as Compose); // As it is printed.
     stub.requests.length = 0;
     const { exitCode, said } = await run("deploy", "-d", "--resolve-image", "never", "test");
-    expect({ exitCode, said }).toEqual({ exitCode: 0, said: warnings.map((text) => expect.stringContaining(text)) });
+    // The stub has this network already, whatever the file says about it.
+    const ofFile = said.filter((line) => !line.startsWith("network test_default differs"));
+    expect({ exitCode, said: ofFile }).toEqual({
+      exitCode: 0,
+      said: warnings.map((text) => expect.stringContaining(text)),
+    });
     for (const { call, body } of stub.writes()) {
       if (call === "POST /networks/create") validateNetworkSpec(parseNetworkSpec(body));
       if (call === "POST /secrets/create") validatePayloadSpec("secret", parsePayloadSpec(body));

@@ -4,6 +4,7 @@ import { FakeEndpoint } from "../../manager/api/test/fake-endpoint.ts";
 import { FakeManager } from "../../manager/api/test/fake-manager.ts";
 import { Script } from "../../manager/plan/scenario/script.ts";
 import type { World } from "../../manager/plan/scenario/world.ts";
+import type { Caller } from "../../model/access.ts";
 import type { Command, CommandResult } from "../../model/command.ts";
 import type { View } from "../../model/view.ts";
 import type { Outcome } from "./session.ts";
@@ -39,6 +40,10 @@ export class Cluster {
 
   get host(): string {
     return `unix://${this.#endpoint.socketPath}`;
+  }
+
+  callAs(caller: Caller): void {
+    this.#endpoint.caller = caller;
   }
 
   stop(): Promise<void> {
