@@ -46,6 +46,9 @@ function validateIpv6(spec: NetworkSpec): void {
 }
 
 function validateOptions(spec: NetworkSpec): void {
+  // Skein's driver reads such options, and would take the network for the node's part of the mesh.
+  const reserved = Object.keys(spec.Options).find((key) => key.startsWith("skein."));
+  if (reserved !== undefined) throw invalid(`Options.${reserved} is reserved for Skein's own use: leave it out`);
   const { "com.docker.network.driver.mtu": mtu = "0" } = spec.Options; // 0 is the driver's own choice.
   if (mtu !== "0" && !(/^\d{3,5}$/.test(mtu) && Number(mtu) <= mtuMax))
     throw invalid(`Options.com.docker.network.driver.mtu: "${mtu}" is not a number of bytes from 100 to ${mtuMax}`);

@@ -55,6 +55,7 @@ describe("networks", () => {
     [{ Driver: "macvlan", EnableIPv6: true }, 400, "--config-only"],
     [{ Driver: "ipvlan", ConfigFrom: { Network: "c" }, Options: { parent: "eth0" } }, 400, "come from network c"],
     [{ Options: { "com.docker.network.driver.mtu": "65536" } }, 400, "is not a number of bytes from 100 to 65535"],
+    [{ Options: { "skein.slice": "1" } }, 400, "Options.skein.slice is reserved"],
     [{ EnableIPv4: false }, 400, "IPv4 cannot be disabled in a Swarm scoped network"],
     [{ IPAM: { Config: [{ Subnet: "10.0.0.0" }] } }, 400, "invalid CIDR address: 10.0.0.0"],
     [{ IPAM: { Config: [{ Subnet: "10.0.0.0/33" }] } }, 400, "invalid CIDR address"],
