@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { limits } from "../../base/limit.ts";
 import { replyTo, type Topics } from "../../worker/io/reply.ts";
 import { Questions } from "./questions.ts";
 
@@ -31,4 +32,9 @@ test("nobody waits for a node that fails, is older, or has gone", async () => {
   const asked = questions.ask("silent", {}, signal);
   questions.close();
   await expect(asked).rejects.toThrow("not reachable");
+});
+
+test("a reply that is too large for the session becomes an error", async () => {
+  const questions = connected({ large: async () => "x".repeat(limits.workerMessageBytesMax) });
+  await expect(questions.ask("large", {}, signal).then(() => "sent")).rejects.toThrow("too large");
 });
