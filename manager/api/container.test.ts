@@ -165,3 +165,10 @@ test("a network that nobody has is the engine's to speak of", async () => {
   expect(await run(onShop)).toMatchObject({ status: 201 });
   expect(JSON.parse(endpoint.engine.bodies[0] ?? "")).toEqual(onShop);
 });
+
+test("the start of the id of an engine's network is not the managers' matter", async () => {
+  const PortBindings = { "80/tcp": [{ HostIp: "127.0.0.1", HostPort: "8080" }] };
+  const reply = await run({ Image: "busybox", HostConfig: { NetworkMode: "eeeee", PortBindings } });
+  expect(reply.status).toBe(201);
+  expect(endpoint.node.attached).toEqual([]);
+});

@@ -69,8 +69,8 @@ type Targets = ReadonlyMap<string, string>;
 /** Networks of every engine. Clients send "default" if the user named none. */
 const everyEngines: ReadonlySet<string> = new Set(["default", "bridge", "host", "none"]);
 
-/** Of an id as `docker network ls` prints it. */
-const shortIdLength = 12;
+/** A name of this length is the start of an id once in a million times at most. */
+const shortIdLength = 5;
 
 export async function targetsOf(here: Here, call: Call, wanted: readonly Leg[]): Promise<Targets> {
   if (here.node.state().local !== "active") return new Map();

@@ -1,4 +1,4 @@
-import { SkeinError } from "../../base/error.ts";
+import { MissingRight } from "../rights/route-right.ts";
 import type { Answer, Call, Here, LocalRoute } from "./call.ts";
 import type { Metrics } from "./metrics.ts";
 
@@ -8,7 +8,7 @@ export function metricsRoutes(): readonly LocalRoute[] {
   const handle = async ({ node, version }: Here, { caller, query }: Call): Promise<Answer> => {
     if (caller.stacks !== undefined) {
       const reason = `${caller.name} sees only some stacks: metrics name all services, and need a grant without --stack`;
-      throw new SkeinError("FORBIDDEN", { reason });
+      throw new MissingRight(reason);
     }
     // Imported on first use, because its library takes time and memory.
     metrics ??= import("./metrics.ts").then((module) => new module.Metrics(node, version));

@@ -46,6 +46,9 @@ test("metrics have the tasks' figures if they are asked for, and are not for cal
   );
   endpoint.caller = { name: "ann", role: "view", stacks: ["shop"] };
   expect((await get("metrics")).status).toBe(403);
+  await expect
+    .poll(() => endpoint.manager.commands)
+    .toMatchObject([{ requests: [{ by: "ann", asked: "GET /skein/v1/metrics" }] }]);
 });
 
 test("a span that is not kept is refused", async () => {

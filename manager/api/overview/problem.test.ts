@@ -115,3 +115,9 @@ test("nodes of an older version are named", () => {
   });
   expect(problems).toMatchObject([{ level: "warning", title: "1 of 2 nodes do not run Skein 0.10.0 yet", cause: "b" }]);
 });
+
+test("a node's own name adds nothing to a command that people paste", () => {
+  const status = { state: "down", message: "", address: "" };
+  const problems = found((manager) => manager.put("node", sample.node("n1", "w1; echo hello", { status })));
+  expect(problems).toMatchObject([{ command: "skein node ps n1" }]);
+});

@@ -50,7 +50,8 @@ function ofNode(node: Node): readonly Problem[] {
       title: `Node ${name} is down`,
       cause,
       since,
-      command: `skein node ps ${name}`,
+      // Nodes choose their names, and the command is pasted into a shell.
+      command: `skein node ps ${/^\w[\w.-]*$/.test(name) ? name : node.id}`,
     },
   ];
 }
