@@ -70,9 +70,11 @@ export class Underlay {
     const now = performance.now();
     if (this.#measuring !== undefined || now - this.#measuredAt < (this.#isInDoubt ? doubtMs : calmMs)) return;
     [this.#measuredAt, this.#isInDoubt] = [now, false];
-    this.#measuring = this.#measure(desired).finally(() => {
-      this.#measuring = undefined;
-    });
+    this.#measuring = this.#measure(desired)
+      .catch((error: unknown) => this.#failed(error))
+      .finally(() => {
+        this.#measuring = undefined;
+      });
   }
 
   async idle(): Promise<void> {
@@ -102,14 +104,18 @@ export class Underlay {
   }
 
   async #probe(request: ProbeRequest): Promise<ReadonlyMap<number, number>> {
-    const { log, signal } = this.#options;
     try {
-      if (request.peers.length > 0) return await probePathMtus(request, signal);
+      if (request.peers.length > 0) return await probePathMtus(request, this.#options.signal);
     } catch (error) {
-      const failure = `the path MTU cannot be measured: ${messageOf(error)}`;
-      if (!signal.aborted && failure !== this.#failure) log(failure);
-      this.#failure = failure;
+      this.#failed(error);
     }
     return new Map();
+  }
+
+  #failed(error: unknown): void {
+    const { log, signal } = this.#options;
+    const failure = `the path MTU cannot be measured: ${messageOf(error)}`;
+    if (!signal.aborted && failure !== this.#failure) log(failure);
+    this.#failure = failure;
   }
 }
