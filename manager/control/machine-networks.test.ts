@@ -38,6 +38,16 @@ test("a node with an address of the other family does not join", () => {
   expect(world.state.node(asId("w1"))).toBeUndefined();
 });
 
+test("a worker that reports an address of the other family keeps nobody from joining", () => {
+  const world = new World();
+  const status = { kind: "nodeStatus", state: "ready", message: "" } as const;
+  // The first node with an address is a worker, as in a swarm whose first managers were replaced.
+  world.observe({ ...status, nodeId: asId("m1"), dataPathAddress: "" });
+  for (const join of [joining("w1", "worker", []), joining("m2", "manager", [])]) world.must(join);
+  world.observe({ ...status, nodeId: asId("w1"), dataPathAddress: "fd00::7" });
+  expect(outcome(world, joining("w2", "worker", []))).toMatchObject({ id: "w2" });
+});
+
 function outcome(world: World, command: Command): unknown {
   const [result] = world.turn([command]).results;
   return result instanceof SkeinError ? result.message : result;

@@ -119,11 +119,11 @@ function refuseOnMesh(draft: Draft, networks: readonly string[]): void {
   }
 }
 
-/** A VXLAN has its tunnel ends in one address family. All nodes have passed this check, so the first stands for all. */
+/** A VXLAN has its tunnel ends in one address family. A manager stands for all nodes, because a worker may report any address. */
 function refuseOtherFamily(draft: Draft, address: string): void {
   if (address === "") return;
-  for (const { dataPathAddress } of draft.nodes()) {
-    if (dataPathAddress === "") continue;
+  for (const { role, dataPathAddress } of draft.nodes()) {
+    if (role !== "manager" || dataPathAddress === "") continue;
     const family = familyOf(dataPathAddress);
     if (family === familyOf(address)) return;
     const advice = `join with an IPv${family} address as --advertise-addr`;
