@@ -22,7 +22,7 @@ export interface ClusterEncryption {
   readonly port: number;
   /** Nodes whose key pair is of another generation replace it. */
   readonly generation: number;
-  /** A random text that goes into the preshared key of each pair of nodes. */
+  /** A random text that goes into the preshared key of each pair of nodes. Empty where it is withheld. */
   readonly secret: string;
 }
 
@@ -69,6 +69,11 @@ export function isMeshEncrypted(holder: Pick<Cluster, "encryption"> | undefined)
 /** The settings of the cluster's row or of a node's own item, while anything is encrypted. */
 export function encryptionOf(holder: Pick<Cluster, "encryption"> | undefined): ClusterEncryption | undefined {
   return holder?.encryption?.covers === "nothing" ? undefined : holder?.encryption;
+}
+
+/** The cluster's row or a node's own item, as a disk or a reader may have it. */
+export function withoutSecret<Holder extends Pick<Cluster, "encryption">>(holder: Holder): Holder {
+  return holder.encryption === undefined ? holder : { ...holder, encryption: { ...holder.encryption, secret: "" } };
 }
 
 /** The cause and the remedy; undefined for a node that can encrypt. */

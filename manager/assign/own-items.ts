@@ -8,6 +8,7 @@ import {
   type TaskItem,
 } from "../../model/assignment.ts";
 import { hostnameOf } from "../../model/description.ts";
+import { withoutSecret } from "../../model/encryption.ts";
 import { imageLimitLabel, type Node, shareOf } from "../../model/node.ts";
 import { trustedRoots } from "../../model/root.ts";
 import type { PayloadSpec } from "../../model/secret.ts";
@@ -84,7 +85,9 @@ function isStatusAlone(row: Task, before: Task): boolean {
 
 function selfItem(view: IndexedView, node: Node, guard: FaultGuard): SelfItem {
   const cluster = present(view.cluster(), "the cluster's row");
-  const { meshPool, dataPathPort, rootMoveMs, encryption } = cluster;
+  const { meshPool, dataPathPort, rootMoveMs } = cluster;
+  // A former version would write the secret to its disk.
+  const { encryption } = node.description?.encryption === undefined ? withoutSecret(cluster) : cluster;
   const { id, slice, dataPathAddress, role } = node;
   const hostname = hostnameOf(node);
   const wantedRole = guard.make(node, () => node.spec.Role) ?? role;

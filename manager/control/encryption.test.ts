@@ -149,7 +149,8 @@ function follow(world: Swarm) {
   world.onApplied = (changes) => urgent.push(!assigner.committed(changes).canWait);
   const told = (node: string, key: string) =>
     assigner.wantedOf(asId(node))?.shared.flatMap((part) => part.get(key)?.item ?? [])[0];
-  return { told, urgent };
+  const self = (node: string) => assigner.wantedOf(asId(node))?.own.get("self");
+  return { told, urgent, self };
 }
 
 test("managers hand out a new key at once, with the address that they see a translated node at", () => {
@@ -176,4 +177,13 @@ test("what a node says of its key is checked", () => {
   const parsed = (encryption?: unknown) => parseDescription(Buffer.from(JSON.stringify({ encryption }))).encryption;
   expect([parsed(), parsed(able)]).toEqual([undefined, able]);
   expect(() => parsed({ publicKey: `${keyOf(1)}\n[Peer]` })).toThrow("32 bytes in base64");
+});
+
+test("a former version, which would write it to its disk, gets the secret only once it is upgraded", () => {
+  const world = swarm().node("w1");
+  world.network("secret");
+  const { self } = follow(world);
+  expect(self("w1")).toHaveProperty("encryption.secret", "");
+  world.node("w1", able);
+  expect(self("w1")).toHaveProperty("encryption", world.encryption);
 });

@@ -1,4 +1,5 @@
 import type { Cluster } from "../../model/cluster.ts";
+import { withoutSecret } from "../../model/encryption.ts";
 import type { Labels } from "../../model/meta.ts";
 import type { Revision } from "../../model/revision.ts";
 import type { Config, Secret } from "../../model/secret.ts";
@@ -16,10 +17,9 @@ export const withoutKeys = once(({ unlockKeys: _, ...cluster }: Cluster): Cluste
   const { LogDriver } = cluster.spec.TaskDefaults;
   const TaskDefaults = LogDriver === undefined ? {} : { LogDriver: bareDriver(LogDriver) };
   return {
-    ...cluster,
+    ...withoutSecret(cluster),
     spec: { ...cluster.spec, TaskDefaults },
     rootCa: { certificate, key: "" },
-    ...(cluster.encryption && { encryption: { ...cluster.encryption, secret: "" } }),
     joinTokens: { worker: "", manager: "" },
   };
 });

@@ -64,3 +64,11 @@ test("what ends takes no write of its own: after a crash its interface is gone, 
   store.close();
   expect(written()).toEqual({});
 });
+
+test("the disk tells that the mesh is encrypted, but not the swarm's secret", async () => {
+  const encryption = { covers: "mesh", port: 4_790, generation: 0, secret: "open sesame" } as const;
+  await new AttachmentStore(folder).setSelf({ ...self, encryption });
+  expect(new AttachmentStore(folder).self?.encryption?.covers).toBe("mesh");
+  for (const name of ["attachments.json", "networks.json"])
+    expect(readFileSync(join(folder, name), "utf8")).not.toContain("sesame");
+});

@@ -3,6 +3,7 @@ import type { NetworkId } from "../../base/id.ts";
 import { CoalescedJob } from "../../base/io/coalesced-job.ts";
 import { replaceFile } from "../../base/io/replace-file.ts";
 import type { SelfItem } from "../../model/assignment.ts";
+import { withoutSecret } from "../../model/encryption.ts";
 
 /** Which swarm network, or which node's gateway network, a network of the engine stands for. */
 export type NetworkRecord =
@@ -109,7 +110,8 @@ export class AttachmentStore {
   }
 
   /** Resolves when the change is synced to disk. */
-  async setSelf(self: SelfItem): Promise<void> {
+  async setSelf(assigned: SelfItem): Promise<void> {
+    const self = withoutSecret(assigned);
     if (JSON.stringify(self) === JSON.stringify(this.#self)) return;
     this.#self = self;
     this.#write();

@@ -7,7 +7,7 @@ import { wireguardPeers } from "../wireguard-config.ts";
 import type { NetworkStack } from "./kernel/network-stack.ts";
 import { SerialQueue } from "./serial-queue.ts";
 import { type DeviceOptions, WireguardDevice } from "./wireguard-device.ts";
-import { createKeyPair, type KeyPair, presharedKeys, readKeyPair } from "./wireguard-key.ts";
+import { createKeyPair, type KeyPair, keepSecret, presharedKeys, readKeyPair } from "./wireguard-key.ts";
 import { missingForWireguard } from "./wireguard-programs.ts";
 
 export interface EncryptionOptions extends DeviceOptions {
@@ -115,13 +115,17 @@ export class Encryption {
     if (this.#inputs === inputs && !rotates) return;
     this.#inputs = inputs;
     if (settings === undefined) return;
-    const { port, generation, secret, translatedTo } = settings;
+    const { port, generation, translatedTo } = settings;
     let key = this.#key;
     try {
       if (key === undefined || rotates) key = createKeyPair(this.#options.keyDir, generation);
       const missing = missingForWireguard();
       if (missing !== undefined) throw new Error(missing);
-      const others = wireguardPeers(peers, { port, translatedTo, presharedKeyWith: presharedKeys(key, secret) });
+      const secret = keepSecret(this.#options.keyDir, settings.secret);
+      const others =
+        secret === undefined
+          ? []
+          : wireguardPeers(peers, { port, translatedTo, presharedKeyWith: presharedKeys(key, secret) });
       await this.#device.ensure({ privateKey: key.privateKey, port, peers: others }, self.slice);
       this.#failure = undefined;
     } catch (error) {

@@ -73,6 +73,7 @@ export class WireguardDevice {
   async remove(): Promise<void> {
     // The device goes first, because wireguard-go keeps the namespace alive.
     if (isNamespace(this.#path)) await (await this.namespace()).forgo([{ do: "deleteLink", link }]);
+    await this.#options.host.forgo([{ do: "deleteLink", link }]); // Its creation may have ended halfway.
     await this.close();
     await removeNamespace(this.#path);
   }

@@ -1,5 +1,5 @@
 import { createPrivateKey, createPublicKey, diffieHellman, hkdfSync, randomBytes } from "node:crypto";
-import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 
 /** A node's X25519 keys in base64. */
 export interface KeyPair {
@@ -20,9 +20,7 @@ export function createKeyPair(folder: string, generation: number): KeyPair {
   const privateKey = bytes.toString("base64");
   const encoded = createPublicKey(createPrivateKey(der("pkcs8", privateKey))).export({ format: "der", type: "spki" });
   const pair = { privateKey, publicKey: encoded.subarray(-32).toString("base64"), generation };
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
-  writeFileSync(`${folder}/key.new`, JSON.stringify(pair), { mode: 0o600 });
-  renameSync(`${folder}/key.new`, `${folder}/key.json`);
+  store(folder, "key.json", JSON.stringify(pair));
   return pair;
 }
 
@@ -32,6 +30,23 @@ export function readKeyPair(folder: string): KeyPair | undefined {
   } catch {
     return undefined; // There is none yet, or the machine has restarted.
   }
+}
+
+/**
+ * Returns the swarm's secret, and keeps it beside the key, because assignments that were read from a disk have an empty one. Undefined from
+ * a reboot until a leader is reached.
+ */
+export function keepSecret(folder: string, assigned: string): string | undefined {
+  const kept = existsSync(`${folder}/secret`) ? readFileSync(`${folder}/secret`, "utf8") : undefined;
+  if (assigned === "" || assigned === kept) return kept;
+  store(folder, "secret", assigned);
+  return assigned;
+}
+
+function store(folder: string, name: string, content: string): void {
+  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  writeFileSync(`${folder}/${name}.new`, content, { mode: 0o600 });
+  renameSync(`${folder}/${name}.new`, `${folder}/${name}`);
 }
 
 /**

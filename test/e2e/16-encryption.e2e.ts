@@ -110,7 +110,11 @@ test("each pair has a preshared key of its own, and no key is on a disk", async 
   const devices = await Promise.all(nodeNames.map(deviceOf));
   const preshared = new Set(devices.flatMap(({ peers }) => peers.map(({ presharedKey }) => presharedKey)));
   expect(preshared.size).toBe(10);
-  const keys = [...preshared, ...devices.map(({ privateKey }) => privateKey)].flatMap((key) => ["-e", key]);
+  const swarmSecret = await sh("w1", "cat /run/skein/wireguard-*/secret");
+  const keys = [swarmSecret, ...preshared, ...devices.map(({ privateKey }) => privateKey)].flatMap((key) => [
+    "-e",
+    key,
+  ]);
   const files = lab.nodes.flatMap(({ stateDirectory, skeinLog }) => [`${stateDirectory}/skein`, skeinLog]);
   expect((await lab.exec("client", ["grep", "-rlF", ...keys, ...files])).stdout).toBe("");
 });

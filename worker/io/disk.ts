@@ -5,6 +5,7 @@ import type { NodeId } from "../../base/id.ts";
 import { CoalescedJob } from "../../base/io/coalesced-job.ts";
 import { replaceFile } from "../../base/io/replace-file.ts";
 import { type AssignmentItem, type Assignments, keyOf, type TaskReport } from "../../model/assignment.ts";
+import { withoutSecret } from "../../model/encryption.ts";
 
 /** What a worker must know after a restart and cannot learn from its engine. */
 export interface Remembered {
@@ -64,7 +65,9 @@ export class Disk {
 
   async #write(): Promise<void> {
     const { assignments, ...others } = this.#collect();
-    const kept = [...assignments.values()].filter((item) => item.kind !== "secret");
+    const kept = [...assignments.values()]
+      .filter((item) => item.kind !== "secret")
+      .map((item) => (item.kind === "self" ? withoutSecret(item) : item));
     const file: FileShape = { version: 1, nodeId: this.#nodeId, assignments: kept, ...others };
     await replaceFile(this.#path, JSON.stringify(file));
   }

@@ -38,3 +38,13 @@ test("containers stay connected as the worker last knew them", async () => {
 test("nothing is taken away where nothing is known", async () => {
   expect(await kept()).toEqual({ managers: [], applied: [] });
 });
+
+test("the settings of encryption are remembered without the swarm's secret", async () => {
+  const encryption = { covers: "mesh", port: 4_790, generation: 0, secret: "open sesame" } as const;
+  const mesh = { meshPool: "10.200.0.0/16", dataPathPort: 4_789 };
+  const self = { ...peer, ...mesh, kind: "self", hostname: "", wantedRole: "worker", encryption } as const;
+  const disk = new Disk(stateDir, nodeId);
+  disk.source(() => ({ assignments: new Map([["self", self]]), reports: [], managers: [], images: [] }));
+  await disk.save();
+  expect((await kept()).applied[0]?.get("self")).toHaveProperty("encryption", { ...encryption, secret: "" });
+});

@@ -1,0 +1,42 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { afterAll, expect, test, vi } from "vitest";
+import { asId } from "../../base/id.ts";
+import { Encryption } from "./encryption.ts";
+import { NetworkStack } from "./kernel/network-stack.ts";
+import { WireguardDevice } from "./wireguard-device.ts";
+import { createKeyPair } from "./wireguard-key.ts";
+
+vi.mock("./wireguard-programs.ts", () => ({ missingForWireguard: () => undefined }));
+
+const folder = mkdtempSync(`${tmpdir()}/skein-encryption-`);
+afterAll(() => rmSync(folder, { recursive: true }));
+
+const options = { host: new NetworkStack(), folder, keyDir: `${folder}/keys`, log: () => {}, isAttached: () => false };
+const ensure = vi.spyOn(WireguardDevice.prototype, "ensure").mockResolvedValue();
+const forgo = vi.spyOn(options.host, "forgo").mockResolvedValue();
+const node = (slice: number) => ({ nodeId: asId<"node">(`n${slice}`), slice, dataPathAddress: `192.0.2.${slice}` });
+const peers = [{ kind: "peer", ...node(2), wireguard: createKeyPair(`${folder}/other`, 0) }] as const;
+
+/** The preshared keys that a new process gives the device. */
+async function startWith(secret: string): Promise<unknown> {
+  const encryption = { covers: "mesh", port: 4790, generation: 0, secret } as const;
+  const mesh = { meshPool: "10.200.0.0/16", dataPathPort: 4789 };
+  const self = { kind: "self", ...node(1), ...mesh, hostname: "", wantedRole: "worker", encryption } as const;
+  ensure.mockClear();
+  await new Encryption(options).apply({ self, peers, networks: new Map(), ports: [], tasks: [] });
+  return ensure.mock.lastCall?.[0].peers.map(({ presharedKey }) => presharedKey);
+}
+
+test("the swarm's secret outlasts the process, and after a reboot no peer is set up without it", async () => {
+  const keys = await startWith("secret");
+  expect(keys).toHaveLength(1);
+  expect(await startWith("")).toEqual(keys);
+  rmSync(options.keyDir, { recursive: true });
+  expect(await startWith("")).toEqual([]);
+});
+
+test("a device that never got into its namespace is removed, too", async () => {
+  await new Encryption(options).remove();
+  expect(forgo).toHaveBeenCalledWith([{ do: "deleteLink", link: "skein-wg" }]);
+});
