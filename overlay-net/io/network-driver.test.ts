@@ -6,7 +6,7 @@ import { asId } from "../../base/id.ts";
 import { type AssignmentItem, type Assignments, keyOf } from "../../model/assignment.ts";
 import { engineNetworkAt } from "../container-networking.ts";
 import { AttachmentStore } from "./attachment-store.ts";
-import { networkDriver } from "./network-driver.ts";
+import { networkDriver, networkRecord } from "./network-driver.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "skein-driver-"));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -140,4 +140,10 @@ test("of containers that join at once, the last finds all recorded, so that none
   };
   await Promise.all(sandboxes.map(join));
   expect(recorded.at(-1)).toEqual(expect.arrayContaining(sandboxes));
+});
+
+test("no option of a user's turns an overlay into a gateway network, which the host routes in clear", () => {
+  const options = { "skein.slice": "1", encrypted: "", "skein.network": "app", "skein.vni": "4097" };
+  const record = networkRecord({ options, subnet: "10.0.1.0/24", gateway: "10.0.1.1" });
+  expect(record).toMatchObject({ kind: "overlay", isEncrypted: true });
 });

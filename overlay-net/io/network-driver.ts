@@ -95,8 +95,9 @@ export function byFamily(pools: readonly Pool[]): Omit<Announced, "options"> {
 /** The record of a network, read from the options that it was created with. */
 export function networkRecord({ options, subnet, gateway, morePools = [], ipv6 }: Announced): NetworkRecord {
   const slice = options[networkOption.slice];
-  if (slice !== undefined) return { kind: "gateway", slice: Number(slice), gateway };
   const network = options[networkOption.network];
+  // An overlay also has the options of its user, whatever their names.
+  if (slice !== undefined && network === undefined) return { kind: "gateway", slice: Number(slice), gateway };
   const vni = Number(options[networkOption.vni]);
   if (network === undefined || !(vni > 0)) {
     const reason = "networks of driver skein belong to a swarm network: use docker network create --driver overlay";
