@@ -172,3 +172,16 @@ test("the start of the id of an engine's network is not the managers' matter", a
   expect(reply.status).toBe(201);
   expect(endpoint.node.attached).toEqual([]);
 });
+
+test("without a leader nothing is connected, and the answer says what to check", async () => {
+  endpoint.engine.replyTo = (path) =>
+    path.endsWith("/json") ? { status: 200, value: { Id: "c1", Name: "/box" } } : undefined;
+  endpoint.node.place = () => {
+    throw new SkeinError("UNAVAILABLE", { reason: "Deadline exceeded" });
+  };
+  expect(await endpoint.post("/v1.41/networks/shop/connect", { Container: "box" })).toMatchObject({
+    status: 503,
+    value: { message: expect.stringContaining("networks of box now; check that it has a leader") },
+  });
+  expect(endpoint.engine.requests.filter((request) => request.startsWith("POST"))).toEqual([]);
+});

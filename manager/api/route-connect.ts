@@ -161,7 +161,13 @@ function attach(
   Id = held?.task.serviceId,
 ): Promise<Attachment> {
   const request = { Networks, Ports: [], ...(Id === undefined ? { Container: container.id } : { Id }) };
-  return withTimeout(times.requestMs, call.signal, (signal) => here.node.attach(request, signal));
+  return withTimeout(times.requestMs, call.signal, (signal) => here.node.attach(request, signal)).catch(
+    (error: unknown) => {
+      if (!(error instanceof SkeinError) || error.code !== "UNAVAILABLE") throw error;
+      const reason = `the swarm cannot change the networks of ${container.name} now; check that it has a leader (${error.message})`;
+      throw new SkeinError("UNAVAILABLE", { reason }, error);
+    },
+  );
 }
 
 /** Gives the container these connections. The answer is the engine's first refusal, if there is one. */
