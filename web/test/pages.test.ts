@@ -397,6 +397,15 @@ describe("with the real planner", () => {
     await user.sees("Nobody has been granted");
   });
 
+  test("a config can be removed once no service uses it", async () => {
+    await user.open("Configs", "shop_site");
+    await link("proxy").waitFor();
+    expect(await page.getByRole("button", { name: "Remove" }).count()).toBe(0);
+    planned.play("rm shop_proxy");
+    await user.act("Remove", "skein config rm shop_site");
+    await user.sees("No configs yet");
+  });
+
   test("the keyboard finds everything", async () => {
     await user.sees("All is well.");
     const found = {

@@ -2,7 +2,7 @@ import type { ReactNode } from "react";
 import { Link } from "wouter";
 import type { Problem } from "../../../model/live.ts";
 import { serviceRows } from "../data/derive.ts";
-import { useCluster } from "../data/live.ts";
+import { useCluster, usePart } from "../data/live.ts";
 import { Ago, CommandLine } from "../parts/common.tsx";
 import { NodeCards } from "../parts/node-cards.tsx";
 import { ServiceTable } from "../parts/service-table.tsx";
@@ -40,6 +40,7 @@ export function OverviewPage(): ReactNode {
 
 function ProblemCard({ problem }: { readonly problem: Problem }): ReactNode {
   const { about, level, title, cause, since, command } = problem;
+  const isPaused = usePart(({ tables }) => tables.service.get(about.id)?.update?.state === "paused");
   const ofSwarm = about.name === "access" ? "/access" : "/nodes";
   const href = about.kind === "swarm" ? ofSwarm : `/${about.kind}s/${about.id}`;
   return (
@@ -53,7 +54,7 @@ function ProblemCard({ problem }: { readonly problem: Problem }): ReactNode {
       <p className="said">{cause}</p>
       <div className="with-action">
         <CommandLine text={command} />
-        {problem.id.startsWith("update/") && <RollBack service={about} />}
+        {isPaused && <RollBack service={about} />}
       </div>
     </li>
   );

@@ -16,7 +16,8 @@ export function DrainProgress({ node }: { readonly node: LiveNode }): ReactNode 
   const cluster = useCluster();
   // A drained node gets no new tasks, so this is asked once.
   const { answer } = useAnswer<readonly Task[]>(filtered("/tasks", { node: node.id }));
-  if (answer === undefined) return undefined;
+  // Whoever sees only some stacks would be told too early that the node is empty.
+  if (answer === undefined || cluster.caller?.stacks !== undefined) return undefined;
   const ofServices = tasksBy(cluster, "service");
   const slots = new Map(answer.map((task) => [`${task.ServiceID} ${task.Slot}`, task]));
   const moves = [...slots.values()].flatMap(({ ID, ServiceID, Slot = 0 }) => {

@@ -87,6 +87,6 @@ function byTime(left: LogLine, right: LogLine): number {
 /** A task's lines have one colour, that no other task near it is likely to have. */
 function colorOf(id: string): string {
   let hash = 0;
-  for (const letter of id) hash = (hash * 31 + letter.charCodeAt(0)) % 360;
+  for (const letter of id) hash = ((hash + letter.charCodeAt(0)) * 137) % 360;
   return `light-dark(hsl(${hash} 70% 27%), hsl(${hash} 60% 70%))`;
 }
