@@ -40,7 +40,7 @@ try {
   report("first page", performance.now() - began, "ms");
 
   const { origin } = new URL(link);
-  for (const path of ["/", "/services"]) {
+  for (const path of ["/services", "/"]) {
     await page.goto(origin + path);
     await page.getByRole("link", { name: "service-0", exact: true }).waitFor();
     const frames = await page.evaluate<number[]>(scrolling);
@@ -64,10 +64,10 @@ try {
   }
   const managerBefore = process.cpuUsage();
   const pageBefore = await scriptSeconds(devtools);
-  await sleep(10_000);
+  await sleep(60_000); // The overview is open, and asks several times for what the nodes use.
   const { user, system } = process.cpuUsage(managerBefore);
-  report("an idle page costs the manager", ((user + system) / 1e6 / 10) * 100, "% of a core");
-  report("an idle page works", (((await scriptSeconds(devtools)) - pageBefore) / 10) * 100, "% of a core");
+  report("an idle page costs the manager", ((user + system) / 1e6 / 60) * 100, "% of a core");
+  report("an idle page works", (((await scriptSeconds(devtools)) - pageBefore) / 60) * 100, "% of a core");
 } finally {
   await browser.close();
   await cluster.stop();
