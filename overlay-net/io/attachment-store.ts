@@ -98,6 +98,17 @@ export class AttachmentStore {
     return this.#networks[id];
   }
 
+  /** The overlay that a network of the engine stands for. */
+  overlayIdOf(id: string): NetworkId | undefined {
+    const network = this.network(id);
+    return network?.kind === "overlay" ? network.network : undefined;
+  }
+
+  /** The network namespaces of all running containers. */
+  get sandboxes(): readonly string[] {
+    return [...new Set([...this.#endpoints.values()].flatMap(({ sandbox }) => sandbox ?? []))];
+  }
+
   endpoint(id: string): EndpointRecord | undefined {
     return this.#endpoints.get(id);
   }

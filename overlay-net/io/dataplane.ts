@@ -1,29 +1,26 @@
 import { rmSync } from "node:fs";
 import type { Server } from "node:http";
-import { messageOf, SkeinError } from "../../base/error.ts";
-import type { NetworkId } from "../../base/id.ts";
+import { messageOf } from "../../base/error.ts";
 import { CoalescedJob } from "../../base/io/coalesced-job.ts";
 import { wait } from "../../base/io/wait.ts";
-import type { Assignments, SelfItem, TaskItem } from "../../model/assignment.ts";
+import type { Assignments, TaskItem } from "../../model/assignment.ts";
 import type { ContainerNetworking } from "../../model/dataplane.ts";
 import type { DoctorStep, ProbeResult } from "../../model/doctor.ts";
-import { containerNetworking, driverName, engineNetworkAt } from "../container-networking.ts";
+import { containerNetworking, driverName } from "../container-networking.ts";
 import { type Desired, desiredOf, innerMtu } from "../desired.ts";
 import { type Zone, zoneOf } from "../dns-zone.ts";
-import { gatewayEndpointLinks } from "../endpoint-links.ts";
 import { contains, parseAddress, parseSubnet } from "../ipv4.ts";
-import { linkNames } from "../link-name.ts";
 import { meshMtuForIpv6 } from "../mesh6.ts";
 import { NameserverMemory } from "../nameserver-order.ts";
 import { dockerFallback } from "../resolv-conf.ts";
 import { sliceGateway } from "../slice.ts";
-import type { AddressMapping } from "../uplink.ts";
 import { type VirtualService, virtualServices } from "../vip-rules.ts";
 import { meshMtu, tunnelNamespace, withKnownEncryption } from "../wireguard.ts";
-import { AttachmentStore, type EndpointRecord, type NetworkRecord, type OverlayRecord } from "./attachment-store.ts";
+import { AttachmentStore } from "./attachment-store.ts";
 import type { Doctor } from "./doctor/doctor.ts";
 import { Encryption } from "./encryption.ts";
 import { EndpointMtus } from "./endpoint-mtus.ts";
+import { Endpoints } from "./endpoints.ts";
 import { removeEngineNetworks } from "./engine-networks.ts";
 import { leaveFirewalldZone } from "./firewalld.ts";
 import { disallowForwarding } from "./forward-rules.ts";
@@ -34,7 +31,7 @@ import { ipamDriver } from "./ipam-driver.ts";
 import { ChangeWatch } from "./kernel/change-watch.ts";
 import { NetworkStack } from "./kernel/network-stack.ts";
 import { Mesh } from "./mesh.ts";
-import { type EndpointHandler, gatewayWithPrefix, networkDriver } from "./network-driver.ts";
+import { networkDriver } from "./network-driver.ts";
 import { withOtherRoutes } from "./other-routes.ts";
 import { Overlays } from "./overlays.ts";
 import { allOf, inParallel } from "./parallel.ts";
@@ -45,7 +42,6 @@ import { Resolver } from "./resolver.ts";
 import { SandboxResolvers } from "./sandbox-resolvers.ts";
 import { Sandboxes } from "./sandboxes.ts";
 import { removeEndpointLinks, removeStaleEndpoints } from "./stale-endpoints.ts";
-import { setSysctls, taskLinkSettings } from "./sysctl.ts";
 import { Underlay } from "./underlay.ts";
 
 export interface DataplaneOptions {
@@ -110,6 +106,7 @@ class KernelDataplane implements Dataplane {
   readonly #host = new NetworkStack();
   readonly underlay: Underlay;
   readonly #endpointMtus: EndpointMtus;
+  readonly #endpoints: Endpoints;
   readonly #overlays: Overlays;
   readonly #mesh: Mesh;
   readonly #ipv6: HostIpv6;
@@ -170,6 +167,18 @@ class KernelDataplane implements Dataplane {
     this.underlay = new Underlay({ log: options.log, signal: this.#ended.signal, tunnel, onChange });
     this.#endpointMtus = new EndpointMtus(this.#store, this.#overlays, this.underlay);
     this.#sandboxResolvers = new SandboxResolvers({ store: this.#store, zone: () => this.#zone, log: options.log });
+    this.#endpoints = new Endpoints({
+      store: this.#store,
+      host: this.#host,
+      overlays: this.#overlays,
+      mtus: this.#endpointMtus,
+      sandboxes: this.#sandboxes,
+      resolvers: this.#sandboxResolvers,
+      assignments: () => this.#assignments,
+      guard: (self) => this.#mesh.guard(this.#desired ?? { self, peers: [], networks: new Map() }),
+      reconcile: () => this.#reconciler.request().catch(() => {}),
+      removeUnusedOverlays: () => this.#removeUnusedOverlays(),
+    });
     this.#resolver = new Resolver({
       resolvConf: options.resolvConf ?? "/etc/resolv.conf",
       fallback: dockerFallback,
@@ -257,85 +266,6 @@ class KernelDataplane implements Dataplane {
     rmSync(stateDir, { recursive: true, force: true });
   }
 
-  readonly #endpoints: EndpointHandler = {
-    add: (endpointId, endpoint, network) => this.#addEndpoint(endpointId, endpoint, network),
-    added: async (sandbox, network) => {
-      const isConnected = this.#sandboxResolvers.isWanted(sandbox);
-      this.#sandboxes.expect(sandbox, isConnected);
-      if (isConnected) {
-        await this.#sandboxResolvers.expect(sandbox, this.#sandboxes.ready(sandbox));
-        await this.#reconciler.request().catch(() => {}); // For withOtherRoutes. A failure is repeated by #repair.
-      }
-      if (network.kind === "overlay") await this.#setMappings(network);
-    },
-    remove: async (endpointId, network) => {
-      this.#sandboxes.keepOnly(this.#sandboxPaths());
-      await this.#sandboxResolvers.apply();
-      if (network?.kind === "overlay") {
-        await this.#setMappings(network);
-        await this.#overlays.get(network.network).removeEndpoint(linkNames.port(endpointId));
-      } else {
-        // The engine has moved the container's interface back to the host.
-        const link = network === undefined ? linkNames.container(endpointId) : linkNames.gateway(endpointId);
-        await this.#removeLink(link);
-      }
-      await this.#removeUnusedOverlays();
-    },
-    networkRemoved: () => this.#removeUnusedOverlays(),
-    networkAt: (address) => engineNetworkAt(address, this.#assignments),
-    gatewayOf: (network) => this.#gatewayOf(network),
-    resolver: () => {
-      const self = this.#joined();
-      return sliceGateway(self.meshPool, self.slice);
-    },
-  };
-
-  async #addEndpoint(endpointId: string, endpoint: EndpointRecord, network: NetworkRecord): Promise<void> {
-    const self = this.#joined();
-    const mtu = this.#endpointMtus.forNew(endpointId, network, self);
-    await this.#removeLink(linkNames.container(endpointId)); // What an earlier attempt, which the engine gave up, has left.
-    if (network.kind === "gateway") {
-      await this.#host.change(gatewayEndpointLinks({ endpointId, address: endpoint.address, mtu }, network.slice));
-      setSysctls(taskLinkSettings(linkNames.gateway(endpointId)));
-      return;
-    }
-    await this.#mesh.guard(this.#desired ?? { self, peers: [], networks: new Map() });
-    const overlay = this.#overlays.get(network.network);
-    await overlay.ensure({ ...network, mtu }, self);
-    await overlay.addEndpoint({ endpointId, address: endpoint.address, mtu });
-  }
-
-  /** Leads outside for all recorded containers that have their way outside on this overlay. Of several calls at once, the last knows them all. */
-  async #setMappings(network: OverlayRecord): Promise<void> {
-    const self = this.#joined();
-    const mappings = [...this.#store.endpoints.values()].flatMap(
-      ({ network: id, address, ipv6Address, mesh, sandbox }): readonly [string, AddressMapping][] =>
-        mesh === undefined || sandbox === undefined || this.#overlayIdOf(id) !== network.network
-          ? []
-          : [[mesh, { mesh, address, ...(ipv6Address && { ipv6Address }) }]],
-    );
-    const mtu = this.#endpointMtus.of(network, self);
-    const uplink = { ...network, mtu, gateway: this.#gatewayOf(network) };
-    await this.#overlays.get(network.network).setMappings([...new Map(mappings).values()], uplink, self);
-  }
-
-  /** Former versions recorded networks without their gateways, so these are read from the assignments. */
-  #gatewayOf({ network, gateway }: OverlayRecord): string {
-    const item = this.#assignments.get(`network/${network}`);
-    return gateway ?? (item?.kind === "network" ? gatewayWithPrefix(item) : "");
-  }
-
-  #joined(): SelfItem {
-    const self = this.#store.self;
-    if (self === undefined) throw new SkeinError("UNAVAILABLE", { reason: "this node is not part of a swarm yet" });
-    return self;
-  }
-
-  /** Removes an interface of the host, which also removes its peer. */
-  async #removeLink(link: string): Promise<void> {
-    if (hostLinks().includes(link)) await this.#host.forgo([{ do: "deleteLink", link }]);
-  }
-
   /** After a restart, tasks already send queries: listen before the first assignments arrive. */
   async #resumeAnswering(): Promise<void> {
     const self = this.#store.self;
@@ -370,7 +300,7 @@ class KernelDataplane implements Dataplane {
       this.encryption.apply(desired),
       mesh(),
       this.#applyOverlays(desired),
-      this.#sandboxes.apply(this.#sandboxPaths()),
+      this.#sandboxes.apply(this.#store.sandboxes),
       this.#sandboxResolvers.apply(),
       this.#forwarding.ensure(),
     ]);
@@ -400,13 +330,15 @@ class KernelDataplane implements Dataplane {
     const used = new Map(
       [...this.#store.endpoints.values()].map(({ network }) => [network, this.#store.network(network)]),
     );
-    for (const network of used.values()) if (network?.kind === "overlay") await this.#setMappings(network);
+    for (const network of used.values()) if (network?.kind === "overlay") await this.#endpoints.setMappings(network);
   }
 
   async #removeUnusedOverlays(): Promise<void> {
     const desired = this.#desired;
     if (desired === undefined) return; // Before the first assignments, it is unknown which overlays are unused.
-    const attached = new Set([...this.#store.endpoints.values()].map(({ network }) => this.#overlayIdOf(network)));
+    const attached = new Set(
+      [...this.#store.endpoints.values()].map(({ network }) => this.#store.overlayIdOf(network)),
+    );
     await this.#overlays.removeUnless((id) => desired.networks.has(id) || attached.has(id));
   }
 
@@ -466,26 +398,17 @@ class KernelDataplane implements Dataplane {
     if (desired === undefined) return undefined;
     if (this.#services?.desired !== desired) this.#services = { desired, byNetworks: new Map() };
     const endpoints = [...this.#store.endpoints.values()].filter((endpoint) => endpoint.sandbox === sandbox);
-    const networks = endpoints.flatMap((endpoint) => this.#overlayIdOf(endpoint.network) ?? []).sort();
+    const networks = endpoints.flatMap((endpoint) => this.#store.overlayIdOf(endpoint.network) ?? []).sort();
     const { byNetworks } = this.#services;
     const services = byNetworks.get(networks.join()) ?? virtualServices(desired.networks, networks);
     byNetworks.set(networks.join(), services);
     return services;
   }
 
-  #overlayIdOf(engineNetwork: string): NetworkId | undefined {
-    const network = this.#store.network(engineNetwork);
-    return network?.kind === "overlay" ? network.network : undefined;
-  }
-
   /** The VXLAN identifiers of the networks that containers are on. */
   #attached(): readonly number[] {
     const networks = [...this.#store.endpoints.values()].map(({ network }) => this.#store.network(network));
     return networks.flatMap((network) => (network?.kind === "overlay" ? [network.vni] : []));
-  }
-
-  #sandboxPaths(): readonly string[] {
-    return [...new Set([...this.#store.endpoints.values()].flatMap(({ sandbox }) => sandbox ?? []))];
   }
 
   async #rulesReady(client: string): Promise<void> {

@@ -173,13 +173,9 @@ function through(NextHop: string, ...subnets: readonly string[]): readonly objec
   return subnets.map((Destination) => ({ Destination, RouteType: overNextHop, NextHop }));
 }
 
-function overlayRoutes(
-  endpoint: EndpointRecord,
-  network: OverlayRecord,
-  { resolver, gatewayOf }: EndpointHandler,
-): object {
+function overlayRoutes(endpoint: EndpointRecord, network: OverlayRecord, attaching: EndpointHandler): object {
   const { moreGateways = [], ipv6 } = network;
-  const first = gatewayOf(network);
+  const first = attaching.gatewayOf(network);
   const own = moreGateways.find((one) => contains(parseInterface(one), parseAddress(endpoint.address))) ?? first;
   // All subnets of a network are on one bridge.
   const others = [first, ...moreGateways]
@@ -188,7 +184,8 @@ function overlayRoutes(
   const near = others.length > 0 && { StaticRoutes: others };
   const Gateway = bareAddress(own);
   if (endpoint.mesh === undefined || Gateway === "") return { ...nothing, ...near };
-  if (endpoint.isAside) return { ...nothing, StaticRoutes: [...others, ...through(Gateway, `${resolver()}/32`)] };
+  if (endpoint.isAside)
+    return { ...nothing, StaticRoutes: [...others, ...through(Gateway, `${attaching.resolver()}/32`)] };
   return { Gateway, ...near, ...(ipv6 && endpoint.ipv6Address && { GatewayIPv6: bareAddress(ipv6.gateway) }) };
 }
 

@@ -1,0 +1,126 @@
+import { SkeinError } from "../../base/error.ts";
+import type { Assignments, SelfItem } from "../../model/assignment.ts";
+import { engineNetworkAt } from "../container-networking.ts";
+import { gatewayEndpointLinks } from "../endpoint-links.ts";
+import { linkNames } from "../link-name.ts";
+import { sliceGateway } from "../slice.ts";
+import type { AddressMapping } from "../uplink.ts";
+import type { AttachmentStore, EndpointRecord, NetworkRecord, OverlayRecord } from "./attachment-store.ts";
+import type { EndpointMtus } from "./endpoint-mtus.ts";
+import { hostLinks } from "./host-links.ts";
+import type { NetworkStack } from "./kernel/network-stack.ts";
+import { type EndpointHandler, gatewayWithPrefix } from "./network-driver.ts";
+import type { Overlays } from "./overlays.ts";
+import type { SandboxResolvers } from "./sandbox-resolvers.ts";
+import type { Sandboxes } from "./sandboxes.ts";
+import { setSysctls, taskLinkSettings } from "./sysctl.ts";
+
+export interface EndpointParts {
+  readonly store: AttachmentStore;
+  readonly host: NetworkStack;
+  readonly overlays: Overlays;
+  readonly mtus: EndpointMtus;
+  readonly sandboxes: Sandboxes;
+  readonly resolvers: SandboxResolvers;
+  assignments(): Assignments;
+  /** Restricts VXLANs to packets from the cluster's nodes. */
+  guard(self: SelfItem): Promise<void>;
+  /** Applies the assignments again. Never rejects: a failure is repeated later. */
+  reconcile(): Promise<void>;
+  removeUnusedOverlays(): Promise<void>;
+}
+
+/** Changes the kernel when the engine connects and disconnects containers. */
+export class Endpoints implements EndpointHandler {
+  readonly #parts: EndpointParts;
+
+  constructor(parts: EndpointParts) {
+    this.#parts = parts;
+  }
+
+  async add(endpointId: string, endpoint: EndpointRecord, network: NetworkRecord): Promise<void> {
+    const self = this.#joined();
+    const mtu = this.#parts.mtus.forNew(endpointId, network, self);
+    await this.#removeLink(linkNames.container(endpointId)); // What an earlier attempt, which the engine gave up, has left.
+    if (network.kind === "gateway") {
+      await this.#parts.host.change(
+        gatewayEndpointLinks({ endpointId, address: endpoint.address, mtu }, network.slice),
+      );
+      setSysctls(taskLinkSettings(linkNames.gateway(endpointId)));
+      return;
+    }
+    await this.#parts.guard(self);
+    const overlay = this.#parts.overlays.get(network.network);
+    await overlay.ensure({ ...network, mtu }, self);
+    await overlay.addEndpoint({ endpointId, address: endpoint.address, mtu });
+  }
+
+  async added(sandbox: string, network: NetworkRecord): Promise<void> {
+    const { sandboxes, resolvers, reconcile } = this.#parts;
+    const isConnected = resolvers.isWanted(sandbox);
+    sandboxes.expect(sandbox, isConnected);
+    if (isConnected) {
+      await resolvers.expect(sandbox, sandboxes.ready(sandbox));
+      await reconcile(); // For withOtherRoutes.
+    }
+    if (network.kind === "overlay") await this.setMappings(network);
+  }
+
+  async remove(endpointId: string, network: NetworkRecord | undefined): Promise<void> {
+    const { store, sandboxes, resolvers, overlays, removeUnusedOverlays } = this.#parts;
+    sandboxes.keepOnly(store.sandboxes);
+    await resolvers.apply();
+    if (network?.kind === "overlay") {
+      await this.setMappings(network);
+      await overlays.get(network.network).removeEndpoint(linkNames.port(endpointId));
+    } else {
+      // The engine has moved the container's interface back to the host.
+      await this.#removeLink(network === undefined ? linkNames.container(endpointId) : linkNames.gateway(endpointId));
+    }
+    await removeUnusedOverlays();
+  }
+
+  networkRemoved(): Promise<void> {
+    return this.#parts.removeUnusedOverlays();
+  }
+
+  networkAt(address: string): ReturnType<EndpointHandler["networkAt"]> {
+    return engineNetworkAt(address, this.#parts.assignments());
+  }
+
+  resolver(): string {
+    const self = this.#joined();
+    return sliceGateway(self.meshPool, self.slice);
+  }
+
+  /** Leads outside for all recorded containers that have their way outside on this overlay. Of several calls at once, the last knows them all. */
+  async setMappings(network: OverlayRecord): Promise<void> {
+    const self = this.#joined();
+    const mappings = [...this.#parts.store.endpoints.values()].flatMap(
+      ({ network: id, address, ipv6Address, mesh, sandbox }): readonly [string, AddressMapping][] =>
+        mesh === undefined || sandbox === undefined || this.#parts.store.overlayIdOf(id) !== network.network
+          ? []
+          : [[mesh, { mesh, address, ...(ipv6Address && { ipv6Address }) }]],
+    );
+    const mtu = this.#parts.mtus.of(network, self);
+    const uplink = { ...network, mtu, gateway: this.gatewayOf(network) };
+    await this.#parts.overlays.get(network.network).setMappings([...new Map(mappings).values()], uplink, self);
+  }
+
+  /** Former versions recorded networks without their gateways, so these are read from the assignments. */
+  gatewayOf({ network, gateway }: OverlayRecord): string {
+    const item = this.#parts.assignments().get(`network/${network}`);
+    return gateway ?? (item?.kind === "network" ? gatewayWithPrefix(item) : "");
+  }
+
+  #joined(): SelfItem {
+    const self = this.#parts.store.self;
+    if (self === undefined) throw new SkeinError("UNAVAILABLE", { reason: "this node is not part of a swarm yet" });
+    return self;
+  }
+
+  /** Removes an interface of the host, which also removes its peer. */
+  async #removeLink(link: string): Promise<void> {
+    if (hostLinks().includes(link)) await this.#parts.host.forgo([{ do: "deleteLink", link }]);
+  }
+}
