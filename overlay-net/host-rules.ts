@@ -1,4 +1,5 @@
 import type { PortItem } from "../model/assignment.ts";
+import { isMeshEncrypted } from "../model/encryption.ts";
 import { familyOf, type IpFamily } from "../model/ip-address.ts";
 import type { Desired } from "./desired.ts";
 import { familyWords } from "./family-words.ts";
@@ -24,6 +25,7 @@ export function hostRules(desired: Desired, attached: Tunnels["attached"] = []):
     ...tunnelRules({ ...desired, attached }),
     ...sets(desired),
     ...filterChains(desired),
+    ...(isMeshEncrypted(desired.self) ? meshOnlyChain(desired) : []),
     ...mssClamp,
     ...ports.flatMap((port) => portChain(port, 4)),
     ...translationChains(desired),
@@ -145,6 +147,18 @@ export function connectionChains(
 export function nodesByMac({ peers }: Desired): Script {
   const marks = peers.map((peer) => script`${meshMac(peer.slice)} : ${replyMark(peer.slice)}`);
   return script`map node_by_mac { type ether_addr : mark; ${elements(marks)} }`;
+}
+
+/** While mesh0 or its routes are missing, requests and their replies would take the default route, in clear. */
+function meshOnlyChain(desired: Desired): readonly Script[] {
+  const elsewhere = script`oifname != { "${linkNames.mesh}", "lo" } oifgroup != ${group}`;
+  return [
+    script`chain mesh_only {`,
+    script`  type filter hook postrouting priority 0;`,
+    script`  ip daddr ${meshOf(desired)} ${elsewhere} ct direction original ct status dnat drop`,
+    script`  ct direction reply ct mark and ${replyMarkMask} == ${replyMarkTag} ${elsewhere} drop`,
+    script`}`,
+  ];
 }
 
 /** The subnets of all nodes' slices, as an nft expression. */

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { present } from "../../base/assert.ts";
+import { router } from "../../deploy/lab/plan.ts";
 import { run } from "../../deploy/tools/command.ts";
 import { parseDump, type WireguardConfig } from "../../overlay-net/wireguard-config.ts";
 import { onCable } from "./cable.ts";
@@ -218,10 +219,24 @@ test("swarm update --encrypt takes the mesh over WireGuard, and back, with the s
   const cable = await pageOverMesh();
   expect(cable).not.toContain(secret);
   expect(cable).not.toContain("vni 4095");
+  expect(await requestWithoutMeshRoutes()).not.toContain(".80: Flags");
   await encryptMesh(false);
   expect(await pageOverMesh()).toContain(secret);
+  expect(await requestWithoutMeshRoutes()).toContain(".80: Flags");
   for (const { host, id } of await converged("safe_web", 5)) expect(id).toBe(taskOn(host).id);
 });
+
+/** What is on the cable of w1 when requests for tasks find only the default route. A rule has that effect, and skeind does not undo it. */
+async function requestWithoutMeshRoutes(): Promise<string> {
+  const rule = `from ${lab.host("client").address} lookup 99 priority 1`;
+  await sh("w1", `ip route add default via ${router.address} table 99; ip rule add ${rule}`);
+  const request = `timeout 1 busybox wget -qO- ${lab.host("w1").address}:8074 &`;
+  try {
+    return await onCable("w1", () => sh("client", `${request.repeat(10)} wait`));
+  } finally {
+    await sh("w1", `ip rule del ${rule}; ip route flush table 99`);
+  }
+}
 
 async function encryptMesh(isOn: boolean): Promise<void> {
   await skein("m1", "swarm", "update", `--encrypt=${isOn}`);
