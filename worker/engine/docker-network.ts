@@ -16,7 +16,7 @@ export async function ensureDockerNetwork(http: DockerHttp, network: EngineNetwo
   const found = await inspect(http, network.name);
   if (found !== undefined && isSame(found, network)) return;
   if (found !== undefined) await discard(http, found, ownerLabel);
-  const body = await withConfig(createBody(network, ownerLabel), network, (name) => inspect(http, name));
+  const body = await withConfig(createBody(network, ownerLabel), network, (name) => readConfig(http, name, network));
   try {
     await http.call({ method: "POST", path: "/networks/create", body });
   } catch (error) {
@@ -39,6 +39,23 @@ async function inspect(http: DockerHttp, name: string): Promise<NetworkAnswer | 
   } catch (error) {
     if (isEngineError(error, "absent") || /based on ID prefix/.test(messageOf(error))) return undefined;
     throw error;
+  }
+}
+
+/** Docker Engine 29 shows the subnets of a config-only network only in the networks that are made from it, so one is made for a moment. */
+async function readConfig(http: DockerHttp, name: string, network: EngineNetwork): Promise<NetworkAnswer | undefined> {
+  const config = await inspect(http, name);
+  if (config?.ConfigOnly !== true || (config.IPAM.Config ?? []).length > 0) return config;
+  const body = { Name: `skein_config_${network.name}`, Driver: network.driver, ConfigFrom: { Network: name } };
+  await removeDockerNetwork(http, body.Name); // A crash may have left it.
+  try {
+    await http.call({ method: "POST", path: "/networks/create", body });
+    const made = await inspect(http, body.Name);
+    return made && { ...config, IPAM: made.IPAM };
+  } catch (error) {
+    throw explained(error, network);
+  } finally {
+    await removeDockerNetwork(http, body.Name);
   }
 }
 
