@@ -8,7 +8,11 @@ import { usageBy } from "../../model/usage-track.ts";
 
 let now = 1_800_000_004_000;
 const history = new UsageHistory();
-const used = Array.from({ length: 50 }, (_, at) => ({ task: `${at}`.padStart(25, "t"), service: `${at}`.padStart(25, "s"), usage: usageBy(() => at) }));
+const used = Array.from({ length: 50 }, (_, at) => ({
+  task: `${at}`.padStart(25, "t"),
+  service: `${at}`.padStart(25, "s"),
+  usage: usageBy(() => at),
+}));
 const passMinute = (): void => {
   now += minuteMs;
   history.record(now, used);
@@ -16,8 +20,18 @@ const passMinute = (): void => {
 for (let minute = 0; minute < 1_500; minute += 1) passMinute();
 
 let reply = JSON.stringify({ now, series: history.pack(0) });
-const nodes = new Map(Array.from({ length: 100 }, (_, at) => [asId<"node">(`n${at}`), { knows: () => true, ask: async (): Promise<unknown> => JSON.parse(reply) }]));
-const collector = new UsageCollector({ nodes: () => [...nodes.keys()], questionsOf: (id) => nodes.get(id), clock: { now: () => now }, signal: new AbortController().signal });
+const nodes = new Map(
+  Array.from({ length: 100 }, (_, at) => [
+    asId<"node">(`n${at}`),
+    { knows: () => true, ask: async (): Promise<unknown> => JSON.parse(reply) },
+  ]),
+);
+const collector = new UsageCollector({
+  nodes: () => [...nodes.keys()],
+  questionsOf: (id) => nodes.get(id),
+  clock: { now: () => now },
+  signal: new AbortController().signal,
+});
 
 const before = await heldBytes();
 await measure("a new leader's first minute", 1, () => collector.collect());
@@ -27,7 +41,9 @@ await measure("each further minute", 30, () => {
   return collector.collect();
 });
 console.log(`memory: ${(((await heldBytes()) - before) / 1e6).toFixed(1)} MB`);
-await measure("the day of a service with 100 tasks", 10, () => collector.chart({ service: asId(used[0]?.service ?? "") }, "day"));
+await measure("the day of a service with 100 tasks", 10, () =>
+  collector.chart({ service: asId(used[0]?.service ?? "") }, "day"),
+);
 
 async function measure(what: string, rounds: number, work: () => Promise<unknown>): Promise<void> {
   const started = process.cpuUsage();

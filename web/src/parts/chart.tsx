@@ -25,9 +25,12 @@ const dark = matchMedia("(prefers-color-scheme: dark)");
 /** The theme is the system's, unless the user has chosen one, which the root element then has. */
 function onTheme(listener: () => void): () => void {
   dark.addEventListener("change", listener);
-const chosen = new MutationObserver(listener);
-chosen.observe(document.documentElement, { attributes: true });
-return () => {dark.removeEventListener("change", listener); chosen.disconnect();};
+  const chosen = new MutationObserver(listener);
+  chosen.observe(document.documentElement, { attributes: true });
+  return () => {
+    dark.removeEventListener("change", listener);
+    chosen.disconnect();
+  };
 }
 
 /** Lines over time. The caption has the values under the pointer, or the latest. */
@@ -112,7 +115,7 @@ function optionsFor({ unit, lines }: ChartKind, element: HTMLElement, ink: strin
 }
 
 function faded(rgb: string, opacity: number): string {
-return rgb.replace(")", `, ${opacity})`);
+  return rgb.replace(")", `, ${opacity})`);
 }
 
 /** A value without neighbours makes no line, and is drawn as a point. */
