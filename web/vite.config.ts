@@ -6,7 +6,7 @@ const source = (path: string): string => fileURLToPath(new URL(`src/${path}`, im
 /** The pages run the code of `skein stack deploy`. These stand in for the little that it takes from Node. */
 const alias = {
   "node:net": source("node/net.ts"),
-  "node:path/posix": source("node/path.ts"),
+  "node:path/posix": fileURLToPath(import.meta.resolve("pathe")),
   "node:timers/promises": source("node/timers.ts"),
   "node:util": source("node/util.ts"),
 };

@@ -228,11 +228,11 @@ test("swarm update --encrypt takes the mesh over WireGuard, and back, with the s
 
 /** What is on the cable of w1 when requests for tasks find only the default route. A rule has that effect, and skeind does not undo it. */
 async function requestWithoutMeshRoutes(): Promise<string> {
-  const rule = `from ${lab.host("client").address} lookup 99 priority 1`;
+  const rule = `from ${lab.host("w1").address} to 10.200.0.0/16 lookup 99 priority 1`;
   await sh("w1", `ip route add default via ${router.address} table 99; ip rule add ${rule}`);
   const request = `timeout 1 busybox wget -qO- ${lab.host("w1").address}:8074 &`;
   try {
-    return await onCable("w1", () => sh("client", `${request.repeat(10)} wait`));
+    return await onCable("w1", () => sh("w1", `${request.repeat(10)} wait`));
   } finally {
     await sh("w1", `ip rule del ${rule}; ip route flush table 99`);
   }

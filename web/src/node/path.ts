@@ -1,1 +1,0 @@
-export { dirname, join, relative, resolve } from "pathe";
