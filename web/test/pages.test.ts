@@ -64,6 +64,7 @@ test("of a thousand services only those in sight are drawn, and a change draws i
     new MutationObserver((records) => {
       for (const { target } of records.filter((record) => !coming.has(record.target))) {
         const element = target instanceof Element ? target : target.parentElement;
+        if (element?.matches("tbody.unseen")) continue; // Those that were drawn above it have pushed it out of sight.
         changed.add(element?.closest("tr")?.querySelector("a")?.textContent ?? element?.tagName ?? "");
       }
     }).observe(document.querySelector("table") ?? document, {
