@@ -190,7 +190,7 @@ export class Cluster {
  * Starts a process with the options that bin/skeind gives its own: child processes inherit this process's `execArgv`.
  */
 function asSkeind<Started>(start: () => Started): Started {
-  process.execArgv.push("--max-semi-space-size=8", "--no-maglev");
+  process.execArgv.push("--max-semi-space-size=8");
   try {
     return start();
   } finally {
