@@ -89,6 +89,8 @@ export interface Dataplane {
 
 /** The interval of questions for changes that other programs made, which is also the pause before a retry. */
 const watchMs = 1_000;
+/** The same after a time without changes, because waking up is most of what an idle node does. */
+const calm = { afterMs: 30_000, watchMs: 2_000 } as const;
 /** The interval of full checks while nobody seems to have changed anything. */
 const checkMs = 60_000;
 /** How long this node tries to put its data path right until it counts as cut off. */
@@ -135,6 +137,7 @@ class KernelDataplane implements Dataplane {
   #checkedAt: number | undefined;
   /** The assignments that were last applied without a failure. */
   #succeeded: Assignments | undefined;
+  #reconciledAt = 0;
   #brokenAt: number | undefined;
   #onCutOff: (reason: string | undefined) => void = () => {};
 
@@ -275,6 +278,7 @@ class KernelDataplane implements Dataplane {
   }
 
   async #reconcile(): Promise<void> {
+    this.#reconciledAt = performance.now();
     const assignments = this.#assignments;
     const mtu = this.underlay.follow(assignments);
     const assigned = this.#read(mtu);
@@ -349,7 +353,8 @@ class KernelDataplane implements Dataplane {
   async #repair(signal: AbortSignal): Promise<void> {
     const watch = new ChangeWatch(this.#host);
     while (!signal.aborted) {
-      await wait(watchMs, signal).catch(() => {}); // Aborted: the loop ends.
+      const isCalm = performance.now() - this.#reconciledAt >= calm.afterMs;
+      await wait(isCalm ? calm.watchMs : watchMs, signal).catch(() => {}); // Aborted: the loop ends.
       if (signal.aborted) break;
       await (this.#failed ? this.#reconciler.request() : this.#reassert(watch)).catch((error: unknown) => {
         this.#failed = true;

@@ -68,7 +68,7 @@ export class Encryption {
     await this.#serial.run(() => this.#apply(desired));
   }
 
-  /** To be asked every second: whether apply() has something to do although the assignments are the same. */
+  /** To be asked regularly: whether apply() has something to do although the assignments are the same. */
   isDue(): boolean {
     if (this.#desired === undefined) return false;
     const failure = this.#failure;
