@@ -40,7 +40,8 @@ function engineCommand(host: HostPlan): readonly string[] {
 function agentCommand(host: HostPlan): readonly string[] {
   const any = hasIpv4(host) ? "0.0.0.0" : "[::]";
   return [
-    ...["env", ...(host.agentEnvironment ?? [])],
+    // Variables, because former versions refuse flags that they do not know.
+    ...["env", `SKEIND_HOST=tcp://${any}:2376`, "SKEIND_TLSVERIFY=1", ...(host.agentEnvironment ?? [])],
     process.env["SKEIN_LAB_SKEIND"] ?? `${repositoryRoot}/bin/skeind`,
     ...["--state-dir", `${host.stateDirectory}/skein`],
     ...["--socket", host.skeinSocket],
@@ -48,7 +49,6 @@ function agentCommand(host: HostPlan): readonly string[] {
     ...["--advertise-addr", host.address],
     ...["--plugin-dir", "/run/docker/plugins"],
     ...["--metrics-addr", `${any}:9324`],
-    ...["--host", `tcp://${any}:2376`, "--tlsverify"],
   ];
 }
 

@@ -138,15 +138,13 @@ export class Lab {
   }
 
   /** Sends SIGKILL to the host's skeind. Its engine and containers go on. */
-  async killAgent(host: string): Promise<void> {
-    const plan = this.host(host);
-    const { agent } = hostProcesses(readProcesses(), plan);
-    if (agent === undefined) return;
-    process.kill(agent.pid, "SIGKILL");
-    await until({ what: `skeind of ${host} to end`, timeoutMs: 10_000, everyMs: 10 }, async () => {
-      const now = hostProcesses(readProcesses(), plan);
-      return now.agent?.pid !== agent.pid;
-    });
+  killAgent(host: string): Promise<void> {
+    return endAgent(this.host(host), "SIGKILL");
+  }
+
+  /** Stops the host's skeind as systemd does. Its engine and containers go on. */
+  stopAgent(host: string): Promise<void> {
+    return endAgent(this.host(host), "SIGTERM");
   }
 
   /** Switches the host on, or starts those of its daemons that are not running. Resolves when they answer. */
@@ -258,6 +256,15 @@ export async function startEngines(name: string, count: number, images: readonly
   const lab = new Lab(name);
   await lab.up({ managers: 0, workers: count, agents: false, images });
   return lab;
+}
+
+async function endAgent(host: HostPlan, signal: "SIGKILL" | "SIGTERM"): Promise<void> {
+  const { agent } = hostProcesses(readProcesses(), host);
+  if (agent === undefined) return;
+  process.kill(agent.pid, signal);
+  await until({ what: `skeind of ${host.name} to end`, timeoutMs: 30_000, everyMs: 10 }, async () => {
+    return hostProcesses(readProcesses(), host).agent?.pid !== agent.pid;
+  });
 }
 
 /** The absolute path of a folder with an engine's programs. */

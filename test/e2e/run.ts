@@ -6,10 +6,11 @@ import { startEngines } from "../../deploy/lab/lab.ts";
 import { newerEngine } from "../../deploy/setup/newer-engine.ts";
 import { setUp } from "../../deploy/setup/setup.ts";
 import { printedSteps } from "../../deploy/tools/steps.ts";
+import { formerCommit, formerSkeind, hasFormerCommit } from "./upgrade/former-version.ts";
 
 /*
  * The end-to-end tests: first the parts that need only a bare engine (the contract of the container port, the worker,
- * the data path), then a small cluster on a newer engine, and the whole cluster. Arguments choose files of the whole
+ * the data path), then clusters in labs of their own, and the whole cluster. Arguments choose files of the whole
  * cluster (01-services, -t "…"); the other parts are left out then.
  */
 
@@ -19,7 +20,8 @@ const parts = {
   ...(chosen.length === 0 && {
     "the worker on a bare engine": worker,
     "the data path": dataPath,
-    "a newer engine": newer,
+    "a newer engine": () => withFetched("Debian 13's engine", newerEngine, "test/e2e/newer.config.ts"),
+    "an upgrade": upgrade,
     "IPv6 and MTUs between nodes": () => vitest(["--config", "test/e2e/underlay.config.ts"], {}),
   }),
   "the whole cluster": cluster,
@@ -49,14 +51,22 @@ function dataPath(): number {
   return vitest(["--config", "overlay-net/io/test/vitest.config.ts"], {});
 }
 
-async function newer(): Promise<number> {
+async function upgrade(): Promise<number> {
+  const what = `version ${formerCommit}`;
+  if (await hasFormerCommit()) return withFetched(what, formerSkeind, "test/e2e/upgrade.config.ts");
+  untried += `end to end: nothing was tried with ${what}, which this clone lacks: git fetch --unshallow\n`;
+  return 0;
+}
+
+/** Runs a suite that needs other programs than this repository's. Only CI fails if they cannot be had. */
+async function withFetched(what: string, fetch: () => Promise<unknown>, config: string): Promise<number> {
   try {
-    await printedSteps(process.stdout).step("Debian 13's engine", () => newerEngine());
+    await printedSteps(process.stdout).step(what, () => fetch());
   } catch (error) {
-    untried = `end to end: nothing was tried on a newer engine, which cannot be fetched: ${messageOf(error)}\n`;
+    untried += `end to end: nothing was tried with ${what}, which cannot be fetched: ${messageOf(error)}\n`;
     return process.env["CI"] === "true" ? 1 : 0;
   }
-  return vitest(["--config", "test/e2e/newer.config.ts"], {});
+  return vitest(["--config", config], {});
 }
 
 function cluster(): number {

@@ -1,0 +1,102 @@
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { demoImages } from "../../../deploy/images/build.ts";
+import { hostProcesses, readProcesses } from "../../../deploy/lab/processes.ts";
+import {
+  composeFile,
+  converged,
+  docker,
+  engine,
+  eventually,
+  fetchFromClient,
+  healthy,
+  lab,
+  linesOf,
+  nodeNames,
+  root,
+  runningContainers,
+  skeinTry,
+  startLoad,
+} from "../world.ts";
+import { formerSkeind } from "./former-version.ts";
+
+/* A running cluster of the former version is upgraded as docs/OPERATIONS.md says, and taken back. */
+
+const today = `${root}/bin/skeind`;
+let former: string;
+const pages = (): string[] => nodeNames.map((host) => `http://${lab.host(host).address}:8080/`);
+
+beforeAll(async () => {
+  former = await formerSkeind();
+  process.env["SKEIN_LAB_SKEIND"] = former;
+  await lab.down();
+  await lab.up({ managers: 3, workers: 2, agents: true, images: await demoImages(() => undefined) });
+  await docker("m1", "stack", "deploy", "--resolve-image=never", "--compose-file", composeFile, "counter");
+  await serving(3);
+});
+
+afterAll(() => lab.down());
+
+/** Waits until that many tasks of the page answer on every node, each with a count from redis. */
+async function serving(replicas: number): Promise<void> {
+  await converged("counter_agent", nodeNames.length);
+  for (const url of pages()) {
+    const tasks = new Set<string>();
+    await eventually(`${replicas} tasks to count at ${url}`, async () => {
+      const task = /^task: (\S+)$[\s\S]*^count: \d+$/m.exec((await fetchFromClient(url)) ?? "")?.[1];
+      if (task !== undefined) tasks.add(task);
+      return tasks.size === replicas;
+    });
+  }
+}
+
+/** Each container with its start and its address on the overlay, the virtual IPs, and the subnet. */
+async function addresses(): Promise<string[]> {
+  const address = "{{.NetworkSettings.Networks.counter_counter.IPAddress}}";
+  const containers = (await runningContainers()).map(
+    async ({ host, id, name, startedAt }) => `${name} ${startedAt} ${await engine(host, "inspect", "-f", address, id)}`,
+  );
+  const virtual = "{{.Spec.Name}} {{range .Endpoint.VirtualIPs}}{{.Addr}} {{end}}";
+  return [
+    ...(await Promise.all(containers)).sort(),
+    ...linesOf(await docker("m1", "service", "inspect", "-f", virtual, "counter_web", "counter_redis")),
+    await docker("m1", "network", "inspect", "-f", "{{range .IPAM.Config}}{{.Subnet}}{{end}}", "counter_counter"),
+  ];
+}
+
+/** Restarts one node after the other with that `skeind`, while a client asks all nodes. */
+async function moveTo(skeind: string): Promise<void> {
+  const before = await addresses();
+  const load = startLoad(pages().map((url) => `${url}healthz`));
+  process.env["SKEIN_LAB_SKEIND"] = skeind;
+  for (const host of nodeNames) {
+    await lab.stopAgent(host);
+    await lab.start(host);
+    const { agent } = hostProcesses(readProcesses(), lab.host(host));
+    expect(agent?.argv).toContain(skeind.replace("bin/skeind", "daemon/main.ts"));
+    await healthy();
+    await load.answers(25);
+  }
+  expect((await load.stop()).failures).toEqual([]);
+  expect(await addresses()).toEqual(before);
+}
+
+async function scale(replicas: number): Promise<void> {
+  await docker("m1", "service", "scale", "--detach", `counter_web=${replicas}`);
+  await serving(replicas);
+}
+
+test("an upgrade restarts no container, changes no address and fails no request", async () => {
+  await moveTo(today);
+  await serving(3);
+});
+
+test("new tasks work beside those of the former version, and the doctor finds nothing", async () => {
+  await scale(5);
+  expect(await skeinTry("m1", "doctor")).toMatchObject({ code: 0 });
+});
+
+test("the former version comes back in the same way, and serves the tasks of both", async () => {
+  await moveTo(former);
+  await serving(5);
+  await scale(6);
+});
