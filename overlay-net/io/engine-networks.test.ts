@@ -10,6 +10,9 @@ const socket = join(folder, "engine.sock");
 let oldest = 24;
 let newest: number | undefined = 41;
 let asked: string[] = [];
+let networks: readonly { readonly Id: string; readonly Driver: string; readonly labels: readonly string[] }[] = [];
+
+type Filters = Readonly<Record<string, readonly string[]>>;
 
 /** Like Docker Engine, it refuses all versions of its API but those from `oldest` to `newest`. */
 const engine = createServer(({ method, url = "" }, response) => {
@@ -20,14 +23,22 @@ const engine = createServer(({ method, url = "" }, response) => {
   if (Number(minor) < oldest || Number(minor) > (newest ?? 0)) {
     return void response.writeHead(400).end(`{"message":"client version 1.${minor} is not supported"}`);
   }
+  if (method === "DELETE") networks = networks.filter(({ Id }) => path !== `/networks/${Id}`);
   if (method !== "GET") return void response.writeHead(204).end();
-  const network = { Id: "n1", Containers: { c1: { EndpointID: "e1", IPv4Address: "10.0.1.2/24" } } };
-  response.end(JSON.stringify(path === "/networks" ? [network] : network));
+  const { driver = [], label = [] }: Filters = JSON.parse(
+    new URLSearchParams(url.split("?")[1]).get("filters") ?? "{}",
+  );
+  const listed = networks.filter(
+    ({ Driver, labels }) => driver.every((one) => one === Driver) && label.every((one) => labels.includes(one)),
+  );
+  const Containers = { c1: { EndpointID: "e1", IPv4Address: "10.0.1.2/24" } };
+  response.end(JSON.stringify(path === "/networks" ? listed : { Containers }));
 });
 
 beforeAll(() => new Promise<void>((resolve) => engine.listen(socket, resolve)));
 beforeEach(() => {
   asked = [];
+  networks = [{ Id: "n1", Driver: "skein", labels: ["skein.managed", "skein.network"] }];
 });
 afterAll(() => {
   engine.close();
@@ -45,7 +56,18 @@ test.each([
     `GET /v1.${max}/networks/n1`,
     `POST /v1.${max}/networks/n1/disconnect`,
     `DELETE /v1.${max}/networks/n1`,
+    `GET /v1.${max}/networks`,
   ]);
+});
+
+test("so are the swarm's networks with the engine's own drivers, but not the user's", async () => {
+  networks = [
+    { Id: "lan", Driver: "macvlan", labels: ["skein.managed", "skein.network"] },
+    { Id: "near", Driver: "bridge", labels: ["skein.managed", "skein.network"] },
+    { Id: "mine", Driver: "macvlan", labels: [] },
+  ];
+  await removeEngineNetworks(socket);
+  expect(networks.map(({ Id }) => Id)).toEqual(["mine"]);
 });
 
 test("an engine that does not tell its version is not ready", async () => {

@@ -1,6 +1,7 @@
 import { type IncomingHttpHeaders, request } from "node:http";
+import { managedLabel } from "../../model/attachment-label.ts";
 import { spokenMinor } from "../../model/engine-version.ts";
-import { driverName } from "../container-networking.ts";
+import { driverName, networkOption } from "../container-networking.ts";
 
 /** A network as the Engine API shows it. `Containers` has the running ones by id. */
 interface EngineNetworkRow {
@@ -12,10 +13,14 @@ interface EngineNetworkRow {
   >;
 }
 
-/** The networks of driver `skein` on the engine. For one that is being removed, only the id may be set. */
-export async function* engineNetworks(socketPath: string): AsyncGenerator<EngineNetworkRow> {
+const ofDriver = { driver: [driverName] };
+/** Also finds the swarm's macvlan, ipvlan and bridge networks. */
+const ofSwarm = { label: [managedLabel, networkOption.network] };
+
+/** The engine's networks that pass the filter; without one, those of driver `skein`. For one that is being removed, only the id may be set. */
+export async function* engineNetworks(socketPath: string, filter: object = ofDriver): AsyncGenerator<EngineNetworkRow> {
   const ask = await engineAt(socketPath);
-  const filters = encodeURIComponent(JSON.stringify({ driver: [driverName] }));
+  const filters = encodeURIComponent(JSON.stringify(filter));
   const rows = JSON.parse(await ask("GET", `/networks?filters=${filters}`)) as readonly EngineNetworkRow[]; // The Engine API's shape.
   for (const { Id } of rows) {
     yield { ...(JSON.parse(await ask("GET", `/networks/${Id}`)) as EngineNetworkRow), Id }; // As above.
@@ -50,14 +55,16 @@ interface ContainerAnswer {
   };
 }
 
-/** Removes all networks of driver `skein` from the engine, after it has disconnected their containers. */
+/** Removes all of Skein's networks from the engine, after it has disconnected their containers. */
 export async function removeEngineNetworks(socketPath: string): Promise<void> {
   const ask = await engineAt(socketPath);
-  for await (const { Id, Containers = {} } of engineNetworks(socketPath)) {
-    for (const Container of Object.keys(Containers)) {
-      await ask("POST", `/networks/${Id}/disconnect`, { Container, Force: true });
+  for (const filter of [ofDriver, ofSwarm]) {
+    for await (const { Id, Containers = {} } of engineNetworks(socketPath, filter)) {
+      for (const Container of Object.keys(Containers)) {
+        await ask("POST", `/networks/${Id}/disconnect`, { Container, Force: true });
+      }
+      await ask("DELETE", `/networks/${Id}`);
     }
-    await ask("DELETE", `/networks/${Id}`);
   }
 }
 
