@@ -127,7 +127,8 @@ export type FilterName =
   | "address"
   | "networks"
   | "together"
-  | "apart";
+  | "apart"
+  | "viewSocket";
 
 /** Observed states in order; they only move forward. The numbers are those of Docker's swarmkit. */
 export const taskStates = {

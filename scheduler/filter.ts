@@ -1,4 +1,5 @@
 import type { NodeId } from "../base/id.ts";
+import { viewsDockerSocket } from "../model/container-label.ts";
 import { type NetworkNeed, unmetNeeds } from "../model/network-needs.ts";
 import type { Node } from "../model/node.ts";
 import type { TaskSpec } from "../model/service-spec.ts";
@@ -180,6 +181,22 @@ function isApart({ neighbours, ofService }: Ask, node: NodeId): boolean {
   return neighbours?.apart.some((other) => other.placedOn(node) > 0) !== true;
 }
 
+/** Former versions do not know the label's value `view`, and would mount the socket that gives root. */
+const viewSocket = byRow({
+  name: "viewSocket",
+  asked: ({ spec }) => viewsDockerSocket(spec.ContainerSpec.Labels ?? {}),
+  concerns: (isWanted) => isWanted,
+  admits: (_, node) => hasViewSocket(node),
+  explain: (nodes) => `no Docker socket that only reads on ${count(nodes)}`,
+  reasons: (_, node) =>
+    hasViewSocket(node) ? [] : ["its version of Skein has no Docker socket that only reads: upgrade it"],
+});
+
+/** Every version that follows a new root certificate has that socket. */
+function hasViewSocket({ description }: Node): boolean {
+  return description?.followsRoot === true;
+}
+
 /** In swarmkit's order, ours last. */
 export const filters: readonly Filter[] = [
   ready,
@@ -193,6 +210,7 @@ export const filters: readonly Filter[] = [
   networks,
   together,
   apart,
+  viewSocket,
 ];
 
 /**

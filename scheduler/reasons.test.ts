@@ -97,3 +97,16 @@ describe.each(filters.map((filter, index) => [index, filter] as const))("filter 
     }
   });
 });
+
+test("a task with the socket that only reads stays off versions that would give it the whole one", () => {
+  const Mounts = [{ Type: "bind", Source: "/var/run/docker.sock", Target: "/s", ReadOnly: true }] as const;
+  const against = (Labels: Readonly<Record<string, string>>, description = {}) =>
+    reasonsAgainst(
+      askFor(sampleSpec({ ContainerSpec: { Image: "proxy", Labels, Mounts } })),
+      new Host(sampleNode("n", {}, description)),
+    );
+  const view = { "skein.docker-socket": "view" };
+  expect(against(view)).toEqual(["its version of Skein has no Docker socket that only reads: upgrade it"]);
+  expect(against(view, { followsRoot: true })).toEqual([]);
+  expect(against({})).toEqual([]);
+});
