@@ -10,6 +10,7 @@ import {
 import { hostnameOf } from "../../model/description.ts";
 import { withoutSecret } from "../../model/encryption.ts";
 import { imageLimitLabel, type Node, shareOf } from "../../model/node.ts";
+import { authForImage } from "../../model/registry-auth.ts";
 import { trustedRoots } from "../../model/root.ts";
 import type { PayloadSpec } from "../../model/secret.ts";
 import { isAssigned, isTerminal, type Task } from "../../model/task.ts";
@@ -21,14 +22,14 @@ import { backendOf, isBackend, waysTo } from "./shared-items.ts";
 
 /** Remembers which item was made from which row: as long as the row is unchanged, callers get the same object. */
 export class ItemMemory {
-  readonly #tasks = new WeakMap<Task, TaskItem>();
+  readonly #tasks = new WeakMap<Task, { readonly item: TaskItem; readonly registryAuth: string | undefined }>();
   readonly #payloads = new WeakMap<object, PayloadItem>();
 
   task(task: Task, registryAuth: string | undefined): TaskItem {
     const known = this.#tasks.get(task);
-    if (known !== undefined && known.registryAuth === registryAuth) return known;
-    const item = taskItem(task, registryAuth);
-    this.#tasks.set(task, item);
+    if (known !== undefined && known.registryAuth === registryAuth) return known.item;
+    const item = taskItem(task, registryAuth && authForImage(registryAuth, task.spec.ContainerSpec.Image));
+    this.#tasks.set(task, { item, registryAuth });
     return item;
   }
 
