@@ -23,6 +23,6 @@ export function needsLocalNetworks({ Networks = [] }: TaskSpec, view: View): boo
   return kinds.includes("local") || (kinds.includes("predefined") && kinds.length > 1);
 }
 
-export function lacksLocalNetworks({ description }: Node): boolean {
+export function lacksLocalNetworks({ description }: Pick<Node, "description">): boolean {
   return description !== undefined && description.hasLocalNetworks !== true;
 }

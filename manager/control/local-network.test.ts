@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { present } from "../../base/assert.ts";
+import { asId } from "../../base/id.ts";
 import { omit } from "../../base/omit.ts";
 import { networkNeedsOf, unmetNeeds } from "../../model/network-needs.ts";
 import { parseNetworkSpec } from "../../model/parse/network-spec.ts";
@@ -24,6 +25,17 @@ test("no local network is made while a manager of a former version may come to l
   expect(() => withFormer("manager").must({ kind: "createNetwork", spec: lan })).toThrow(
     "manager old knows no macvlan",
   );
+});
+
+test("a former version becomes no manager while there is a local network", () => {
+  const world = withFormer("worker");
+  const { id, meta, spec, description } = present(world.state.node(asId("old")), "the node");
+  world.must({ kind: "createNetwork", spec: lan });
+  const promotion = { kind: "updateNode", id, version: meta.version, spec: { ...spec, Role: "manager" } } as const;
+  const join = { ...joining("next", "manager"), description: present(description, "a description") };
+  for (const command of [promotion, join]) expect(() => world.must(command)).toThrow("knows no macvlan networks");
+  world.must({ kind: "removeNetwork", id: present(world.state.find("network", "name", "lan")[0], "lan").id });
+  world.must(promotion);
 });
 
 test("no port is published from the bridge while a node of a former version may get the task", () => {

@@ -6,6 +6,7 @@ import { asksEncryption, vniOf } from "../../model/encryption.ts";
 import { lacksLocalNetworks, localDrivers } from "../../model/local-network.ts";
 import { newMeta } from "../../model/meta.ts";
 import type { NetworkSpec } from "../../model/network.ts";
+import type { Node } from "../../model/node.ts";
 import { isSame } from "../../model/same.ts";
 import type { Service } from "../../model/service.ts";
 import { compareStates, isWanted, type Task } from "../../model/task.ts";
@@ -115,7 +116,9 @@ function usesNetwork(task: Task): boolean {
  * nodes use the same one on a cable that they share.
  */
 function createLocalNetwork(draft: Draft, spec: NetworkSpec, context: Context): CommandResult {
-  const former = [...draft.nodes()].find((node) => node.spec.Role === "manager" && lacksLocalNetworks(node));
+  const former = [...draft.nodes()].find(
+    (node) => (node.manager || node.spec.Role === "manager") && lacksLocalNetworks(node),
+  );
   if (former !== undefined)
     throw precondition(`Driver: manager ${hostnameOf(former)} knows no ${spec.Driver} networks: upgrade it first`);
   const [{ Subnet = "", Gateway, IPRange = "" } = {}] = spec.IPAM.Config;
@@ -143,6 +146,17 @@ function createLocalNetwork(draft: Draft, spec: NetworkSpec, context: Context): 
   draft.put("network", { ...row, subnet, gateway: gatewayOf(subnet, Gateway) });
   const warning = `without --ip-range, tasks may get addresses of ${subnet} that other machines have`;
   return { id: row.id, warnings: isOnCable && IPRange === "" ? [warning] : [] };
+}
+
+/** Throws PRECONDITION if the node must not become a manager, because as a leader it would take a local network for an overlay. */
+export function requireLocalNetworks(draft: Draft, node: Pick<Node, "description">): void {
+  if (!lacksLocalNetworks(node)) return;
+  const network = [...draft.networks()].find(({ kind }) => kind === "local");
+  if (network === undefined) return;
+  const { Driver, Name } = network.spec;
+  throw precondition(
+    `node ${node.description?.hostname} knows no ${Driver} networks such as ${Name}, and so cannot be a manager: upgrade it first`,
+  );
 }
 
 const vniOption = "com.docker.network.driver.overlay.vxlanid_list";

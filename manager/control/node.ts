@@ -12,6 +12,7 @@ import type { Draft } from "../store/draft.ts";
 import { clusterOf, done, machineNetworksOf, precondition, requireInSequence, requireRow, subnetsOf } from "./check.ts";
 import type { Context } from "./context.ts";
 import { requireEncryption } from "./encryption.ts";
+import { requireLocalNetworks } from "./network.ts";
 import { requireSeveralSubnets } from "./network-subnets.ts";
 import { keepsQuorum } from "./quorum.ts";
 import { onRoot } from "./root.ts";
@@ -32,6 +33,7 @@ export function joinNode(draft: Draft, command: JoinCommand, context: Context): 
   if (role === "manager" && isAutolocked(draft)) requireAutolock({ id: nodeId, ...described });
   requireEncryption(draft, { id: nodeId, ...described }, role);
   if (role === "manager") requireSeveralSubnets(draft, described);
+  if (role === "manager") requireLocalNetworks(draft, described);
   const slice = freeSlice(draft);
   draft.put("node", {
     id: nodeId,
@@ -51,9 +53,12 @@ export function updateNode(draft: Draft, command: Command & { kind: "updateNode"
   const node = requireRow(draft, "node", command.id);
   requireInSequence(draft, "node", node, command.version);
   if (node.spec.Role === "manager" && command.spec.Role === "worker") refuseDemotion(draft, node, context);
-  if (node.spec.Role === "worker" && command.spec.Role === "manager" && isAutolocked(draft)) requireAutolock(node);
-  if (node.spec.Role === "worker" && command.spec.Role === "manager") requireEncryption(draft, node, "manager");
-  if (node.spec.Role === "worker" && command.spec.Role === "manager") requireSeveralSubnets(draft, node);
+  if (node.spec.Role === "worker" && command.spec.Role === "manager") {
+    if (isAutolocked(draft)) requireAutolock(node);
+    requireEncryption(draft, node, "manager");
+    requireSeveralSubnets(draft, node);
+    requireLocalNetworks(draft, node);
+  }
   draft.put("node", { ...node, spec: command.spec });
   return done;
 }
