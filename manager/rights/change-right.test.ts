@@ -110,6 +110,8 @@ describe("a caller of one stack", () => {
     ["the right to use volume data", mounted("data")],
     ["the right to use volume shop_admin_data", mounted("shop_admin_data")],
     ["the right to use volume shop_{{", mounted('shop_{{"admin_data"}}')],
+    ["the right to use volume shop_ {{-", mounted('shop_ {{- "admin_data"}}')],
+    ["the right to use volume shop_a\n{{-", mounted('shop_a\n{{- "dmin_data"}}')],
     ["the right to use volume shop{{", mounted('shop{{"_admin_data"}}')],
     ["the right to place tasks by service shop_admin_db", labelled({ "skein.affinity": "service!=shop_admin_db" })],
     ["the right to place tasks by service shop_admin_db", labelled({ "skein.prefer": "service==admin_db" })],
@@ -143,6 +145,7 @@ describe("a caller of one stack", () => {
       onNetwork("proxy", ["web"]),
       mounted("shop_data", inShop),
       mounted(""),
+      mounted("shop_data{{.Task.Slot}}"),
       labelled({ "skein.affinity": "service==db" }),
     ]) {
       expect(create(ofShop, spec)).not.toThrow();

@@ -180,7 +180,8 @@ function requireOwnStackLabel(caller: Caller, what: string, labels: Labels): voi
 
 /** A template in the name may become anything, so what comes before it must tell. */
 function isOwnVolume(stack: string, source: string, stacks: ReadonlySet<string>): boolean {
-  const [fixed = "", ...templates] = source.split("{{");
+  const [before = "", ...templates] = source.split("{{");
+  const fixed = before.trimEnd(); // "{{- " removes the white space before it.
   if (!isNamedAfter(stack, fixed, stacks)) return false;
   return templates.length === 0 || (fixed !== stack && ![...stacks].some((other) => other.startsWith(fixed)));
 }
