@@ -25,7 +25,7 @@ export function hostRules(desired: Desired, attached: Tunnels["attached"] = []):
     ...tunnelRules({ ...desired, attached }),
     ...sets(desired),
     ...filterChains(desired),
-    ...(isMeshEncrypted(desired.self) ? meshOnlyChain(desired) : []),
+    ...(isMeshEncrypted(desired.self) ? meshOnly(desired) : []),
     ...mssClamp,
     ...ports.flatMap((port) => portChain(port, 4)),
     ...translationChains(desired),
@@ -149,13 +149,25 @@ export function nodesByMac({ peers }: Desired): Script {
   return script`map node_by_mac { type ether_addr : mark; ${elements(marks)} }`;
 }
 
-/** While mesh0 or its routes are missing, requests and their replies would take the default route, in clear. */
-function meshOnlyChain(desired: Desired): readonly Script[] {
+function meshOnly(desired: Desired): readonly Script[] {
+  const slices = desired.peers.map(({ slice }) => word.subnet(sliceSubnet(desired.self.meshPool, slice)));
+  return [
+    script`set others { type ipv4_addr; flags interval; ${elements(slices)} }`,
+    // The relay sends to tasks without translation. Addresses of the pool that no node has may be other machines'.
+    ...meshOnlyChain([
+      script`ip daddr @others`,
+      script`ip daddr ${meshOf(desired)} ct direction original ct status dnat`,
+    ]),
+  ];
+}
+
+/** While mesh0 or its routes are missing, these requests and all replies would take the default route, in clear. */
+export function meshOnlyChain(requests: readonly Script[]): readonly Script[] {
   const elsewhere = script`oifname != { "${linkNames.mesh}", "lo" } oifgroup != ${group}`;
   return [
     script`chain mesh_only {`,
     script`  type filter hook postrouting priority 0;`,
-    script`  ip daddr ${meshOf(desired)} ${elsewhere} ct direction original ct status dnat drop`,
+    ...requests.map((request) => script`  ${elsewhere} ${request} drop`),
     script`  ct direction reply ct mark and ${replyMarkMask} == ${replyMarkTag} ${elsewhere} drop`,
     script`}`,
   ];

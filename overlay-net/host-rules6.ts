@@ -1,6 +1,7 @@
+import { isMeshEncrypted } from "../model/encryption.ts";
 import type { Desired } from "./desired.ts";
 import { meshSubnet6, onMesh6 } from "./dual-stack.ts";
-import { connectionChains, nodesByMac, portChain, publishedElement } from "./host-rules.ts";
+import { connectionChains, meshOnlyChain, nodesByMac, portChain, publishedElement } from "./host-rules.ts";
 import { gatewayGroup, linkNames } from "./link-name.ts";
 import { directPorts, ownAddress6, replyAddress6 } from "./mesh6.ts";
 import { mssClamp } from "./mss-clamp.ts";
@@ -47,6 +48,7 @@ export function hostRules6(desired: Desired, guard?: ForwardingGuard): Script {
     script`  ip6 daddr ${word.subnet6(meshSubnet6)} iifname != ${mesh} ct state new ct status and dnat == 0 goto refuse`,
     script`}`,
     ...(guard === undefined ? [] : guardChain(guard)),
+    ...(isMeshEncrypted(self) ? meshOnlyChain([script`ip6 daddr ${word.subnet6(meshSubnet6)}`]) : []),
     ...mssClamp,
     ...ports.flatMap((port) => portChain(port, 6)),
     script`chain translate_in { type nat hook prerouting priority -100; ${publish}; }`,

@@ -1,0 +1,71 @@
+import { execFileSync } from "node:child_process";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { asId } from "../../base/id.ts";
+import type { PortItem, SelfItem } from "../../model/assignment.ts";
+import type { Desired } from "../desired.ts";
+import { hostRules } from "../host-rules.ts";
+import { hostRules6 } from "../host-rules6.ts";
+import { NetworkStack } from "./kernel/network-stack.ts";
+
+/* A node with its real packet rules that has lost the routes of its mesh. It is a network namespace whose cable leads nowhere. */
+
+const name = `skein-mesh-only-${process.pid}`;
+const on = (line: string): string =>
+  execFileSync("ip", ["netns", "exec", name, "bash", "-ec", line], { encoding: "utf8" });
+
+const meshPool = "10.200.0.0/16";
+const task = "10.200.2.5";
+const port: PortItem = {
+  kind: "port",
+  protocol: "udp",
+  publishedPort: 5_300,
+  mode: "ingress",
+  serviceId: asId("s"),
+  ipv6: "direct",
+  backends: [{ taskId: asId("t"), address: task, port: 53, hasIpv6: true }],
+};
+
+async function leavesByCable(covers: "networks" | "mesh", to: string): Promise<boolean> {
+  const encryption = { covers, port: 4_790, generation: 0, secret: "" };
+  // The rules read no other fields.
+  const self = { slice: 1, dataPathAddress: "10.99.0.1", meshPool, dataPathPort: 4_789, encryption } as SelfItem;
+  const peers = [{ kind: "peer", nodeId: asId<"node">("n2"), slice: 2, dataPathAddress: "10.99.0.2" }] as const;
+  const desired: Desired = { self, peers, networks: new Map(), ports: [port], tasks: [] };
+  const stack = new NetworkStack(`/run/netns/${name}`);
+  try {
+    for (const rules of [hostRules(desired), hostRules6(desired)]) await stack.nft(rules);
+  } finally {
+    await stack.close();
+  }
+  const count = "oifname eth0 meta l4proto udp counter";
+  on(`nft 'table inet cable { chain last { type filter hook postrouting priority 1000; ${count}; }; }'`);
+  const counted = on(
+    `(echo hello >/dev/udp/${to}) 2>/dev/null || :; nft list table inet cable; nft delete table inet cable`,
+  );
+  return !counted.includes("packets 0");
+}
+
+describe.runIf(process.getuid?.() === 0)("without the routes of the mesh", () => {
+  beforeAll(() => {
+    execFileSync("ip", ["netns", "add", name]);
+    on(`
+      ip link set lo up
+      for link in eth0 mesh0; do ip link add $link type veth peer name to-$link; done
+      ip link set eth0 up; ip link set to-eth0 up
+      ip address add 10.99.0.1/24 dev eth0; ip route add default via 10.99.0.254
+      ip address add fd99::1/64 dev eth0 nodad; ip route add default via fd99::fe`);
+  });
+  afterAll(() => void execFileSync("ip", ["netns", "del", name]));
+
+  test.each([
+    ["a request over IPv4", "10.99.0.1/5300"],
+    ["a request over IPv6", "fd99::1/5300"],
+    ["what the relay sends to a task", `${task}/53`],
+  ])("%s leaves in clear only if the mesh is plain", async (_, to) => {
+    expect([await leavesByCable("networks", to), await leavesByCable("mesh", to)]).toEqual([true, false]);
+  });
+
+  test("an address of the mesh's pool that no node has is reached as before", async () => {
+    expect(await leavesByCable("mesh", "10.200.250.1/53")).toBe(true);
+  });
+});
