@@ -71,6 +71,17 @@ describe("what gives root on a node needs a right of its own", () => {
       "the log option syslog-address",
       withContainer({}, { LogDriver: { Name: "syslog", Options: { "syslog-address": "unixgram:///run/x" } } }),
     ],
+    ...[
+      ["syslog", "syslog-address", "UNIX:///run/x"],
+      ["fluentd", "fluentd-address", "Unix:///run/x"],
+      ["syslog", "syslog-tls-key", "etc/ssl/private/host.key"],
+      ["syslog", "syslog-tls-cert", "./etc/ssl/host.pem"],
+      ["syslog", "syslog-tls-ca-cert", "dev/zero"],
+      ["splunk", "splunk-capath", "dev/zero"],
+    ].map(([Name = "", option = "", value = ""]): [string, ServiceSpec] => [
+      `the log option ${option}`,
+      withContainer({}, { LogDriver: { Name, Options: { [option]: value } } }),
+    ]),
     ["skein.take-ports", { ...withContainer({}), Labels: { ...inShop, "skein.take-ports": "true" } }],
   ])("%s", (words, spec) => {
     expect(create(deployer, spec)).toThrow(`ci (role deploy) lacks the right to use ${words}`);

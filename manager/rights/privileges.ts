@@ -126,8 +126,13 @@ const logDrivers: readonly string[] = [
 /** The engine writes logs as root, with the node's own files, sockets and credentials. */
 function ofLogDriver({ Name = "", Options = {} }: NonNullable<TaskSpec["LogDriver"]> = {}): readonly string[] {
   if (!logDrivers.includes(Name)) return [`the log driver ${Name}`];
-  const onHost = Object.entries(Options).find(([, value]) => /^(?:unix|\/)/.test(value.trim()));
+  const onHost = Object.entries(Options).find(([name, value]) => namesHostFile(name, value.trim()));
   return onHost === undefined ? [] : [`the log option ${onHost[0]}, which names a file of the host`];
+}
+
+/** The engine reads the scheme of an address in any case, and opens relative paths, too. */
+function namesHostFile(option: string, value: string): boolean {
+  return /^(?:unix|\/)/i.test(value) || (value !== "" && /-(?:cert|key|capath)$/.test(option));
 }
 
 /** By such options Skein's own network driver is told what a container's address on the mesh is. */
