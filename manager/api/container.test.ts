@@ -92,6 +92,26 @@ test("a container gets its address from the managers, and all that tasks have on
   });
 });
 
+test.each(["lan", "idoflan"])(
+  "a container keeps its MAC address and driver options on the macvlan %s",
+  async (name) => {
+    const network = { ...engineNetwork("lan"), driver: "macvlan", labels: { "skein.network": "idoflan000" } };
+    const attachments = [{ network, address: "192.168.1.53" }, ...place.networking.attachments];
+    endpoint.node.place = () => ({ ...place, networking: { ...place.networking, attachments } });
+    const sysctl = { "com.docker.network.endpoint.sysctls": "net.ipv4.conf.IFNAME.arp_notify=1" };
+    // Programs that create a container again send what they have found on the former one.
+    const copied = { MacAddress: "02:42:0a:00:01:04", DriverOpts: { ...sysctl, "skein.mesh-address": "10.200.1.8" } };
+    const EndpointsConfig = { shop: copied, [name]: { MacAddress: "02:00:00:00:00:53", DriverOpts: sysctl } };
+    await run({ Image: "busybox", NetworkingConfig: { EndpointsConfig } });
+    expect(endpoint.node.attached[0]?.Networks.map(({ DriverOpts }) => DriverOpts)).toEqual([sysctl, sysctl]);
+    const [created = "", connected = ""] = endpoint.engine.bodies;
+    expect(JSON.parse(created).NetworkingConfig.EndpointsConfig).toEqual({
+      lan: { IPAMConfig: { IPv4Address: "192.168.1.53" }, MacAddress: "02:00:00:00:00:53" },
+    });
+    expect(JSON.parse(connected).EndpointConfig).toEqual({ IPAMConfig: { IPv4Address: "10.0.1.5" } });
+  },
+);
+
 test("what the engine refuses is said in its words, and the place is given back", async () => {
   expect(await run({ ...onShop, Image: "absent" })).toMatchObject({
     status: 404,

@@ -83,13 +83,7 @@ async function connect(change: Change, target: string): Promise<Answer> {
   // What an interrupted request has left would keep its address and aliases.
   if (before.length < (change.held?.task.attachments.length ?? 0)) await attach(change, before);
   const endpoint = objectOf(body["EndpointConfig"]);
-  const added = {
-    Target: target,
-    ...attachmentOf({ network: target, endpoint }, container.name),
-    DriverOpts: Object.fromEntries(
-      Object.entries(objectOf(endpoint["DriverOpts"])).map(([key, value]) => [key, textOf(value)]),
-    ),
-  };
+  const added = { Target: target, ...attachmentOf({ network: target, endpoint }, container.name) };
   let made: Attachment | undefined;
   let answer: Answer | undefined;
   try {

@@ -2,6 +2,7 @@ import { SkeinError } from "../../../base/error.ts";
 import { limits } from "../../../base/limit.ts";
 import { attachmentLabel, defaultRouteOption } from "../../../model/attachment-label.ts";
 import type { ContainerNetworking, EngineAttachment } from "../../../model/dataplane.ts";
+import { localDrivers } from "../../../model/local-network.ts";
 import type { NetworkAttachmentConfig } from "../../../model/service-spec.ts";
 import { listOf, memberOf, objectOf, textOf } from "../json.ts";
 import type { AttachedPort } from "../port.ts";
@@ -40,13 +41,20 @@ export function withFirstLeg(body: Document, { network, endpoint }: Leg): Docume
 
 /**
  * What a container requests from a network of the swarm: its names, under which it is found as on an engine's network,
- * and perhaps an address.
+ * and perhaps an address and driver options.
  */
 export function attachmentOf({ endpoint }: Leg, containerName: string | null): Omit<NetworkAttachmentConfig, "Target"> {
   const Address = textOf(memberOf(endpoint["IPAMConfig"], "IPv4Address"));
   const Aliases = [containerName ?? "", ...listOf(endpoint["Aliases"]).map(textOf)].filter((name) => name !== "");
   const IPv6Address = textOf(memberOf(endpoint["IPAMConfig"], "IPv6Address"));
-  return { Aliases, ...(Address !== "" && { Address }), ...(IPv6Address !== "" && { IPv6Address }) };
+  // Programs that copy a container send Skein's own options too, with the other container's mesh address.
+  const options = Object.entries(objectOf(endpoint["DriverOpts"])).filter(([key]) => !key.startsWith("skein."));
+  return {
+    Aliases,
+    ...(Address !== "" && { Address }),
+    ...(IPv6Address !== "" && { IPv6Address }),
+    ...(options.length > 0 && { DriverOpts: Object.fromEntries(options.map(([key, value]) => [key, textOf(value)])) }),
+  };
 }
 
 /** The ports of `-p 8080:80`, published on this node alone. Throws BAD_REQUEST. */
@@ -76,7 +84,7 @@ export function legsWith(
   networking: ContainerNetworking,
   isOurs: (leg: Leg) => boolean,
 ): readonly Leg[] {
-  const given = networking.attachments.map(legAt);
+  const given = networking.attachments.map((one) => legAsAsked(one, wanted.filter(isOurs)));
   if (wanted.every(isOurs)) return given;
   // Here a network of the engine already leads outside and publishes the ports, so Skein's only lead to its DNS server.
   const aside = given.map(({ network, endpoint }): Leg => {
@@ -85,6 +93,18 @@ export function legsWith(
   });
   const legs = wanted.map((leg) => (isOurs(leg) ? (aside.shift() ?? leg) : leg));
   return [...legs, ...aside]; // What is left is the gateway network, if there is one.
+}
+
+/** A driver of the engine also gets what the user has set for it. On an overlay, the MAC follows from the address. */
+function legAsAsked(attachment: EngineAttachment, wanted: readonly Leg[]): Leg {
+  const leg = legAt(attachment);
+  const { name, driver, labels } = attachment.network;
+  if (!localDrivers.includes(driver)) return leg;
+  const asked =
+    wanted.find(({ network }) => network === name) ??
+    wanted.find(({ network }) => labels["skein.network"]?.startsWith(network));
+  const { Links, MacAddress, GwPriority } = asked?.endpoint ?? {};
+  return { ...leg, endpoint: { Links, MacAddress, GwPriority, ...leg.endpoint } };
 }
 
 /** The connections without the one to the gateway network, for a container that needs neither names nor ports from it. */
