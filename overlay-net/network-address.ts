@@ -8,7 +8,7 @@ import { type AllocatedAddress, allocateAddress } from "./subnet.ts";
 /** The next free IPv4 address, from the first subnet that has one. */
 export function nextAddress(network: Network, isTaken: (address: string) => boolean): AllocatedAddress | undefined {
   const configs = configsOf(network.spec, 4);
-  const reserved = new Set([...configs.flatMap(auxiliaryOf), ...reservedForIpv6(network)]);
+  const reserved = new Set(reservedAddresses(network));
   const taken = (address: string): boolean => reserved.has(address) || isTaken(address);
   for (const [index, pool] of ipv4PoolsOf(network).entries()) {
     const range = configs[index]?.IPRange || pool.subnet;
@@ -18,11 +18,12 @@ export function nextAddress(network: Network, isTaken: (address: string) => bool
   return undefined;
 }
 
-/** The IPv4 addresses that nobody gets, because their counterparts are the IPv6 gateway or auxiliary addresses. */
-export function reservedForIpv6(network: Network): readonly string[] {
-  if (network.ipv6 === undefined) return [];
+/** The IPv4 addresses that nobody gets: auxiliary ones, and those whose counterparts are the IPv6 gateway or auxiliary addresses. */
+export function reservedAddresses(network: Network): readonly string[] {
+  const own = configsOf(network.spec, 4).flatMap(auxiliaryOf);
+  if (network.ipv6 === undefined) return own;
   const addresses = [network.ipv6.gateway, ...configsOf(network.spec, 6).flatMap(auxiliaryOf)];
-  return addresses.flatMap((address) => ipv4Of(network, address) ?? []);
+  return [...own, ...addresses.flatMap((address) => ipv4Of(network, address) ?? [])];
 }
 
 /** The pool that contains an IPv4 address, or else the first. */

@@ -6,7 +6,7 @@ import type { Command, CommandResult } from "../../model/command.ts";
 import type { Network } from "../../model/network.ts";
 import { networkNeedsOf, unmetNeeds } from "../../model/network-needs.ts";
 import type { NetworkAttachmentConfig } from "../../model/service-spec.ts";
-import { addressForIpv6, poolAt, reservedForIpv6 } from "../../overlay-net/network-address.ts";
+import { addressForIpv6, poolAt, reservedAddresses } from "../../overlay-net/network-address.ts";
 import { hostIn } from "../../overlay-net/subnet.ts";
 import type { Draft } from "../store/draft.ts";
 import { isAddressTaken } from "../store/reads.ts";
@@ -85,6 +85,7 @@ function requireFree(draft: Draft, network: Network, address: string): void {
   if (network.subnet === "") throw invalid(`--ip: network ${network.spec.Name} was not created with --subnet`);
   const { subnet, gateway } = poolAt(network, address);
   hostIn(subnet, address, "--ip");
-  if (![gateway, ...reservedForIpv6(network)].includes(address) && !isAddressTaken(draft, network.id, address)) return;
+  if (![gateway, ...reservedAddresses(network)].includes(address) && !isAddressTaken(draft, network.id, address))
+    return;
   throw new SkeinError("CONFLICT", { reason: `address ${address} of network ${network.spec.Name} is already in use` });
 }

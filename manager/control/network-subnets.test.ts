@@ -103,6 +103,14 @@ test("--ip6 takes the IPv4 address that goes with it", () => {
   expect(() => attach({ IPv6Address: "fd00::11", Target: "plain" })).toThrow("has no IPv6");
 });
 
+test.each(["overlay", "macvlan"])("--ip gets no auxiliary address of a network of driver %s", (Driver) => {
+  const world = upgraded();
+  create(world, [{ Subnet: "10.9.0.0/24", AuxiliaryAddresses: { printer: "10.9.0.7" } }], { Driver });
+  const nodeId = present([...world.state.nodes()][0], "a node").id;
+  const networks = [{ Target: "net", Address: "10.9.0.7" }];
+  expect(() => submit(world, { kind: "attach", nodeId, networks, ports: [] })).toThrow("already in use");
+});
+
 test.each([
   ["network=net", "direct"],
   ["network=net skein.publish-ipv6=relay", "relay"],
