@@ -213,6 +213,20 @@ describe("a caller of one stack", () => {
   });
 });
 
+test("a caller of one stack is not told the IPv6 subnet that is in the way", async () => {
+  caller = ofWalnut;
+  const network = (stack: string, Subnet: string) => {
+    const Labels = { "com.docker.stack.namespace": stack };
+    return { Name: `${stack}_six`, Driver: "overlay", Labels, EnableIPv6: true, IPAM: { Config: [{ Subnet }] } };
+  };
+  expect(await machine.ask("POST", "/networks/create", network("granite", "fd77:0:0:7::/64"))).toMatchObject({
+    status: 201,
+  });
+  const { status, said } = await ask("POST", "/networks/create", network("walnut", "fd77::/32"));
+  expect(status).toBe(400);
+  expect(said).toContain("fd77::/32 and (of another stack)");
+});
+
 test("a caller of one stack learns from an image's history no names that others gave it", async () => {
   caller = ofWalnut;
   const { said } = await ask("GET", "/images/walnut/api:1/history");

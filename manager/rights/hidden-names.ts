@@ -25,7 +25,9 @@ export function hidingNames(rights: Rights, all: View): (text: string) => string
     const end = Math.max(word.lastIndexOf("."), word.lastIndexOf("/"), word.lastIndexOf("-"));
     return end <= 0 ? word : hide(word.slice(0, end)) + word.slice(end);
   };
-  return (text) => text.replace(/\w[\w./-]*/g, hide);
+  const hideSubnet = (subnet: string): string => (hidden.has(subnet) ? replacement : subnet);
+  return (text) => text.replace(ipv6Subnet, hideSubnet).replace(/\w[\w./-]*/g, hide);
 }
 
 const replacement = "(of another stack)";
+const ipv6Subnet = /\b[\da-f]{1,4}:[\da-f:]{1,36}\/\d{1,3}/g;
