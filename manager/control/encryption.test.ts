@@ -41,8 +41,8 @@ class Swarm extends World {
     return this;
   }
 
-  publishUdp(PublishedPort: number): this {
-    const Ports = [{ Protocol: "udp", TargetPort: 53, PublishedPort, PublishMode: "ingress" }] as const;
+  publishUdp(PublishedPort: number, PublishMode: "ingress" | "host" = "ingress"): this {
+    const Ports = [{ Protocol: "udp", TargetPort: 53, PublishedPort, PublishMode }] as const;
     this.must({ kind: "createService", spec: { ...serviceSpec("dns", []), EndpointSpec: { Mode: "vip", Ports } } });
     return this;
   }
@@ -110,6 +110,11 @@ test.each([
 test("WireGuard's port and a published one exclude each other", () => {
   expect(() => swarm().publishUdp(4790).network("secret")).toThrow("--encryption-port");
   expect(() => swarm().set({ "skein.encrypt": "true" }).publishUdp(4790)).toThrow("the cluster's own");
+});
+
+test.each(["ingress", "host"] as const)("a port that is left open in mode %s is not WireGuard's", (PublishMode) => {
+  const world = swarm().set({ "skein.encrypt": "true", "skein.encryption-port": "30000" }).publishUdp(0, PublishMode);
+  expect([...world.state.tasks()].flatMap(({ ports }) => ports)).toMatchObject([{ PublishedPort: 30_001 }]);
 });
 
 test("encrypted networks and managers of a former version exclude each other", () => {

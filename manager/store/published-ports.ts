@@ -34,6 +34,15 @@ export function refuseTakenPorts(view: IndexedView, spec: ServiceSpec, own: Serv
   }
 }
 
+/** Whether managers must not choose a port, given as "udp/30000": a service publishes it, or the nodes' tunnels use it. */
+export function isPortTaken(view: IndexedView, key: string): boolean {
+  return view.has("service", "port", key) || tunnelPortsOf(view.cluster()).some((port) => key === `udp/${port}`);
+}
+
+function tunnelPortsOf(cluster: Cluster | undefined): readonly (number | undefined)[] {
+  return [cluster?.dataPathPort, encryptionOf(cluster)?.port];
+}
+
 function hasIngress(view: IndexedView): boolean {
   return [...view.networks()].some((network) => network.kind === "ingress" && network.removedAt === undefined);
 }
@@ -50,7 +59,7 @@ function refuseClusterPort(
   const isOwn =
     Protocol === "tcp"
       ? nodes.some(({ manager }) => manager?.address.endsWith(`:${PublishedPort}`))
-      : Protocol === "udp" && [cluster?.dataPathPort, encryptionOf(cluster)?.port].includes(PublishedPort);
+      : Protocol === "udp" && tunnelPortsOf(cluster).includes(PublishedPort);
   if (isOwn) throw invalid(`port '${PublishedPort}' is the cluster's own: publish another one`);
 }
 

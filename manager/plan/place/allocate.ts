@@ -10,6 +10,7 @@ import { ipv6AddressOf, nextAddress, poolAt } from "../../../overlay-net/network
 import { allocatePort } from "../../../overlay-net/published-port.ts";
 import type { Draft } from "../../store/draft.ts";
 import { networksOf, portKey } from "../../store/index.ts";
+import { isPortTaken } from "../../store/published-ports.ts";
 import { isAddressTaken } from "../../store/reads.ts";
 import { withBlocked } from "./blocked.ts";
 
@@ -104,7 +105,7 @@ function isSameEntry(old: PortConfig, port: PortConfig): boolean {
 
 function freePort(draft: Draft, protocol: string, chosen: ReadonlySet<string>): number | undefined {
   try {
-    return allocatePort(protocol, (key) => chosen.has(key) || draft.has("service", "port", key));
+    return allocatePort(protocol, (key) => chosen.has(key) || isPortTaken(draft, key));
   } catch (error) {
     if (error instanceof SkeinError) return undefined; // No port is left: it stays unpublished, as in Swarm.
     throw error;

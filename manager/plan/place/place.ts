@@ -12,6 +12,7 @@ import { askOf, confirm, type Group, place } from "../../../scheduler/place.ts";
 import { Refusal } from "../../../scheduler/refusal.ts";
 import type { ServiceLoad } from "../../../scheduler/service-load.ts";
 import type { Draft } from "../../store/draft.ts";
+import { isPortTaken } from "../../store/published-ports.ts";
 import { neighboursOf } from "../index/neighbours.ts";
 import type { PlanTurn } from "../index/plan-turn.ts";
 import { lackedBy } from "../index/unaddressed.ts";
@@ -273,7 +274,7 @@ function boundPorts(draft: Draft, ports: readonly PortConfig[], { load }: Host):
   const own = new Set(hostPortsOf(ports));
   return ports.map((port) => {
     if (!isOpen(port)) return port;
-    const taken = (key: string): boolean => own.has(key) || load.ports.has(key) || draft.has("service", "port", key);
+    const taken = (key: string): boolean => own.has(key) || load.ports.has(key) || isPortTaken(draft, key);
     const bound = { ...port, PublishedPort: allocatePort(port.Protocol, taken) };
     for (const key of hostPortsOf([bound])) own.add(key);
     return bound;
