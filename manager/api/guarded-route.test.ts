@@ -76,3 +76,21 @@ test("why a node does not fit is told without what others run there", async () =
   const { text } = await endpoint.get("/skein/v1/services/shop_web/explain");
   expect(text).toContain("beside (of another stack)");
 });
+
+/** A service of the stack shop that names no log driver. Its task and its container "c1" have the swarm's. */
+function runWithLogDriver(LogDriver: { readonly Name: string; readonly Options: Record<string, string> }): void {
+  const service = sample.service("shopweb", sample.spec("shop_web", { Labels: labelsOf("shop") }));
+  const task = { ...sample.task("t1", service), serviceLabels: labelsOf("shop") };
+  endpoint.manager.put("service", service);
+  endpoint.manager.put("task", { ...task, spec: { ...task.spec, LogDriver } });
+  endpoint.node.rows = endpoint.manager.view();
+  const Config = { Labels: { "com.docker.swarm.task.id": "t1" }, Env: ["MODE=own"] };
+  const HostConfig = { LogConfig: { Type: LogDriver.Name, Config: LogDriver.Options } };
+  endpoint.engine.replyTo = () => ({ status: 200, value: { Id: "c1", Config, HostConfig } });
+  endpoint.caller = callerOf("shop");
+}
+
+test("a deployer runs commands in a container, wherever the swarm sends its logs", async () => {
+  runWithLogDriver({ Name: "awslogs", Options: {} });
+  expect(await endpoint.post("/containers/c1/exec", { Cmd: ["true"] })).toMatchObject({ status: 200 });
+});

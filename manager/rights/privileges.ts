@@ -21,6 +21,7 @@ export function privilegesOf(rights: Rights, spec: ServiceSpec): readonly string
   const networks = [...(spec.Networks ?? []), ...(spec.TaskTemplate.Networks ?? [])];
   return [
     ...privilegesOfTask(rights, { spec: spec.TaskTemplate, networks: networks.map(({ Target }) => Target) }),
+    ...ofLogDriver(spec.TaskTemplate.LogDriver),
     ...networks.flatMap((network) => ofEndpoint(network)),
     ...(spec.Labels[takePortsLabel] === "true" ? [takePortsLabel] : []),
   ];
@@ -34,12 +35,11 @@ interface RunningTask {
 
 /** The same for a task: what somebody has who can run programs in its container. */
 export function privilegesOfTask(rights: Rights, { spec, networks }: RunningTask): readonly string[] {
-  const { ContainerSpec: container, LogDriver } = spec;
+  const { ContainerSpec: container } = spec;
   return [
     ...(container.Mounts ?? []).flatMap((mount) => ofMount(rights, mount, container)),
     ...ofLabels(container),
     ...ofSecurity(container),
-    ...ofLogDriver(LogDriver),
     ...(networks.includes("host") ? ["the network host"] : []),
   ];
 }
