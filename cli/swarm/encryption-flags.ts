@@ -5,7 +5,7 @@ import { withKey } from "../text/words.ts";
 
 /** Settings of encryption between nodes, for init and update. */
 export const encryptionFlags = {
-  encrypt: present("Encrypt the mesh and all new networks, or with =false stop it"),
+  encrypt: present("Encrypt the mesh and all new overlays, or with =false stop it"),
   "encryption-port": whole("UDP port for encrypted traffic (default: the data path's port + 1)"),
 };
 

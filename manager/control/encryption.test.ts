@@ -89,6 +89,17 @@ test("an encrypted swarm encrypts new networks, also after an update without lab
   expect(world.set({ "skein.encrypt": "false" }).encryption?.covers).toBe("networks");
 });
 
+test.each([
+  ["true", "macvlan", true],
+  ["true", "ipvlan", true],
+  ["true", "bridge", false],
+  ["false", "macvlan", false],
+])("with skein.encrypt=%s, a new %s network is said to be in clear: %s", (value, Driver, isWarned) => {
+  const world = swarm().set({ "skein.encrypt": value });
+  const [result] = world.turn([{ kind: "createNetwork", spec: { ...networkSpec("lan", []), Driver } }]).results;
+  expect(result).toMatchObject({ warnings: isWarned ? [expect.stringContaining("in clear")] : [] });
+});
+
 test("a new generation of keys has a new secret, and nothing else changes it", () => {
   const world = swarm().set({ "skein.encrypt": "true" });
   const secret = world.encryption?.secret;

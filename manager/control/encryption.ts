@@ -65,6 +65,12 @@ export function withSwarmEncryption(draft: Draft, spec: NetworkSpec): NetworkSpe
   throw invalid("Options.encrypted: this swarm encrypts all new networks: leave the option out");
 }
 
+/** The warning for a new network that a swarm with `--encrypt` cannot encrypt. A bridge needs none, because it stays on its node. */
+export function clearTextWarnings(draft: Draft, { Driver, Name }: NetworkSpec): readonly string[] {
+  if (Driver === "bridge" || !encryptsEverything(clusterOf(draft).spec)) return [];
+  return [`only overlays are encrypted: the ${Driver} network ${Name} carries its packets in clear`];
+}
+
 function coverageOf(draft: Draft): ClusterEncryption["covers"] {
   if (encryptsEverything(clusterOf(draft).spec)) return "mesh";
   const networks = [...draft.networks()].filter((network) => isEncrypted(network) && network.removedAt === undefined);

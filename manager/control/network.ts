@@ -18,7 +18,7 @@ import type { Draft } from "../store/draft.ts";
 import { nameKey } from "../store/index.ts";
 import { clusterOf, done, notImplemented, precondition, requireRow, subnetsOf } from "./check.ts";
 import type { Context } from "./context.ts";
-import { updateEncryption, withSwarmEncryption } from "./encryption.ts";
+import { clearTextWarnings, updateEncryption, withSwarmEncryption } from "./encryption.ts";
 import { allocateSubnets, refuseForeignRange, refuseMachineNetwork } from "./network-subnets.ts";
 import { isSameStackObject } from "./stack.ts";
 
@@ -36,7 +36,10 @@ export function createNetwork(draft: Draft, asked: NetworkSpec, context: Context
     return { id: existing.id, warnings: isSame(existing.spec, spec) ? [] : [warning] };
   }
   refuseTaken(draft, spec);
-  if (localDrivers.includes(spec.Driver)) return createLocalNetwork(draft, spec, context);
+  if (localDrivers.includes(spec.Driver)) {
+    const made = createLocalNetwork(draft, spec, context);
+    return { ...made, warnings: [...made.warnings, ...clearTextWarnings(draft, spec)] };
+  }
   const subnets = allocateSubnets(draft, spec);
   const id = context.mint<"network">();
   const free = vniFor(spec, new Set([...draft.networks()].map(vniOf)));
