@@ -94,3 +94,20 @@ test("a deployer runs commands in a container, wherever the swarm sends its logs
   runWithLogDriver({ Name: "awslogs", Options: {} });
   expect(await endpoint.post("/containers/c1/exec", { Cmd: ["true"] })).toMatchObject({ status: 200 });
 });
+
+test("a deployer is not told the token with which the swarm sends logs", async () => {
+  runWithLogDriver({ Name: "splunk", Options: { "splunk-token": "opal" } });
+  for (const path of ["/tasks", "/tasks/t1", "/containers/c1/json"]) {
+    expect((await endpoint.get(path)).text, path).toContain('"splunk-token":""');
+  }
+  expect((await endpoint.get("/containers/c1/json")).text).toContain("MODE=own");
+});
+
+test("a deployer sees the log options that the service itself has", async () => {
+  const LogDriver = { Name: "json-file", Options: { "max-size": "1m" } };
+  runWithLogDriver(LogDriver);
+  const spec = sample.spec("shop_web", { Labels: labelsOf("shop") });
+  const TaskTemplate = { ...spec.TaskTemplate, LogDriver };
+  endpoint.manager.put("service", sample.service("shopweb", { ...spec, TaskTemplate }));
+  expect((await endpoint.get("/tasks/t1")).value).toMatchObject({ Spec: { LogDriver } });
+});

@@ -37,6 +37,11 @@ export const withoutValues = once((service: Service): Service => {
 
 export const withoutValuesInTask = once((task: Task): Task => ({ ...task, spec: bareTaskSpec(task.spec) }));
 
+export const withoutLogOptions = once((task: Task): Task => {
+  const { LogDriver } = task.spec;
+  return LogDriver === undefined ? task : { ...task, spec: { ...task.spec, LogDriver: bareDriver(LogDriver) } };
+});
+
 /** A secret or config without its content. */
 export function withoutContent<Row extends Secret | Config>(row: Row): Row {
   const { Data: _, Driver, ...spec } = row.spec;

@@ -7,11 +7,12 @@ import type { KeyedChange } from "../../model/keyed-change.ts";
 import type { Labels } from "../../model/meta.ts";
 import type { Network } from "../../model/network.ts";
 import type { Node } from "../../model/node.ts";
+import { isSame } from "../../model/same.ts";
 import type { Config, Secret } from "../../model/secret.ts";
 import type { Service } from "../../model/service.ts";
 import type { Task } from "../../model/task.ts";
 import type { Rows, TableName, View } from "../../model/view.ts";
-import { withoutContent, withoutKeys, withoutValues, withoutValuesInTask } from "./hidden-values.ts";
+import { withoutContent, withoutKeys, withoutLogOptions, withoutValues, withoutValuesInTask } from "./hidden-values.ts";
 import { visibleAuthor } from "./visible-author.ts";
 
 /** Whether these rights include the objects of a stack; `labels` are those of a service, network, secret or config. */
@@ -115,7 +116,12 @@ export class VisibleView implements View {
 
   #task(row: Task | undefined): Task | undefined {
     if (row === undefined || !isVisible(this.#rights, "task", row)) return undefined;
-    return this.#rights.role === "view" ? withoutValuesInTask(row) : row;
+    if (this.#rights.role === "view") return withoutValuesInTask(row);
+    const { LogDriver } = row.spec;
+    if (LogDriver?.Options === undefined) return row;
+    // A driver that the service does not name is the swarm's default, whose options only admins see.
+    const own = this.#all.service(row.serviceId)?.spec.TaskTemplate.LogDriver;
+    return isSame(LogDriver, own) ? row : withoutLogOptions(row);
   }
 
   *#tasks(rows: Iterable<Task>): Generator<Task> {

@@ -22,6 +22,7 @@ import {
   showUsage,
   showVolume,
   showVolumes,
+  withoutLogOptions,
   withoutValues,
 } from "./visible-document.ts";
 import type { VisibleObjects } from "./visible-objects.ts";
@@ -107,7 +108,7 @@ function withoutEncoding({ "accept-encoding": _, ...headers }: Sent["headers"]):
 }
 
 function parsed(body: Buffer, { caller }: VisibleObjects): unknown {
-  return parseExact(body.toString("utf8"), caller.role === "view" ? withoutValues : undefined);
+  return parseExact(body.toString("utf8"), caller.role === "view" ? withoutValues : withoutLogOptions);
 }
 
 function shown(answer: Answer, path: string, value: unknown): Answer {

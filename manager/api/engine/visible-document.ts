@@ -144,8 +144,14 @@ export function withoutValues(key: string, value: unknown): unknown {
   if (typeof value !== "object" || value === null) return value;
   // Passwords of network file systems, tokens of log servers.
   if (key === "DriverConfig") return { ...value, Options: emptied(memberOf(value, "Options")) };
-  if (key === "LogConfig") return { ...value, Config: emptied(memberOf(value, "Config")) };
+  if (key === "LogConfig") return withoutLogOptions(key, value);
   return "Mountpoint" in value && "Options" in value ? { ...value, Options: emptied(value.Options) } : value;
+}
+
+/** The same for a container's log options alone. They include the defaults of the swarm and of the engine. */
+export function withoutLogOptions(key: string, value: unknown): unknown {
+  if (key !== "LogConfig" || typeof value !== "object" || value === null) return value;
+  return { ...value, Config: emptied(memberOf(value, "Config")) };
 }
 
 /** "TOKEN=" for "TOKEN=abc"; plugins describe a variable with an object. */
