@@ -3,6 +3,7 @@ import type { DoctorStep, ProbeResult, ProbeStep } from "../../../model/doctor.t
 import { isMeshEncrypted } from "../../../model/encryption.ts";
 import { joinHostPort } from "../../../model/host-port.ts";
 import type { Desired } from "../../desired.ts";
+import { mtuForIpv6 } from "../../dual-stack.ts";
 import { unusedAddress } from "../../reachability.ts";
 import { sliceGateway } from "../../slice.ts";
 import { vipRules } from "../../vip-rules.ts";
@@ -129,11 +130,13 @@ function probeEndpoint(
   ];
 }
 
-function oversizedNetworks({ self, networks }: Desired, meshMtu: number): readonly ProbeResult[] {
+export function oversizedNetworks({ self, networks }: Desired, meshMtu: number): readonly ProbeResult[] {
   const plainMtu = meshMtu + (isMeshEncrypted(self) ? wireguardOverhead : 0);
-  return [...networks.values()].flatMap(({ name, mtu, isEncrypted }) => {
+  return [...networks.values()].flatMap((network) => {
+    const { name, mtu, isEncrypted } = network;
     const most = overlayMtu(plainMtu, isEncrypted);
-    return mtu > most
+    // A dual-stack network has the MTU that IPv6 needs, with or without the option.
+    return mtu > mtuForIpv6(network, most)
       ? [{ kind: "networkMtu", subject: name, failure: `an MTU of ${mtu}, but ${most} fit between nodes` }]
       : [];
   });
