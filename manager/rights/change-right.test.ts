@@ -189,6 +189,30 @@ describe("what an admin has set up", () => {
     expect(update(beside, { ...beside, Labels: inOther })).toThrow("lacks service frontend in stack shop");
   });
 
+  describe("whose templates read the service's labels", () => {
+    const { ContainerSpec: onSrv } = fixed.TaskTemplate;
+    const File = { Name: "/run.sh", UID: "0", GID: "0", Mode: 0o555 };
+    const withConfig = (text: string): Partial<ContainerSpec> => {
+      const spec = { Name: "shop_run", Labels: inShop, Data: btoa(text), Templating: { Name: "golang" } };
+      cluster.put("config", { ...sample.secret("run", "shop_run"), id: asId<"config">("run"), spec });
+      return { Configs: [{ File, ConfigID: "run", ConfigName: "shop_run" }] };
+    };
+    const places: [string, (text: string) => Partial<ContainerSpec>][] = [
+      ["a variable", (text) => ({ Env: [`HOOK=${text}`] })],
+      ["the host name", (Hostname) => ({ Hostname })],
+      ["a config", withConfig],
+    ];
+
+    test.each(places)("in %s keeps them", (_, put) => {
+      const relabel = (text: string) => {
+        const spec = withContainer({ ...onSrv, ...put(text) });
+        return update(spec, { ...spec, Labels: { ...inShop, hook: "mine" } });
+      };
+      expect(relabel("{{.Service.Labels.hook}}")).toThrow("of the host");
+      expect(relabel("{{.Node.Hostname}}")).not.toThrow();
+    });
+  });
+
   test("does not get another meaning by its labels", () => {
     expect(update(onHost, { ...onHost, Labels: { ...inShop, dir: "../etc" } })).toThrow("of the host");
     const taking = { ...fixed, Labels: { ...inShop, "skein.take-ports": "true" } };

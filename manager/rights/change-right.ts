@@ -9,7 +9,7 @@ import type { NetworkSpec } from "../../model/network.ts";
 import { formerOf } from "../../model/revision.ts";
 import { isSame } from "../../model/same.ts";
 import type { Service } from "../../model/service.ts";
-import type { ServiceSpec } from "../../model/service-spec.ts";
+import type { ContainerSpec, ServiceSpec } from "../../model/service-spec.ts";
 import type { View } from "../../model/view.ts";
 import { privilegesOf, privilegesOfNetworks } from "./privileges.ts";
 import { isNamedAfter, stacksOf } from "./stack-name.ts";
@@ -127,7 +127,7 @@ function requireUsable(caller: Caller, spec: ServiceSpec, rows: Rowed): void {
   const isPlaced = before !== undefined && isSame(affinityOf(before.Labels), affinityOf(spec.Labels));
   if (caller.stacks !== undefined && !isPlaced) requireOwnNeighbours(caller, spec, rows);
   // What an admin has set up may be scaled and relabelled, as long as the same containers run.
-  const kept = before !== undefined && isSame(workOf(before), workOf(spec));
+  const kept = before !== undefined && isSame(workOf(before, all), workOf(spec, all));
   if (!kept) requireVisible(spec, visible);
   const privileges = caller.privileged === true ? [] : allPrivilegesOf(caller, spec, all);
   const former = kept ? allPrivilegesOf(caller, before, all) : [];
@@ -139,9 +139,19 @@ function requireUsable(caller: Caller, spec: ServiceSpec, rows: Rowed): void {
 }
 
 /** All that the service's containers are made from. Templates in it may use the service's labels. */
-function workOf({ Labels, TaskTemplate, Networks }: ServiceSpec): object {
-  const isTemplate = JSON.stringify(TaskTemplate.ContainerSpec.Mounts ?? []).includes("{{");
-  return { TaskTemplate: { ...TaskTemplate, ForceUpdate: 0 }, Networks, ...(isTemplate && { Labels }) };
+function workOf({ Labels, TaskTemplate, Networks }: ServiceSpec, all: View): object {
+  const isRead = mayReadLabels(TaskTemplate.ContainerSpec, all);
+  return { TaskTemplate: { ...TaskTemplate, ForceUpdate: 0 }, Networks, ...(isRead && { Labels }) };
+}
+
+function mayReadLabels(container: ContainerSpec, all: View): boolean {
+  const { Mounts = [], Env = [], Hostname = "", Secrets = [], Configs = [] } = container;
+  if (JSON.stringify(Mounts).includes("{{")) return true;
+  const files = [
+    ...Secrets.map(({ SecretID }) => all.secret(asId(SecretID))),
+    ...Configs.map(({ ConfigID }) => all.config(asId(ConfigID))),
+  ].flatMap((row) => (row?.spec.Templating === undefined ? [] : [atob(row.spec.Data ?? "")]));
+  return [Hostname, ...Env, ...files].some((text) => text.includes("{{") && text.includes(".Labels"));
 }
 
 /** Where the tasks of other stacks run is not the caller's to find out, or to decide. */
