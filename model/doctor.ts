@@ -52,6 +52,7 @@ export const probeKinds = {
   mesh: "mesh",
   hostEgress: "egress",
   taskEgress: "egress",
+  ipv6Egress: "egress",
 } as const satisfies Record<string, DoctorCheck>;
 export type ProbeKind = keyof typeof probeKinds;
 

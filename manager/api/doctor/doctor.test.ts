@@ -80,8 +80,18 @@ test("each of 1,024 nodes is tested with 31 others, and the report stays short",
   expect(report.Findings).toHaveLength(200);
 });
 
+test("a target that only IPv6 reaches is a warning, with what tasks need for it", async () => {
+  addNode("a", { reply: { results: [{ kind: "ipv6Egress", subject: "[fd00::5]:443", failure: "no IPv4" }] } });
+  expect(await doctor("--egress", "[fd00::5]:443")).toMatchObject({
+    exitCode: 0,
+    stdout: expect.stringMatching(/warning: a.*: the node reaches \[fd00::5\]:443 over IPv6 only.*--ipv6/),
+  });
+});
+
 test.each([
   [["--egress", "localhost"], "write HOST:PORT"],
+  [["--egress", "fd00::5:443"], "write HOST:PORT"],
+  [["--egress", "[fd00::x]:443"], "write HOST:PORT"],
   [["--egress", "localhost:70000"], "write HOST:PORT"],
   [["nobody"], "node nobody not found"],
 ])("%j is refused", async (words, error) => {

@@ -83,4 +83,9 @@ const wordings: Readonly<Record<ProbeKind, Wording>> = {
     cause: `the node reaches ${target}, but its tasks do not (${failure})`,
     remedy: forwarding,
   }),
+  ipv6Egress: (target, failure) => ({
+    cause: `the node reaches ${target} over IPv6 only (IPv4: ${failure}), which is not tested for tasks`,
+    remedy: "put the services that need it on a network with --ipv6",
+    isWarning: true,
+  }),
 };

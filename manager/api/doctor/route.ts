@@ -1,6 +1,8 @@
 import type { Chance, Clock } from "../../../base/clock.ts";
 import { SkeinError } from "../../../base/error.ts";
 import type { Destination } from "../../../model/doctor.ts";
+import { splitHostPort } from "../../../model/host-port.ts";
+import { isIpAddress } from "../../../model/ip-address.ts";
 import type { Node } from "../../../model/node.ts";
 import { list, readDocument, shape, text } from "../../../model/parse/schema.ts";
 import type { View } from "../../../model/view.ts";
@@ -38,8 +40,8 @@ function chosenNodes(view: View, names: readonly string[]): readonly Node[] {
 }
 
 function destinationOf(given: string): Destination {
-  const [, host, port] = /^([\w.-]{1,253}):([1-9]\d{0,4})$/.exec(given) ?? [];
-  if (host !== undefined && Number(port) <= 65_535) return { host, port: Number(port) };
-  const reason = `invalid Egress ${JSON.stringify(given)}: write HOST:PORT, with a name or an IPv4 address`;
+  const { host, port = 0 } = splitHostPort(given);
+  if ((/^[\w.-]{1,253}$/.test(host) || isIpAddress(host)) && port >= 1 && port <= 65_535) return { host, port };
+  const reason = `invalid Egress ${JSON.stringify(given)}: write HOST:PORT, with a name, an IPv4 address, or an IPv6 address in brackets`;
   throw new SkeinError("BAD_REQUEST", { reason });
 }

@@ -2,6 +2,7 @@ import type { PeerItem } from "../../../model/assignment.ts";
 import type { DoctorStep, ProbeResult, ProbeStep } from "../../../model/doctor.ts";
 import { isMeshEncrypted } from "../../../model/encryption.ts";
 import { joinHostPort } from "../../../model/host-port.ts";
+import { familyOf } from "../../../model/ip-address.ts";
 import type { Desired } from "../../desired.ts";
 import { mtuForIpv6 } from "../../dual-stack.ts";
 import { unusedAddress } from "../../reachability.ts";
@@ -102,7 +103,12 @@ export class Doctor {
       ]),
       ...probeEndpoint(desired, run.endpoint),
       probeContainers(store, this.#options.desired),
-      probeOutside(configuredNameservers({ resolvConf, isOurs }).servers, egress, namespace),
+      probeOutside(
+        configuredNameservers({ resolvConf, isOurs }).servers,
+        egress,
+        namespace,
+        familyOf(self.dataPathAddress),
+      ),
     ]);
     return [...results.flat(), ...oversizedNetworks(desired, mtu)];
   }

@@ -1,40 +1,58 @@
 import { lookup } from "node:dns/promises";
 import { networkInterfaces } from "node:os";
+import { present } from "../../../base/assert.ts";
 import { abortable } from "../../../base/io/abortable.ts";
 import type { Destination, ProbeResult } from "../../../model/doctor.ts";
-import { isIpv4 } from "../../../model/ip-address.ts";
+import { joinHostPort } from "../../../model/host-port.ts";
+import { type IpFamily, isIpAddress, isIpv4, isIpv6 } from "../../../model/ip-address.ts";
 import { attempt, connectTo, countAddresses } from "./probes.ts";
 
 const lookupMs = 10_000;
 
 /**
  * Tests the node's nameservers, and the way outside from `namespace`: to the user's target, or else to a nameserver that answers the node.
- * Nobody else is contacted.
+ * Nobody else is contacted. `family` is that of the node's own address.
  */
 export async function probeOutside(
   nameservers: readonly string[],
   target: Destination | undefined,
   namespace: string,
+  family: IpFamily,
 ): Promise<readonly ProbeResult[]> {
   const asked = await Promise.all(
     nameservers.map((subject) => attempt({ kind: "nameserver", subject }, () => countAddresses("", subject))),
   );
-  if (target !== undefined) return [...asked, await probeTarget(target, namespace)];
+  if (target !== undefined) return [...asked, await probeTarget(target, namespace, family)];
   const subject = asked.find((one) => one.failure === undefined && isElsewhere(one.subject))?.subject;
   if (subject === undefined) return asked;
   return [...asked, await attempt({ kind: "taskEgress", subject }, () => countAddresses("", subject, namespace))];
 }
 
-async function probeTarget({ host: name, port }: Destination, namespace: string): Promise<ProbeResult> {
-  const subject = `${name}:${port}`;
+async function probeTarget(target: Destination, namespace: string, family: IpFamily): Promise<ProbeResult> {
+  const { host: name, port } = target;
+  const subject = joinHostPort(name, port);
   let host = name;
-  const own = await attempt({ kind: "hostEgress", subject }, async () => {
-    host = (await abortable(lookup(name, 4), AbortSignal.timeout(lookupMs))).address;
-    await connectTo({ host, port });
-  });
-  return own.failure === undefined
-    ? await attempt({ kind: "taskEgress", subject }, () => connectTo({ host, port }, namespace))
-    : own;
+  const overIpv4 = isIpv6(name)
+    ? undefined
+    : attempt({ kind: "hostEgress", subject }, async () => {
+        host = await addressOf(name, 4);
+        await connectTo({ host, port });
+      });
+  // A node with an IPv6 address may have no IPv4 at all. Both are tried at once, because the leader waits for a limited time.
+  const overIpv6 =
+    isIpv6(name) || (family === 6 && !isIpv4(name))
+      ? attempt({ kind: "hostEgress", subject }, async () => connectTo({ host: await addressOf(name, 6), port }))
+      : undefined;
+  const [four, six] = await Promise.all([overIpv4, overIpv6]);
+  if (four !== undefined && four.failure === undefined)
+    return await attempt({ kind: "taskEgress", subject }, () => connectTo({ host, port }, namespace));
+  if (six !== undefined && six.failure === undefined)
+    return { kind: "ipv6Egress", subject, failure: four?.failure ?? "no address" };
+  return present(six ?? four, "a try in one of the families");
+}
+
+async function addressOf(name: string, family: IpFamily): Promise<string> {
+  return isIpAddress(name) ? name : (await abortable(lookup(name, family), AbortSignal.timeout(lookupMs))).address;
 }
 
 function isElsewhere(address: string): boolean {
