@@ -20,6 +20,17 @@ export const label = {
   serviceName: "com.docker.swarm.service.name",
 } as const;
 
+/** The value of `managed` on a task's container. Former versions leave it empty, as it is on those started by hand. */
+const ofTask = "task";
+
+/**
+ * The task that stands for a container that was started by hand; undefined for a task's own container, which may have
+ * that label from its service or its image.
+ */
+export function attachmentIn(labels: Labels): string | undefined {
+  return labels[label.managed] === ofTask ? undefined : labels[label.attachment];
+}
+
 export function containerName(task: TaskItem, nodeId: NodeId): string {
   return taskName(task.serviceName, task.slot, nodeId, task.id);
 }
@@ -28,7 +39,7 @@ export function containerName(task: TaskItem, nodeId: NodeId): string {
 export function containerLabels(task: TaskItem, nodeId: NodeId): Labels {
   return {
     ...task.spec.ContainerSpec.Labels,
-    [label.managed]: "",
+    [label.managed]: ofTask,
     [label.task]: "",
     [label.taskId]: task.id,
     [label.taskName]: containerName(task, nodeId),

@@ -1,8 +1,9 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { asId } from "../../base/id.ts";
 import { limits } from "../../base/limit.ts";
 import { EngineError } from "../engine/engine.ts";
 import { MemoryEngine } from "../engine/memory.ts";
-import { label } from "../naming.ts";
+import { containerLabels, label } from "../naming.ts";
 import { aTask } from "../sample.ts";
 import { removeContainers } from "./remove-containers.ts";
 
@@ -50,4 +51,14 @@ test("an engine that is away is not waited for", async () => {
   await expect(removeContainers(engine, () => undefined)).rejects.toThrow(
     "containers could not be removed: the engine is away",
   );
+});
+
+test("no label of its service or its image saves a task's container; one started by hand from such an image stays", async () => {
+  const task = aTask("t1");
+  const plan = { spec: task.spec, networking: { attachments: [], dns: [] }, files: [] };
+  const labels = { [label.attachment]: "other", ...containerLabels(task, asId("node1")) };
+  await engine.create({ ...plan, name: "disguised", labels });
+  await engine.create({ ...plan, name: "mine", labels: { ...labels, [label.managed]: "" } });
+  await removeContainers(engine, () => undefined);
+  expect([...engine.containers.values()].map(({ name }) => name)).toEqual(["mine"]);
 });

@@ -2,7 +2,7 @@ import { messageOf } from "../../base/error.ts";
 import { wait } from "../../base/io/wait.ts";
 import { limits } from "../../base/limit.ts";
 import { type Engine, isEngineError } from "../engine/engine.ts";
-import { label } from "../naming.ts";
+import { attachmentIn, label } from "../naming.ts";
 import type { Log } from "./log.ts";
 import { Slots } from "./slots.ts";
 
@@ -12,7 +12,7 @@ import { Slots } from "./slots.ts";
  */
 export async function removeContainers(engine: Engine, log: Log): Promise<void> {
   const made = await engine.list(label.managed);
-  const ours = made.filter(({ labels }) => labels[label.attachment] === undefined);
+  const ours = made.filter(({ labels }) => attachmentIn(labels) === undefined);
   log("info", "removing the swarm's containers", { count: ours.length });
   const slots = new Slots(limits.workerParallelMax);
   const failures: string[] = [];

@@ -83,3 +83,13 @@ test("a container that is looked at for long holds up no other's news", async ()
   await vi.advanceTimersByTimeAsync(0);
   expect(told).toEqual(["synced", "looks at t1", "looks at t2"]);
 });
+
+test("a task's container is watched, although its service or its image labels it as started by hand", async () => {
+  engine.images.add("busybox:latest");
+  const task = aTask("t1");
+  const labels = { "skein.attachment": "other", ...containerLabels(task, asId("node1")) };
+  const networking = { attachments: [], dns: [] };
+  await engine.start(await engine.create({ name: task.id, labels, spec: task.spec, networking, files: [] }));
+  await vi.advanceTimersByTimeAsync(0);
+  expect(told).toEqual(["synced", "looks at t1"]);
+});

@@ -8,7 +8,7 @@ import { limits } from "../../base/limit.ts";
 import type { Labels } from "../../model/meta.ts";
 import type { ContainerStatus } from "../container.ts";
 import { type ContainerEvent, type ContainerListing, type Engine, isEngineError } from "../engine/engine.ts";
-import { label } from "../naming.ts";
+import { attachmentIn, label } from "../naming.ts";
 import type { Log } from "./log.ts";
 import { Slots } from "./slots.ts";
 import { statusOf, type TaskRecord } from "./task-record.ts";
@@ -173,7 +173,7 @@ export class Watcher {
   }
 
   #recordFor(labels: Labels, isGone = false): TaskRecord | undefined {
-    const attachment = labels[label.attachment];
+    const attachment = attachmentIn(labels);
     if (attachment !== undefined) return this.#options.watched.known(asId(attachment));
     const taskId = labels[label.taskId];
     if (taskId === undefined || labels[label.nodeId] !== this.#options.nodeId) return undefined;

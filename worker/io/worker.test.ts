@@ -37,7 +37,7 @@ test("what is assigned runs, and the leader hears of it", async () => {
   });
   expect([...engine.containers.keys()].sort()).toEqual(["web.1.t1", "web.1.t2"]);
   expect(engine.containers.get("web.1.t1")?.labels).toEqual({
-    [label.managed]: "",
+    [label.managed]: "task",
     [label.task]: "",
     [label.taskId]: "t1",
     [label.taskName]: "web.1.t1",
