@@ -17,6 +17,13 @@ test.each([
   expect(withDockerSocket(spec, "/run/skein/skein.sock").ContainerSpec.Mounts).toEqual([bind(mounted)]);
 });
 
+test("the socket that only reads is mounted read-only, so that no container changes its owner and mode", () => {
+  const Mounts = [{ ...bind("/var/run/docker.sock"), ReadOnly: false }];
+  const ContainerSpec = { Image: "traefik", Labels: { "skein.docker-socket": "view" }, Mounts };
+  const spec: TaskSpec = { ContainerSpec, ForceUpdate: 0, Runtime: "container" };
+  expect(withDockerSocket(spec, "/run/skein/skein.sock").ContainerSpec.Mounts).toEqual([bind("/run/skein/skein.view")]);
+});
+
 test("a socket with another name has its own beside it", () => {
   expect(viewSocketOf("/tmp/api")).toBe("/tmp/api.view");
 });

@@ -9,9 +9,10 @@ import type { Mount, TaskSpec } from "../model/service-spec.ts";
 export function withDockerSocket(spec: TaskSpec, socket: string): TaskSpec {
   const { Mounts, Labels = {} } = spec.ContainerSpec;
   if (Mounts === undefined || keepsEngineSocket(Labels)) return spec;
-  const Source = viewsDockerSocket(Labels) ? viewSocketOf(socket) : socket;
+  // Through a writable mount, root in the container could change who on the node may use the socket.
+  const ours = viewsDockerSocket(Labels) ? { Source: viewSocketOf(socket), ReadOnly: true } : { Source: socket };
   const mounted = (mount: Mount): Mount =>
-    mount.Type === "bind" && isDockerSocket(mount.Source) ? { ...mount, Source } : mount;
+    mount.Type === "bind" && isDockerSocket(mount.Source) ? { ...mount, ...ours } : mount;
   return { ...spec, ContainerSpec: { ...spec.ContainerSpec, Mounts: Mounts.map(mounted) } };
 }
 
