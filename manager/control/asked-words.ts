@@ -1,8 +1,10 @@
+import { omit } from "../../base/omit.ts";
 import type { Grant } from "../../model/access.ts";
 import type { Alert } from "../../model/alert.ts";
-import type { Cluster } from "../../model/cluster.ts";
+import type { Cluster, SwarmSpec } from "../../model/cluster.ts";
 import type { Command } from "../../model/command.ts";
 import { hostnameOf } from "../../model/description.ts";
+import { encryptionLabels } from "../../model/encryption.ts";
 import type { NodeSpec } from "../../model/node.ts";
 import type { ServiceSpec } from "../../model/service-spec.ts";
 import { changedFields, changesOf } from "../../model/spec-change.ts";
@@ -142,10 +144,21 @@ function nodeWords(before: NodeSpec | undefined, { Availability, Role, Labels }:
 function clusterWords(before: Cluster | undefined, command: Command & { kind: "updateCluster" }): readonly string[] {
   const { newTokens, rotatesUnlockKey } = command;
   return [
-    ...(before === undefined ? [] : changedFields(before.spec, command.spec)).map((name) => settings[name] ?? name),
+    ...(before === undefined ? [] : settingWords(before.spec, command.spec)),
     ...(newTokens?.worker === undefined ? [] : ["worker token"]),
     ...(newTokens?.manager === undefined ? [] : ["manager token"]),
     ...(rotatesUnlockKey === true ? ["unlock key"] : []),
+  ];
+}
+
+/** Labels hold the settings of encryption. Their values are no secret, and one that is left out stays as it is. */
+function settingWords(before: SwarmSpec, after: SwarmSpec): readonly string[] {
+  const names = Object.values(encryptionLabels);
+  const others = (spec: SwarmSpec): object => ({ ...spec, Labels: omit(spec.Labels, names) });
+  const changed = names.filter((name) => name in after.Labels && after.Labels[name] !== before.Labels[name]);
+  return [
+    ...changedFields(others(before), others(after)).map((name) => settings[name] ?? name),
+    ...changed.map((name) => `${name}=${after.Labels[name]}`),
   ];
 }
 

@@ -88,6 +88,25 @@ test("what a command asks for is told by what it does", () => {
   ]);
 });
 
+test("a change of the swarm's encryption is named, although labels hold it", () => {
+  const world = new World();
+  for (const Labels of [{ "skein.encryption-port": "5000" }, { "skein.encrypt": "false", team: "a" }, { team: "b" }]) {
+    const cluster = world.state.cluster();
+    if (cluster === undefined) throw new Error("the world has a cluster");
+    world.must({
+      kind: "updateCluster",
+      version: cluster.meta.version,
+      spec: { ...cluster.spec, Labels },
+      by: "alice",
+    });
+  }
+  expect(listed(world)).toEqual([
+    "swarm update default: skein.encryption-port=5000",
+    "swarm update default: labels, skein.encrypt=false",
+    "swarm update default: labels",
+  ]);
+});
+
 test("what changes nothing, what nobody asked for, and a repetition are not noted", () => {
   const world = new World();
   const keyed = { ...create, key: { id: "k", digest: "d" } };
