@@ -16,7 +16,7 @@ export interface Surroundings extends Omit<Context, "api"> {
 
 const globalFlags = {
   host: text("Daemon to talk to (default $SKEIN_HOST, $DOCKER_HOST or unix:///run/skein/skein.sock)", "H"),
-  context: text("Docker context whose daemon to talk to", "c"),
+  context: text("Docker context whose daemon to talk to (default $DOCKER_CONTEXT, or the current one)", "c"),
   tlsverify: present("Use TLS and verify the daemon (default $DOCKER_TLS_VERIFY)"),
   tlscacert: text("Trust certificates of this CA only (default ca.pem in $DOCKER_CERT_PATH)"),
   tlscert: text("The certificate to show (default cert.pem there)"),

@@ -2,16 +2,15 @@ import { join } from "node:path";
 import { CliFailure } from "../failure.ts";
 import { dockerFolder, readIfAny, type Tls } from "./tls.ts";
 
+type Environment = Readonly<Record<string, string | undefined>>;
+
 /** What a context's meta.json says of its endpoint. */
 interface Metadata {
   readonly Endpoints?: { readonly docker?: { readonly Host?: string; readonly SkipTLSVerify?: boolean } };
 }
 
 /** Where a docker context leads, as `docker context create` or `docker context import` has stored it. */
-export function contextEndpoint(
-  name: string,
-  environment: Readonly<Record<string, string | undefined>>,
-): { readonly host: string; readonly tls?: Tls } {
+export function contextEndpoint(name: string, environment: Environment): { readonly host: string; readonly tls?: Tls } {
   const folder = join(dockerFolder(environment), "contexts");
   // Not imported: hardly any command needs it, and loading it takes time.
   const { createHash } = process.getBuiltinModule("node:crypto");
@@ -26,6 +25,22 @@ export function contextEndpoint(
   );
   if (ca === undefined) return { host };
   return { host, tls: { ca, ...(cert !== undefined && { cert }), ...(key !== undefined && { key }) } };
+}
+
+/** Throws CliFailure for a context that cannot be used. */
+export function isOverTcp(name: string, environment: Environment): boolean {
+  return contextEndpoint(name, environment).host.startsWith("tcp://");
+}
+
+/** The context of `docker context use`, if it leads somewhere over TCP. */
+export function currentContext(environment: Environment): string | undefined {
+  try {
+    const text = readIfAny(join(dockerFolder(environment), "config.json")) ?? "{}";
+    const { currentContext: name } = JSON.parse(text) as { readonly currentContext?: string }; // Docker's own file.
+    return name && isOverTcp(name, environment) ? name : undefined;
+  } catch {
+    return undefined; // Commands that need no daemon must work, whatever docker's files are like.
+  }
 }
 
 function metadataIn(text: string, name: string): Metadata {

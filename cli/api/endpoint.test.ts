@@ -1,4 +1,8 @@
-import { expect, test } from "vitest";
+import { createHash } from "node:crypto";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { chooseEndpoint } from "./endpoint.ts";
 
 const verified = { DOCKER_TLS_VERIFY: "1" };
@@ -23,4 +27,56 @@ test("a token goes only where nobody else can read it", () => {
 
 test("a host and a context exclude each other", () => {
   expect(() => chooseEndpoint("tcp://m1", {}, { context: "shop" })).toThrow(/both --host and --context/);
+});
+
+describe("a context that no flag names", () => {
+  const own = "unix:///run/skein/skein.sock";
+  const hosts = {
+    shop: "tcp://m1:2376",
+    bank: "tcp://m2:2376",
+    desktop: "unix:///home/a/docker.sock",
+    ssh: "ssh://m3",
+  };
+  let folder: string;
+  beforeAll(() => {
+    folder = mkdtempSync(join(tmpdir(), "skein-contexts-"));
+    for (const [name, Host] of Object.entries(hosts)) {
+      const meta = join(folder, "contexts", "meta", createHash("sha256").update(name).digest("hex"));
+      mkdirSync(meta, { recursive: true });
+      writeFileSync(join(meta, "meta.json"), JSON.stringify({ Endpoints: { docker: { Host } } }));
+    }
+  });
+  afterAll(() => rmSync(folder, { recursive: true }));
+
+  function chosen(
+    currentContext: string,
+    variables: Record<string, string>,
+    isNode: boolean,
+    context?: string,
+  ): string {
+    writeFileSync(join(folder, "config.json"), JSON.stringify({ currentContext }));
+    return chooseEndpoint(undefined, { DOCKER_CONFIG: folder, ...variables }, { context }, () => isNode).text;
+  }
+
+  test("counts in docker's order", () => {
+    expect(chosen("shop", {}, false)).toBe(hosts.shop);
+    expect(chosen("shop", { DOCKER_CONTEXT: "bank" }, false)).toBe(hosts.bank);
+    expect(chosen("shop", { DOCKER_CONTEXT: "default" }, false)).toBe(own);
+    expect(chosen("shop", { DOCKER_CONTEXT: "bank", DOCKER_HOST: "tcp://m9" }, false)).toBe("tcp://m9");
+    expect(chosen("shop", { SKEIN_HOST: "tcp://m9" }, false)).toBe("tcp://m9");
+    expect(chosen("shop", {}, false, "default")).toBe(own);
+  });
+
+  test("leads away from a node's own skeind only by DOCKER_CONTEXT", () => {
+    expect(chosen("shop", {}, true)).toBe(own);
+    expect(chosen("shop", { DOCKER_CONTEXT: "bank" }, true)).toBe(hosts.bank);
+    expect(() => chosen("shop", { DOCKER_CONTEXT: "gone" }, true)).toThrow('there is no docker context "gone"');
+  });
+
+  test("is left alone if it is meant for the docker command, or broken", () => {
+    for (const name of ["desktop", "ssh"]) expect(chosen("", { DOCKER_CONTEXT: name }, true)).toBe(own);
+    for (const name of ["desktop", "ssh", "gone", ""]) expect(chosen(name, {}, false)).toBe(own);
+    writeFileSync(join(folder, "config.json"), "{");
+    expect(chooseEndpoint(undefined, { DOCKER_CONFIG: folder }, {}, () => false).text).toBe(own);
+  });
 });

@@ -1,5 +1,6 @@
+import { existsSync } from "node:fs";
 import { CliFailure } from "../failure.ts";
-import { contextEndpoint } from "./docker-context.ts";
+import { contextEndpoint, currentContext, isOverTcp } from "./docker-context.ts";
 import { readTls, type Tls, type TlsFlags } from "./tls.ts";
 
 export type Endpoint =
@@ -23,18 +24,27 @@ interface ConnectionFlags extends TlsFlags {
   readonly context?: string | undefined;
 }
 
-const defaultEndpoint = "unix:///run/skein/skein.sock";
+const ownSocket = "/run/skein/skein.sock";
+const defaultEndpoint = `unix://${ownSocket}`;
+/** Docker's name for no context. */
+const noContext = "default";
 
 /**
- * The endpoint to use: the flag, then SKEIN_HOST, then DOCKER_HOST, then this machine's own skeind. With DOCKER_TLS_VERIFY
- * it is spoken to with TLS, and with SKEIN_TOKEN it gets that token.
+ * The endpoint to use: the flag, then SKEIN_HOST, then DOCKER_HOST, then a context, then this machine's own skeind. With
+ * DOCKER_TLS_VERIFY it is spoken to with TLS, and with SKEIN_TOKEN it gets that token.
  */
 export function chooseEndpoint(
   host: string | undefined,
   environment: Environment,
   flags: ConnectionFlags = {},
+  isNode: () => boolean = hasSkeind,
 ): Endpoint {
-  const endpoint = flags.context === undefined ? direct(host, environment, flags) : inContext(host, environment, flags);
+  if (host !== undefined && flags.context !== undefined)
+    throw new CliFailure("conflicting options: cannot specify both --host and --context", 125);
+  const named = host || environment["SKEIN_HOST"] || environment["DOCKER_HOST"];
+  const context = flags.context ?? (named ? noContext : impliedContext(environment, isNode));
+  const endpoint =
+    context === noContext ? direct(named || defaultEndpoint, environment, flags) : inContext(context, environment);
   const token = environment["SKEIN_TOKEN"] ?? "";
   if (endpoint.kind === "unix" || token === "") return endpoint;
   if (endpoint.tls !== undefined || isLoopback(endpoint.host)) return { ...endpoint, token };
@@ -42,9 +52,22 @@ export function chooseEndpoint(
   throw new CliFailure(`SKEIN_TOKEN is not sent to ${endpoint.text} without TLS: ${remedy}`, 125);
 }
 
-function direct(host: string | undefined, environment: Environment, flags: ConnectionFlags): Endpoint {
-  const given = [host, environment["SKEIN_HOST"], environment["DOCKER_HOST"], defaultEndpoint];
-  const text = given.find((one) => one !== undefined && one !== "") ?? defaultEndpoint;
+/**
+ * Only contexts over TCP count: a socket is usually an engine's, as with Docker Desktop, and ssh is not spoken here. On a
+ * node, `docker context use` must not turn the scripts that manage its own swarm against another one.
+ */
+function impliedContext(environment: Environment, isNode: () => boolean): string {
+  const named = environment["DOCKER_CONTEXT"] ?? "";
+  if (named !== "") return named !== noContext && isOverTcp(named, environment) ? named : noContext;
+  return (isNode() ? undefined : currentContext(environment)) ?? noContext;
+}
+
+/** The state counts, too, because the socket is gone while skeind is stopped. */
+function hasSkeind(): boolean {
+  return existsSync(ownSocket) || existsSync("/var/lib/skein");
+}
+
+function direct(text: string, environment: Environment, flags: ConnectionFlags): Endpoint {
   const isTls = flags.tlsverify ?? (environment["DOCKER_TLS_VERIFY"] ?? "") !== "";
   const endpoint = parseEndpoint(text, isTls);
   // "http:" asks for a connection without TLS.
@@ -52,8 +75,7 @@ function direct(host: string | undefined, environment: Environment, flags: Conne
   return { ...endpoint, tls: () => readTls(flags, environment) };
 }
 
-function inContext(host: string | undefined, environment: Environment, { context = "" }: ConnectionFlags): Endpoint {
-  if (host !== undefined) throw new CliFailure("conflicting options: cannot specify both --host and --context", 125);
+function inContext(context: string, environment: Environment): Endpoint {
   const { host: text, tls } = contextEndpoint(context, environment);
   const endpoint = parseEndpoint(text, tls !== undefined);
   return endpoint.kind === "unix" || tls === undefined ? endpoint : { ...endpoint, tls: () => tls };
