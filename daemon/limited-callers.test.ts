@@ -112,13 +112,15 @@ const ownNames = [
   ...["proxy", "shared"],
   ...["walnut_api", "walnut_net", "walnut_key", "walnut_conf", "walnut_data", "walnut/api:1"],
 ];
-const ours = ["runs", "history", "explain", "rebalance"].map((what) => `GET /skein/v1/services/{id}/${what}`);
+const ours = ["runs", "history", "explain", "rebalance", "usage"].map((what) => `GET /skein/v1/services/{id}/${what}`);
 const changes = ["stop", "start", "restart", "rebalance", "rollback?to=1"];
 const routes = [
   // Without those whose answers have no end.
   ...dockerRoutes.filter((route) => !/^(?:GET \/events|POST \/exec\/\{id\}\/start)$/.test(route)),
   "GET /events?since=1&until=2",
-  "GET /skein/v1/status",
+  ...["status", "metrics", "usage/nodes", "usage/tasks", "usage/tasks?services={id}", "tasks/{id}/usage"].map(
+    (what) => `GET /skein/v1/${what}`,
+  ),
   ...ours,
   ...changes.map((what) => `POST /skein/v1/services/{id}/${what}`),
 ];
