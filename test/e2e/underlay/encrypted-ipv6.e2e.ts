@@ -1,0 +1,40 @@
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { dockerLine as on } from "../shell.ts";
+import { engine, lab, skein, skeinTry } from "../world.ts";
+import { expectMtus, expectPublished, freshLab, onHost, patience, serve } from "./traffic.ts";
+
+/* An encrypted swarm of two nodes that have only IPv6. */
+
+beforeAll(() => freshLab({ managers: 1, workers: 1, ipv6Only: true }));
+afterAll(() => lab.down());
+
+test("the mesh carries forwarded and relayed clients, and the task's own node as a client", async () => {
+  await skein("m1", "swarm", "update", "--encrypt");
+  await on("m1", "network create -d overlay --ipv6 both");
+  await Promise.all([
+    serve("direct", "w1", "--network", "both", "-p", "8080:80"),
+    serve("relayed", "w1", "-p", "8081:80"),
+  ]);
+  await expectMtus("direct", "w1", 1_350);
+  for (const host of ["m1", "w1"]) await Promise.all([expectPublished(host, 8_080), expectPublished(host, 8_081)]);
+  for (const from of ["m1", "w1"]) {
+    const line = `curl -gs -m 5 http://[${lab.host("m1").address}]:8080/file | wc -c`;
+    await expect.poll(() => onHost(from, line), patience).toBe("200000");
+  }
+});
+
+test("doctor finds no error, and reaches a target over IPv6", async () => {
+  const { code, stdout } = await skeinTry("m1", "doctor", "--egress", `[${lab.host("m1").address}]:2377`);
+  expect(stdout).toMatch(/encryption-port +ok.*mesh +ok.*warning: m1, w1: the node reaches .* over IPv6 only/s);
+  expect(code, stdout).toBe(0);
+});
+
+test("a macvlan network is said to be in clear, and goes when its node leaves", async () => {
+  const create = "network create -d macvlan --scope swarm --attachable -o parent=eth0 --subnet 10.98.0.0/24 lan";
+  expect((await skeinTry("m1", ...create.split(" "))).stderr).toContain("lan carries its packets in clear");
+  await on("w1", "run -d --name box --network lan busybox httpd -f");
+  const macvlans = () => engine("w1", "network", "ls", "--format", "{{.Name}}", "--filter", "driver=macvlan");
+  expect(await macvlans()).toBe("lan");
+  await on("w1", "swarm leave");
+  expect(await macvlans()).toBe("");
+});
