@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { parseServiceSpec } from "./parse/service-spec.ts";
-import { isSameRegistry } from "./registry-auth.ts";
+import { authForImage, boundAuth, isSameRegistry, withBoundAuth } from "./registry-auth.ts";
+import type { Service } from "./service.ts";
 
 const spec = (Image: string) => parseServiceSpec({ Name: "web", TaskTemplate: { ContainerSpec: { Image } } });
 
@@ -13,3 +14,27 @@ test.each([
 ])("whether %s and %s are in one registry: %s", (left, right, isSame) => {
   expect(isSameRegistry(spec(left), spec(right))).toBe(isSame);
 });
+
+const encoded = (text: string) => Buffer.from(text).toString("base64url");
+
+test("a login that a former version has stored serves until the image changes, and then its own registry alone", () => {
+  const stored = encoded('{"password":"p","serveraddress":"another.name"}\n');
+  expect(authForImage(stored, "registry.corp/web")).toBe(stored);
+  const { registryAuth = "" } = withBoundAuth({ spec: spec("registry.corp/web"), registryAuth: stored } as Service);
+  expect(authForImage(registryAuth, "registry.corp/web:2")).toBe(registryAuth);
+  expect(authForImage(registryAuth, "elsewhere.example/web")).toBeUndefined();
+});
+
+test("a bound login has the padding and the alphabet that engines want, and the password's own escapes", () => {
+  const bound = boundAuth(encoded(String.raw`{"password":"???>>>\u20ac"}`), spec("web"));
+  expect(bound).toMatch(/^[\w-]+={0,2}$/);
+  expect(bound.length % 4).toBe(0);
+  expect(JSON.parse(Buffer.from(bound, "base64url").toString()).password).toBe("???>>>€");
+});
+
+test.each(["", "no base64!", encoded("{ }"), encoded("null"), encoded('["a"]')])(
+  "%j is no login, and stays",
+  (auth) => {
+    expect(boundAuth(auth, spec("web"))).toBe(auth);
+  },
+);

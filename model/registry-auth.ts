@@ -6,7 +6,7 @@ import type { ServiceSpec } from "./service-spec.ts";
  * still accepts. But if the image of `to` is in another registry, the ones that were sent with it.
  */
 export function withAuthFor(service: Service, to: ServiceSpec): Service {
-  const { registryAuth: newest, previousRegistryAuth: former, ...rest } = service;
+  const { registryAuth: newest, previousRegistryAuth: former, ...rest } = withBoundAuth(service);
   const { spec, previousSpec } = service;
   const isFormer = !isSameRegistry(spec, to) && previousSpec !== undefined && isSameRegistry(previousSpec, to);
   const auth = isFormer ? former : newest;
@@ -23,35 +23,55 @@ export function isSameRegistry(left: ServiceSpec, right: ServiceSpec): boolean {
   return own === other;
 }
 
-/**
- * The credentials, unless they say that they are for another registry than the image's. They stay with a service when its
- * image changes, and engines send them wherever the image is: whoever may change it could otherwise collect them.
+/*
+ * Credentials stay with a service when its image changes, and engines send them wherever the image is: whoever may change
+ * it could collect them. So they name the registry of the image that they came with, in a member that engines ignore.
+ * Their own `serveraddress` does not serve, because clients leave it empty or write another name of the registry.
  */
-export function authForImage(auth: string | undefined, image: string): string | undefined {
-  const server = auth === undefined ? "" : serverIn(auth);
-  return server === "" || hostOf(server) === hostOf(registryOf(image)) ? auth : undefined;
+const registryMember = "skein.registry";
+
+/** The credentials, for the registry of this spec's image alone. */
+export function boundAuth(auth: string, spec: ServiceSpec): string {
+  const login = loginIn(auth);
+  if (login === undefined) return auth;
+  // The text is extended and not made anew, so that the bytes of a password stay as they are.
+  const member = `,"${registryMember}":"${bindingOf(spec.TaskTemplate.ContainerSpec.Image)}"}`;
+  return btoa(login.text.trimEnd().slice(0, -1) + member)
+    .replaceAll("+", "-")
+    .replaceAll("/", "_");
 }
 
-/** "" if the credentials name no registry, or cannot be read. */
-function serverIn(auth: string): string {
+/** Binds the credentials that a former version has stored. To be called before the service gets another spec. */
+export function withBoundAuth(service: Service): Service {
+  const { registryAuth, previousRegistryAuth, spec, previousSpec = spec } = service;
+  const bound = (auth: string, to: ServiceSpec): string =>
+    loginIn(auth)?.registry === undefined ? boundAuth(auth, to) : auth;
+  return {
+    ...service,
+    ...(registryAuth !== undefined && { registryAuth: bound(registryAuth, spec) }),
+    ...(previousRegistryAuth !== undefined && { previousRegistryAuth: bound(previousRegistryAuth, previousSpec) }),
+  };
+}
+
+/** The credentials, unless they are bound to another registry than the image's. */
+export function authForImage(auth: string, image: string): string | undefined {
+  const registry = loginIn(auth)?.registry;
+  return registry === undefined || registry === bindingOf(image) ? auth : undefined;
+}
+
+/** Undefined for credentials that are empty or cannot be read. `text` has a character for each byte. */
+function loginIn(auth: string): { readonly text: string; readonly registry: unknown } | undefined {
   try {
-    const login: object = JSON.parse(atob(auth.replaceAll("-", "+").replaceAll("_", "/")));
-    // Engines read names in any case.
-    const [, server] = Object.entries(login).find(([name]) => name.toLowerCase() === "serveraddress") ?? [];
-    return typeof server === "string" ? server : "";
+    const text = atob(auth.replaceAll("-", "+").replaceAll("_", "/"));
+    const login: Readonly<Record<string, unknown>> = JSON.parse(text);
+    return /^\s*\{\s*"/.test(text) ? { text, registry: login[registryMember] } : undefined;
   } catch {
-    return "";
+    return undefined;
   }
 }
 
-/** Clients write a registry with or without scheme and path, and Docker Hub has several names. */
-function hostOf(server: string): string {
-  const [host = ""] = server
-    .toLowerCase()
-    .replace(/^https?:\/\//, "")
-    .split("/");
-  const plain = host.replace(/:(?:80|443)$/, "");
-  return /^(?:(?:index|registry-1)\.docker\.io|(?:registry\.)?hub\.docker\.com)$/.test(plain) ? "docker.io" : plain;
+function bindingOf(image: string): string {
+  return registryOf(image).replace(/[^\w.:[\]-]/g, "?");
 }
 
 function registryOf(image: string): string {

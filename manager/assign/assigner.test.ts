@@ -1,7 +1,8 @@
 import { setImmediate } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
+import { present } from "../../base/assert.ts";
 import { asId } from "../../base/id.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
 import { Script } from "../plan/scenario/script.ts";
@@ -35,25 +36,52 @@ test("what was made of a network for its nodes goes with it: clusters live long"
   expect(made.map((part) => part.deref() !== undefined)).toEqual([false, false, false]);
 });
 
-test.each([
-  ["registry.corp", "registry.corp/shop/web:2", true],
-  ["https://Registry.corp:443/v2/", "registry.corp/shop/web", true],
-  ["localhost:5000", "localhost:5000/web", true],
-  ["https://index.docker.io/v1/", "shop/web", true],
-  ["docker.io", "index.docker.io/shop/web", true],
-  ["registry-1.docker.io", "nginx", true],
-  ["", "registry.corp/shop/web", true],
-  ["registry.corp", "elsewhere.example/web", false],
-  ["registry.corp", "shop/web", false],
-  ["localhost:5000", "localhost:5001/web", false],
-  ["https://index.docker.io/v1/", "elsewhere.example/web", false],
-])("a login for %j goes with a task of %s: %s", (serveraddress, Image, isSent) => {
-  const { world } = new Script();
-  const login = { username: "admin", password: "???>>>ü", serveraddress };
-  const registryAuth = Buffer.from(JSON.stringify(login)).toString("base64url");
-  const spec = parseServiceSpec({ Name: "web", TaskTemplate: { ContainerSpec: { Image } } });
-  world.must({ kind: "createService", spec, registryAuth });
-  const own = new Assigner(() => world.state).wantedOf(asId("m1"))?.own ?? [];
-  const tasks = [...own.values()].filter((item) => item.kind === "task");
-  expect(tasks.map((task) => task.registryAuth)).toEqual([isSent ? registryAuth : undefined]);
+describe("a registry login", () => {
+  const specOf = (Image: string) => parseServiceSpec({ Name: "web", TaskTemplate: { ContainerSpec: { Image } } });
+  const password = "???>>>ü€";
+  const loginFor = (serveraddress: string) =>
+    Buffer.from(JSON.stringify({ username: "admin", password, serveraddress })).toString("base64url");
+
+  function serviceOf(world: Script["world"]) {
+    const [service] = world.state.services();
+    return present(service, "the service");
+  }
+
+  function update(world: Script["world"], image: string, more: { registryAuth?: string; rollback?: true } = {}): void {
+    const { id, meta } = serviceOf(world);
+    const command = { id, version: meta.version, spec: specOf(image), rollback: false, ...more };
+    world.must({ kind: "updateService", registryAuthFrom: "spec", ...command });
+  }
+
+  /** The passwords that an engine would read, by the images of the node's tasks. */
+  function passwords(world: Script["world"]): Record<string, string | undefined> {
+    const own = new Assigner(() => world.state).wantedOf(asId("m1"))?.own ?? [];
+    const tasks = [...own.values()].filter((item) => item.kind === "task");
+    const read = (auth: string) => JSON.parse(Buffer.from(auth, "base64url").toString()).password;
+    return Object.fromEntries(
+      tasks.map(({ spec, registryAuth }) => [spec.ContainerSpec.Image, registryAuth && read(registryAuth)]),
+    );
+  }
+
+  test.each(["registry.corp:5000", "https://registry.corp/v2/", "another.name", ""])(
+    "with the server %j goes to the registry of its image, and to no other",
+    (server) => {
+      const { world } = new Script();
+      world.must({ kind: "createService", spec: specOf("registry.corp:5000/web:1"), registryAuth: loginFor(server) });
+      expect(passwords(world)).toEqual({ "registry.corp:5000/web:1": password });
+      update(world, "elsewhere.example/web");
+      expect(passwords(world)).toHaveProperty(["elsewhere.example/web"], undefined);
+      update(world, "registry.corp:5000/web:2");
+      expect(passwords(world)).toMatchObject({ "registry.corp:5000/web:2": password });
+    },
+  );
+
+  test("does not follow a rollback to another registry", () => {
+    const { world } = new Script();
+    world.must({ kind: "createService", spec: specOf("registry.corp/web"), registryAuth: loginFor("") });
+    update(world, "elsewhere.example/web");
+    update(world, "registry.corp/web:2", { registryAuth: loginFor("") });
+    update(world, "registry.corp/web:2", { rollback: true });
+    expect(passwords(world)).toHaveProperty(["elsewhere.example/web"], undefined);
+  });
 });

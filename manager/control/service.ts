@@ -10,7 +10,7 @@ import { hostnameOf } from "../../model/description.ts";
 import { isExclusive, lacksLocalNetworks } from "../../model/local-network.ts";
 import { newMeta } from "../../model/meta.ts";
 import { validateMinAvailable } from "../../model/move-first.ts";
-import { isSameRegistry, withAuthFor } from "../../model/registry-auth.ts";
+import { boundAuth, isSameRegistry, withAuthFor, withBoundAuth } from "../../model/registry-auth.ts";
 import { formerOf, newRevision, type Origin, returned, revised } from "../../model/revision.ts";
 import { validateSchedule } from "../../model/schedule.ts";
 import { modeOf, type Service } from "../../model/service.ts";
@@ -55,7 +55,7 @@ export function createService(
     ...(by === undefined ? {} : { revision: newRevision(1, { now: context.now, by }) }),
     endpoint: { ports: [], virtualIps: [] },
     ...newJob(spec, context.now),
-    ...(registryAuth === undefined ? {} : { registryAuth }),
+    ...(registryAuth === undefined ? {} : { registryAuth: boundAuth(registryAuth, spec) }),
   });
   return { id, warnings: [] };
 }
@@ -91,13 +91,15 @@ type Replacement = Pick<
   "spec" | "registryAuth" | "registryAuthFrom" | "overwrite" | "by"
 >;
 
-function replaceSpec(draft: Draft, service: Service, command: Replacement, context: Context): CommandResult {
+function replaceSpec(draft: Draft, stored: Service, command: Replacement, context: Context): CommandResult {
+  const service = withBoundAuth(stored);
   refuseChangeOfKind(service.spec, command.spec);
   const { spec: asked, ...scale } = scaledAsAsked(
     withForcedRestart(draft, service, checkedSpec(draft, command.spec, service)),
     service,
   );
-  const registryAuth = command.registryAuth ?? authFrom(service, command.registryAuthFrom);
+  const sent = command.registryAuth && boundAuth(command.registryAuth, asked);
+  const registryAuth = sent ?? authFrom(service, command.registryAuthFrom);
   if (holds(isSameSpec, service.spec, asked)) return keepSpec(draft, service, registryAuth);
   const isClean = holds(isSameWork, service.spec, asked);
   const spec = isClean ? withWorkOf(service.spec, asked) : asked;
