@@ -87,8 +87,10 @@ export async function bytesOf(answer: Answer): Promise<Buffer> {
   return Buffer.concat(parts);
 }
 
+export type WholeAnswer = Answer & { readonly body: Buffer };
+
 /** The answer with its whole body. */
-export async function whole(asked: Promise<Answer>): Promise<Answer & { readonly body: Buffer }> {
+export async function whole(asked: Promise<Answer>): Promise<WholeAnswer> {
   const answer = await asked;
   return { ...answer, body: await bytesOf(answer) };
 }

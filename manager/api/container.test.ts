@@ -102,7 +102,9 @@ test.each(["lan", "idoflan"])(
     // Programs that create a container again send what they have found on the former one.
     const copied = { MacAddress: "02:42:0a:00:01:04", DriverOpts: { ...sysctl, "skein.mesh-address": "10.200.1.8" } };
     const EndpointsConfig = { shop: copied, [name]: { MacAddress: "02:00:00:00:00:53", DriverOpts: sysctl } };
-    await run({ Image: "busybox", NetworkingConfig: { EndpointsConfig } });
+    expect((await run({ Image: "busybox", NetworkingConfig: { EndpointsConfig } })).value).toMatchObject({
+      Warnings: ["MacAddress has no effect on shop: on an overlay it follows from the IP address"],
+    });
     expect(endpoint.node.attached[0]?.Networks.map(({ DriverOpts }) => DriverOpts)).toEqual([sysctl, sysctl]);
     const [created = "", connected = ""] = endpoint.engine.bodies;
     expect(JSON.parse(created).NetworkingConfig.EndpointsConfig).toEqual({

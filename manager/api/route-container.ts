@@ -3,7 +3,7 @@ import { withTimeout } from "../../base/io/with-timeout.ts";
 import { times } from "../../base/limit.ts";
 import { attachmentLabel, managedLabel } from "../../model/attachment-label.ts";
 import { MissingRight } from "../rights/route-right.ts";
-import { type Answer, type Call, type Here, type LocalRoute, whole } from "./call.ts";
+import { type Answer, type Call, type Here, json, type LocalRoute, type WholeAnswer, whole } from "./call.ts";
 import {
   attachmentOf,
   type Document,
@@ -143,10 +143,24 @@ async function createOnSwarm(
   try {
     const answer = await createOn(here, call, { body: attached, legs });
     isMade = answer.status === 201;
-    return answer;
+    return isMade ? withWarnings(answer, macWarnings(wanted, legs)) : answer;
   } finally {
     if (!isMade) await here.node.detach(place.id);
   }
+}
+
+/** Only warnings, because programs that create a container again send the former one's MAC addresses. */
+function macWarnings(wanted: readonly Leg[], given: readonly Leg[]): readonly string[] {
+  const macOf = ({ endpoint }: Leg): string => textOf(endpoint["MacAddress"]);
+  return wanted
+    .filter((leg) => macOf(leg) !== "" && !given.some((other) => macOf(other) === macOf(leg)))
+    .map(({ network }) => `MacAddress has no effect on ${network}: on an overlay it follows from the IP address`);
+}
+
+function withWarnings(answer: WholeAnswer, warnings: readonly string[]): Answer {
+  if (warnings.length === 0) return answer;
+  const created = objectOf(JSON.parse(answer.body.toString("utf8")));
+  return json(answer.status, { ...created, Warnings: [...listOf(created["Warnings"]), ...warnings] });
 }
 
 /**
@@ -157,7 +171,7 @@ async function createOn(
   here: Here,
   call: Call,
   { body, legs: [first, ...others] }: { readonly body: Document; readonly legs: readonly Leg[] },
-): Promise<Answer> {
+): Promise<WholeAnswer> {
   const answer = await whole(here.engine.relay(withBody(call, first === undefined ? body : withFirstLeg(body, first))));
   // Answered as it is: a client that reads "no such image" pulls the image and tries again.
   if (answer.status !== 201) return answer;
