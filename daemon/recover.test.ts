@@ -1,4 +1,5 @@
 import { cpSync } from "node:fs";
+import { hostname } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { inNewWorlds } from "./test/new-worlds.ts";
@@ -84,6 +85,23 @@ test("a manager whose others are lost goes on alone, with services and workers, 
   expect((await fourth.ask("GET", "/services")).body).toHaveLength(2);
   expect(begun).toHaveLength(1);
   expect(starts()).toEqual(begun);
+});
+
+test("the audit has who joined with which token, and who went on alone", async () => {
+  const [first, second] = await swarm("m2", "w1");
+  if (first === undefined || second === undefined) throw new Error();
+  await second.stop();
+  await until("the loss to be noticed", async () => !first.node.leads);
+  await first.ask("POST", "/swarm/init", force);
+  expect((await first.ask("GET", "/skein/v1/audit")).body).toMatchObject([
+    {
+      By: "an admin of that node",
+      Asked: `swarm init --force-new-cluster ${hostname()}`,
+      Details: "managers given up: 1",
+    },
+    { By: "the worker token", From: "127.0.0.1", Asked: `swarm join ${hostname()}` },
+    { By: "the manager token", From: "127.0.0.1", Asked: `swarm join ${hostname()}` },
+  ]);
 });
 
 test("all who were lost can come back together: there is one swarm in the end", async () => {

@@ -21,6 +21,8 @@ const asked = {
   rebalanceService: { table: "service", words: "service rebalance" },
   createNetwork: { table: "network", words: "network create" },
   removeNetwork: { table: "network", words: "network rm" },
+  joinNode: { table: "node", words: "swarm join" },
+  takeOver: { table: "node", words: "swarm init --force-new-cluster" },
   updateNode: { table: "node", words: "node update" },
   removeNode: { table: "node", words: "node rm" },
   updateCluster: { table: "cluster", words: "swarm update" },
@@ -83,6 +85,8 @@ function nameIn(command: AskedCommand): string {
   if (command.kind === "putGrant") return command.grant.name;
   if (command.kind === "addAlert") return hostOf(command.alert);
   if ("id" in command) return command.id;
+  if (command.kind === "joinNode") return command.description?.hostname ?? command.nodeId;
+  if (command.kind === "takeOver") return command.nodeId;
   return command.spec.Name;
 }
 
@@ -102,6 +106,8 @@ export function changeWords(command: AskedCommand, { before, after }: Seen, view
       return [`to revision ${command.revision}`];
     case "updateNode":
       return nodeWords((before as Rows["node"] | undefined)?.spec, command.spec);
+    case "takeOver":
+      return [`managers given up: ${command.lost.length}`];
     case "updateCluster":
       return clusterWords(before as Cluster | undefined, command);
     case "putGrant":

@@ -20,7 +20,7 @@ export function noteChange(
 ): void {
   if (command.by === undefined || !isAsked(command) || draft.empty) return;
   const table = tableOf(command);
-  const id = result.id ?? ("id" in command ? command.id : (draft.cluster()?.id ?? ""));
+  const id = result.id ?? idIn(command) ?? draft.cluster()?.id ?? "";
   const words = wordsOf(draft, command, { before: draft.before(table, id), after: draft.get(table, id) });
   const change = { ...authorOf(command), ...words, objects: [id, ...replacedBy(draft, command)] };
   const turn = turnOf(draft, context.now);
@@ -85,7 +85,13 @@ function wordsOf(draft: Draft, command: AskedCommand, seen: Seen): Pick<AuditedC
 /** The object that the command names. */
 function objectOf(draft: Draft, command: AskedCommand): Rows[TableName] | undefined {
   if (command.kind === "updateCluster") return draft.cluster();
-  return "id" in command ? draft.get(tableOf(command), command.id) : undefined;
+  const id = idIn(command);
+  return id === undefined ? undefined : draft.get(tableOf(command), id);
+}
+
+function idIn(command: AskedCommand): string | undefined {
+  if ("nodeId" in command) return command.nodeId;
+  return "id" in command ? command.id : undefined;
 }
 
 function cut(text: string): string {

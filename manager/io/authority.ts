@@ -15,6 +15,7 @@ import type { Identity } from "../ca/identity.ts";
 import { decideIssue, type IssueDecision, refuseStranger, requireNotRemoved } from "../ca/issue.ts";
 import { nodeValidity } from "../ca/renewal.ts";
 import type { Leader } from "./leader.ts";
+import { addressOf } from "./session.ts";
 import { type Leaderless, signAgain } from "./sign-again.ts";
 
 export interface AuthorityPort {
@@ -28,7 +29,7 @@ export interface AuthorityPort {
 
 type IssueRequest = skein.v1.IssueRequest.$Properties;
 type IssueResponse = skein.v1.IssueResponse.$Properties;
-type Authenticated = Pick<grpc.ServerUnaryCall<unknown, unknown>, "getAuthContext">;
+type Authenticated = Pick<grpc.ServerUnaryCall<unknown, unknown>, "getAuthContext" | "getPeer">;
 
 /**
  * Issues a certificate: to a new node with a join token, or to a node of this cluster whose certificate is due for renewal, has expired or
@@ -69,7 +70,7 @@ export async function issue(
   });
   const roots = trustedRoots(cluster);
   const issued = await recordOf({ call, publicKey, roots, now });
-  if (right.kind === "join") await enrol(leading, request, { nodeId, role, issued }, signal);
+  if (right.kind === "join") await enrol(leading, request, { nodeId, role, issued, peer: call.getPeer() }, signal);
   else await leading.submit({ kind: "setRole", nodeId, role, issued }, signal);
   return {
     nodeId,
@@ -162,7 +163,7 @@ interface Certified {
 async function enrol(
   leading: Leader,
   request: IssueRequest,
-  { nodeId, role, issued }: Certified & { readonly issued: IssuedCertificate },
+  { nodeId, role, issued, peer }: Certified & { readonly issued: IssuedCertificate; readonly peer: string },
   signal: AbortSignal,
 ): Promise<void> {
   const description = request.description?.length ? parseDescription(request.description) : undefined;
@@ -170,7 +171,7 @@ async function enrol(
   const dataPathAddress = parseDataPathAddress(request.dataPathAddress ?? "");
   const described = description === undefined ? {} : { description: { ...description, tls: issued.tls } };
   const node = { nodeId, role, availability, dataPathAddress, issued, ...described };
-  await leading.submit({ kind: "joinNode", ...node }, signal);
+  await leading.submit({ kind: "joinNode", ...node, by: `the ${role} token`, askedFrom: addressOf(peer) }, signal);
 }
 
 /** A manager gets a worker's certificate only after it has left Raft. */

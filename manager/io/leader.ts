@@ -380,7 +380,8 @@ export class Leader implements ManagerPort {
     const { signal } = this.#ended;
     if (action.kind === "takeOver") {
       const { id: raftId, address } = action.manager;
-      await this.submit({ kind: "takeOver", nodeId: self, manager: { raftId, address }, lost: action.lost }, signal);
+      const takeOver = { kind: "takeOver", nodeId: self, manager: { raftId, address }, lost: action.lost } as const;
+      await this.submit({ ...takeOver, by: "an admin of that node" }, signal);
       return;
     }
     if (action.kind === "handOver") return await raft.transferLeadership(undefined, { signal });

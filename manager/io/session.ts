@@ -188,7 +188,7 @@ export class Session {
 }
 
 /** The IP address in grpc-js's "address:port". */
-function addressOf(peer: string): string {
+export function addressOf(peer: string): string {
   return peer
     .replace(/:\d+$/, "")
     .replace(/^\[|\]$/g, "")
