@@ -34,6 +34,10 @@ test("the leader tells the cluster's numbers as they are now; who does not lead 
     ],
   };
   fake.put("service", sample.service("dump", sample.spec("dump", { Mode: { ReplicatedJob: {} } }), { runs }));
+  const agent = sample.service("agent", sample.spec("agent", { Mode: { Global: {} } }));
+  const status = { state: "ready", timestamp: 0, message: "" } as const;
+  fake.put("service", agent);
+  fake.put("task", sample.task("t2", agent, { slot: 0, nodeId: asId("n1"), desiredState: "ready", status }));
   fake.put("node", sample.node("n1", "w1"));
   fake.states.set(asId("n1"), { leader: false, reachable: false });
   node.presumed = { manager: fake, confirm: async () => true };
@@ -46,7 +50,8 @@ test("the leader tells the cluster's numbers as they are now; who does not lead 
     'swarm_manager_nodes{state="ready"} 1',
     'swarm_manager_tasks_total{state="running"} 1',
     'swarm_manager_nodes{state="down"} 0',
-    "swarm_manager_services_total 2",
+    "swarm_manager_services_total 3",
+    'skein_service_tasks_desired{service="agent"} 1',
     'skein_manager_reachable{node="w1"} 0',
     'skein_service_tasks_running{service="web"} 1',
     'skein_service_tasks_desired{service="web"} 3',

@@ -4,8 +4,8 @@ import { modeOf, type Service } from "../../model/service.ts";
 import { isStopped } from "../../model/service-stop.ts";
 import { taskStates } from "../../model/task.ts";
 import type { View } from "../../model/view.ts";
-import { countTasks } from "./convert-service.ts";
 import { laxFlag } from "./http/query.ts";
+import { countRunning } from "./overview/task-problem.ts";
 import type { ManagerPort, NodePort } from "./port.ts";
 import { servicesOf } from "./rows.ts";
 import { usageMetrics } from "./usage-metrics.ts";
@@ -96,9 +96,9 @@ export class Metrics {
     if (last !== undefined) run.set({ ...name, outcome: last.outcome }, 1);
     if (service.updateStatus !== undefined) update.set({ ...name, state: service.updateStatus.state }, 1);
     if (!["replicated", "global"].includes(modeOf(service.spec.Mode).kind)) return;
-    const { RunningTasks, DesiredTasks } = countTasks(service, view.tasksOfService(service.id));
-    running.set(name, RunningTasks);
-    desired.set(name, isStopped(service.spec) ? 0 : DesiredTasks);
+    const counted = countRunning(view, service, [...view.tasksOfService(service.id)]);
+    running.set(name, counted.running);
+    desired.set(name, isStopped(service.spec) ? 0 : counted.desired);
   }
 
   #gauge<Label extends string>(name: string, help: string, labelNames: readonly Label[] = []): Gauge<Label> {

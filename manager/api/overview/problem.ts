@@ -5,15 +5,11 @@ import type { Problem } from "../../../model/live.ts";
 import { type Node, versionLabel } from "../../../model/node.ts";
 import { modeOf, type Service } from "../../../model/service.ts";
 import { isStopped } from "../../../model/service-stop.ts";
-import { isTerminal, isWanted, type Task } from "../../../model/task.ts";
 import type { View } from "../../../model/view.ts";
-import { countTasks } from "../convert-service.ts";
 import { problemsOfCertificates } from "./certificate-problem.ts";
 import { fullDiskOf } from "./full-disk.ts";
 import { problemsOfJob } from "./job-problem.ts";
-
-/** How long a task may take to run before that is a problem, unless it says itself what is wrong. */
-const startMs = 60_000;
+import { problemsOfTasks } from "./task-problem.ts";
 
 /** What is wrong in the rows that the reader sees, the worst first. */
 export function problemsOf(view: View, now: Instant): readonly Problem[] {
@@ -128,61 +124,7 @@ export function problemsOfService(view: View, service: Service, now: Instant): r
   }
   if (isStopped(spec)) return [];
   if (modeOf(spec.Mode).kind.endsWith("job")) return problemsOfJob(service, [...view.tasksOfService(id)]);
-  return ofTasks(service, [...view.tasksOfService(id)], now);
-}
-
-function ofTasks(service: Service, tasks: readonly Task[], now: Instant): readonly Problem[] {
-  const { RunningTasks, DesiredTasks } = countTasks(service, tasks);
-  if (RunningTasks >= DesiredTasks) return ofSuccessors(service, tasks, now);
-  const waiting = tasks.filter((task) => isWanted(task) && !isTerminal(task) && task.status.state !== "running");
-  const causeOf = ({ status, restart }: Task): string => status.error ?? restart?.error ?? "";
-  const blamed =
-    waiting.find((task) => causeOf(task) !== "") ?? waiting.find(({ meta }) => now - meta.createdAt > startMs);
-  if (blamed === undefined) return [];
-  const { id, spec } = service;
-  const name = spec.Name;
-  return [
-    {
-      id: `tasks/${id}`,
-      level: RunningTasks === 0 ? "error" : "warning",
-      about: { kind: "service", id, name },
-      title: RunningTasks === 0 ? `${name} does not run` : `${name}: ${RunningTasks} of ${DesiredTasks} tasks run`,
-      cause: causeOf(blamed) || `a task is ${blamed.status.state} for more than a minute`,
-      since: failingSince(blamed, tasks),
-      command: blamed.status.state === "pending" ? `skein service explain ${name}` : `skein service logs ${name}`,
-    },
-  ];
-}
-
-/** All tasks run, but an update or a move does not go on, because the next task finds no node. */
-function ofSuccessors({ id, spec: { Name: name } }: Service, tasks: readonly Task[], now: Instant): readonly Problem[] {
-  const stuck = tasks.find(
-    (task) => task.status.state === "pending" && isWanted(task) && now - task.meta.createdAt > startMs,
-  );
-  if (stuck?.status.error === undefined) return [];
-  return [
-    {
-      id: `tasks/${id}`,
-      level: "warning",
-      about: { kind: "service", id, name },
-      title: `A new task of ${name} finds no node`,
-      cause: stuck.status.error,
-      since: stuck.meta.createdAt,
-      command: `skein service explain ${name}`,
-    },
-  ];
-}
-
-/** When the task's slot began to fail: its former tasks failed, too, one after the other. */
-function failingSince({ slot, nodeId, meta }: Task, tasks: readonly Task[]): Instant {
-  const former = tasks
-    .filter(
-      (task) => task.slot === slot && (slot > 0 || task.nodeId === nodeId) && task.meta.createdAt < meta.createdAt,
-    )
-    .sort((left, right) => right.meta.createdAt - left.meta.createdAt);
-  const first = former.findIndex(({ status }) => status.state !== "failed" && status.state !== "rejected");
-  const failed = first < 0 ? former : former.slice(0, first);
-  return failed.at(-1)?.status.timestamp ?? meta.createdAt;
+  return problemsOfTasks(view, service, now);
 }
 
 /** The stack's label, or "" for what was made by hand. */
