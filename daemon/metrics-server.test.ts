@@ -30,7 +30,8 @@ test("the leader tells the cluster's numbers as they are now; who does not lead 
   const runs = {
     history: [
       { due: 0, outcome: "failed" as const },
-      { due: 1, outcome: "running" as const },
+      { due: 1, outcome: "skipped" as const },
+      { due: 2, outcome: "running" as const },
     ],
   };
   fake.put("service", sample.service("dump", sample.spec("dump", { Mode: { ReplicatedJob: {} } }), { runs }));

@@ -41,6 +41,13 @@ export function openRun(runs: JobRuns): JobRun | undefined {
   return runs.history.findLast((run) => run.outcome === "running");
 }
 
+/** The last run that is over. One that has failed counts before those that were skipped while it went on. */
+export function lastRun({ history }: JobRuns): JobRun | undefined {
+  const over = history.filter(({ outcome }) => outcome !== "running");
+  const tried = over.findLast(({ outcome }) => outcome !== "skipped");
+  return tried?.outcome === "failed" ? tried : over.at(-1);
+}
+
 /** Adds a run. If there are too many, the oldest one that has ended is dropped. */
 export function withRun(history: readonly JobRun[], run: JobRun): readonly JobRun[] {
   const longer = [...history, run];

@@ -1,4 +1,5 @@
 import { collectDefaultMetrics, Gauge, Registry } from "prom-client";
+import { lastRun } from "../../model/job-run.ts";
 import type { Node } from "../../model/node.ts";
 import { modeOf, type Service } from "../../model/service.ts";
 import { isStopped } from "../../model/service-stop.ts";
@@ -92,7 +93,7 @@ export class Metrics {
   #readService(view: View, service: Service): void {
     const { running, desired, update, run } = this.#gauges;
     const name = { service: service.spec.Name };
-    const last = service.runs?.history.findLast(({ outcome }) => outcome !== "running");
+    const last = service.runs && lastRun(service.runs);
     if (last !== undefined) run.set({ ...name, outcome: last.outcome }, 1);
     if (service.updateStatus !== undefined) update.set({ ...name, state: service.updateStatus.state }, 1);
     if (!["replicated", "global"].includes(modeOf(service.spec.Mode).kind)) return;

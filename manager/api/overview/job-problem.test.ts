@@ -13,3 +13,14 @@ test("a job is a problem while it finds no node, and from a failure until anothe
   expect(after("rm migrate", "create copy globaljob", "report copy.w1a=failed:1")).toEqual(["The job copy failed"]);
   expect(after("wait 60000", "report copy.w1b=complete")).toEqual([]);
 });
+
+test("a run that fails is a problem although the next one was skipped meanwhile, until the job is stopped", () => {
+  const script = new Script();
+  const after = (...lines) => {
+    for (const line of lines) script.run(line);
+    return problemsOf(script.world.state, script.world.now).map(({ title }) => title);
+  };
+  after("create dump job=1:1 restart=none label=skein.schedule=*/5~*~*~*~*", "wait 200000", "work", "wait 300000");
+  expect(after("report dump.m1a=failed:1")).toEqual(["The last run of dump failed"]);
+  expect(after("stop dump")).toEqual([]);
+});

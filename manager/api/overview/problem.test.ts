@@ -72,12 +72,12 @@ describe("a service", () => {
   });
 
   test.each([
-    ["paused", "The update of web is paused"],
-    ["rollback_paused", "The rollback of web is paused"],
-  ])("with the update state %s", (state, title) => {
+    ["paused", "The update of web is paused", "skein service rollback web"],
+    ["rollback_paused", "The rollback of web is paused", "skein service ps --no-trunc web"],
+  ])("with the update state %s", (state, title, command) => {
     const updateStatus = { state, startedAt: sample.at, message: "task failed" };
     const problems = found((manager) => manager.put("service", { ...web, updateStatus } as never));
-    expect(problems).toEqual([{ level: "error", title, cause: "task failed", command: "skein service rollback web" }]);
+    expect(problems).toEqual([{ level: "error", title, cause: "task failed", command }]);
   });
 });
 

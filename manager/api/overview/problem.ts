@@ -1,6 +1,7 @@
 import type { Instant } from "../../../base/clock.ts";
 import { stackLabel } from "../../../model/affinity.ts";
 import { hostnameOf } from "../../../model/description.ts";
+import { lastRun } from "../../../model/job-run.ts";
 import type { Problem } from "../../../model/live.ts";
 import { type Node, versionLabel } from "../../../model/node.ts";
 import { modeOf, type Service } from "../../../model/service.ts";
@@ -92,21 +93,21 @@ function ofVersions(nodes: readonly Node[]): readonly Problem[] {
   ];
 }
 
-/** Nothing for services that clients do not see. */
+/** Nothing for services that clients do not see, or that somebody has stopped. */
 export function problemsOfService(view: View, service: Service, now: Instant): readonly Problem[] {
   const { id, spec, updateStatus, runs, removedAt, attachedTo } = service;
-  if (removedAt !== undefined || attachedTo !== undefined) return [];
+  if (removedAt !== undefined || attachedTo !== undefined || isStopped(spec)) return [];
   const name = spec.Name;
   const about = { kind: "service", id, name } as const;
   const update = updateStatus?.state;
   if (update === "paused" || update === "rollback_paused") {
     const title = update === "paused" ? `The update of ${name} is paused` : `The rollback of ${name} is paused`;
     const { message: cause = "", startedAt: since = now } = updateStatus ?? {};
-    return [
-      { id: `update/${id}`, level: "error", about, title, cause, since, command: `skein service rollback ${name}` },
-    ];
+    // A second rollback would bring back the spec that failed.
+    const command = `skein service ${update === "paused" ? "rollback" : "ps --no-trunc"} ${name}`;
+    return [{ id: `update/${id}`, level: "error", about, title, cause, since, command }];
   }
-  const last = runs?.history.findLast(({ outcome }) => outcome !== "running");
+  const last = runs && lastRun(runs);
   if (last?.outcome === "failed") {
     const since = last.endedAt ?? last.due;
     const cause = last.error ?? "its tasks failed";
@@ -122,7 +123,6 @@ export function problemsOfService(view: View, service: Service, now: Instant): r
       },
     ];
   }
-  if (isStopped(spec)) return [];
   if (modeOf(spec.Mode).kind.endsWith("job")) return problemsOfJob(service, [...view.tasksOfService(id)]);
   return problemsOfTasks(view, service, now);
 }
