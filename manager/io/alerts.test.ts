@@ -83,3 +83,16 @@ test("a webhook that does not answer is asked again, less and less often, and sa
   expect(texts()).toHaveLength(1);
   expect(manager.tables.alert.get("a")?.failure).toBeUndefined();
 });
+
+test("a webhook that takes only a few messages at a time gets all without ever longer pauses", async () => {
+  let takenAt = 0;
+  const post = async (request: WebhookRequest) => {
+    if (takenAt === now) throw new Error("the webhook answered 429");
+    takenAt = now;
+    sent.push(request);
+  };
+  const { status } = lost();
+  for (let at = 0; at < 10; at += 1) manager.put("node", sample.node(`n${at}`, `w${at}`, { status }));
+  await watch(new Alerts({ ...port, post }), 140);
+  expect(texts()).toHaveLength(11);
+});

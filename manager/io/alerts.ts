@@ -80,7 +80,8 @@ export class Alerts {
     } catch (error) {
       if (signal.aborted) return;
       failure = messageOf(error);
-      const ms = Math.min((pause?.ms ?? periodMs / 2) * 2, retryMsMax);
+      // A webhook that has taken some messages only limits their rate.
+      const ms = pause === undefined || told !== alert.told ? periodMs : Math.min(pause.ms * 2, retryMsMax);
       this.#pauses.set(alert.id, { until: now + ms, ms });
     }
     const isSame = told === alert.told && isGreeted === alert.isGreeted && failure === alert.failure;

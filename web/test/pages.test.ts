@@ -182,6 +182,21 @@ test("logs go on after their stream has ended, without a line twice", async () =
   expect(await page.getByRole("log").locator("span").allTextContents()).toEqual(["line 1", "line 2"]);
 });
 
+test("of many problems the first are shown, so that nodes and services stay in reach", async () => {
+  cluster.write(
+    largeCluster().map((change) =>
+      change.table === "task" && /^s\d\d?t1$/.test(change.id)
+        ? put("task", { ...change.row, status: { ...change.row.status, state: "pending", error: "no node" } })
+        : change,
+    ),
+  );
+  await open();
+  await user.sees("4 of 5 tasks run");
+  expect(await page.locator(".problems li").count()).toBe(6);
+  await user.press("Show 94 more problems");
+  await page.locator(".problems li").nth(99).waitFor();
+});
+
 test("a node that cannot show the cluster says why", async () => {
   await page.route("**/live", (route) =>
     route.fulfill({ status: 503, json: { message: "This node is not a swarm manager." } }),

@@ -18,8 +18,10 @@ export function problemsOf(view: View, now: Instant): readonly Problem[] {
   return worstFirst([...problemsOfNodes(view, now), ...ofServices]);
 }
 
+/** What is wrong with nodes comes before the services, which mostly suffer from it. */
 export function worstFirst(problems: readonly Problem[]): readonly Problem[] {
-  return problems.toSorted((left, right) => left.level.localeCompare(right.level) || right.since - left.since);
+  const rank = ({ level, about }: Problem): number => (level === "error" ? 0 : 2) + Number(about.kind === "service");
+  return problems.toSorted((left, right) => rank(left) - rank(right) || right.since - left.since);
 }
 
 export function problemsOfNodes(view: View, now: Instant): readonly Problem[] {

@@ -66,3 +66,8 @@ test("a global service whose tasks wait for their restart is a problem", () => {
   expect(after("report agent.w1a=failed:1")).toEqual(["agent: 1 of 2 tasks run"]);
   expect(after("report agent.m1a=failed:1")).toEqual(["agent does not run"]);
 });
+
+test("a lost node comes before the services that suffer from it later", () => {
+  after("nodes w1", "create db constraint=node.hostname==w1", "work", "kill w1", "wait 1000");
+  expect(after("create web constraint=node.hostname==w1")[0]).toBe("Node w1 is down");
+});

@@ -1,4 +1,4 @@
-import type { ReactNode } from "react";
+import { type ReactNode, useState } from "react";
 import { Link } from "wouter";
 import type { Problem } from "../../../model/live.ts";
 import { serviceRows } from "../data/derive.ts";
@@ -23,17 +23,37 @@ export function OverviewPage(): ReactNode {
             {plural(cluster.tables.node.size, "node")}.
           </p>
         ) : (
-          <ul className="problems">
-            {cluster.problems.map((problem) => (
-              <ProblemCard key={problem.id} problem={problem} />
-            ))}
-          </ul>
+          <Problems problems={cluster.problems} />
         )}
       </section>
       <h2>Nodes</h2>
       <NodeCards />
       <h2>Services</h2>
       <ServiceTable rows={rows} />
+    </>
+  );
+}
+
+const problemsShownMax = 6;
+
+/** One lost node may trouble hundreds of services, which would push all else off the page. */
+function Problems({ problems }: { readonly problems: readonly Problem[] }): ReactNode {
+  const [showsAll, setShowsAll] = useState(false);
+  const more = problems.length - problemsShownMax;
+  return (
+    <>
+      <ul className="problems">
+        {(showsAll ? problems : problems.slice(0, problemsShownMax)).map((problem) => (
+          <ProblemCard key={problem.id} problem={problem} />
+        ))}
+      </ul>
+      {more > 0 && (
+        <p>
+          <button type="button" aria-expanded={showsAll} onClick={() => setShowsAll(!showsAll)}>
+            {showsAll ? "Show fewer" : `Show ${plural(more, "more problem")}`}
+          </button>
+        </p>
+      )}
     </>
   );
 }
