@@ -121,7 +121,7 @@ function isAt(path: string, href: string): boolean {
 /** Says how old the data is, when it is not current, or when nothing can be changed. */
 function Freshness(): ReactNode {
   const lostSince = usePart((cluster) => cluster.lostSince);
-  const leaderless = usePart((cluster) => cluster.leaderless);
+  const leaderless = usePart((cluster) => cluster.leaderless?.reason);
   const [now, setNow] = useState(Date.now);
   useEffect(() => {
     if (lostSince === undefined) return;

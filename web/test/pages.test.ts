@@ -197,6 +197,26 @@ test("of many problems the first are shown, so that nodes and services stay in r
   await page.locator(".problems li").nth(99).waitFor();
 });
 
+test("without a leader the overview does not say that all is well, or who leads", async () => {
+  cluster.write(hardCluster().filter(({ id }) => id === "n1"));
+  await open();
+  await user.sees("All is well.");
+  const headers = { authorization: `Bearer ${await page.evaluate("localStorage.session")}` };
+  let sent = "";
+  for await (const part of (await fetch(`${page.url()}api/skein/v1/live`, { headers })).body) {
+    sent += Buffer.from(part);
+    if (sent.includes('"alive"')) break;
+  }
+  const lines = sent.split("\n").filter((line) => !line.includes('"alive"'));
+  const alive = (more) => JSON.stringify({ kind: "alive", now: Date.now(), ...more });
+  lines.push(alive({ managers: [{ NodeID: "n1", Leader: true }] }), alive({ leaderless: "Too few managers." }), "");
+  await page.route("**/live", (route) => route.fulfill({ body: lines.join("\n") }));
+  await page.reload();
+  await link("m1").waitFor();
+  expect(await page.getByRole("main").textContent()).toMatch(/No manager leads.*Too few managers.*m1readymanager ·/);
+  expect(await page.getByText("All is well.").count()).toBe(0);
+});
+
 test("a node that cannot show the cluster says why", async () => {
   await page.route("**/live", (route) =>
     route.fulfill({ status: 503, json: { message: "This node is not a swarm manager." } }),

@@ -14,8 +14,8 @@ export interface Cluster {
   readonly caller: Caller | undefined;
   readonly version: string;
   readonly managers: readonly LiveManager[];
-  /** Why changes are not possible now; undefined while there is a leader. */
-  readonly leaderless: string | undefined;
+  /** Why changes are not possible now, and when that was first heard; undefined while there is a leader. */
+  readonly leaderless: { readonly reason: string; readonly since: number } | undefined;
   /** Nobody has signed in with this browser, or whoever did has no access any more. */
   readonly isStranger: boolean;
   /** False before the first rows have come. */
@@ -115,7 +115,8 @@ class Live {
         this.#change({ problems: line.problems });
         break;
       case "alive": {
-        const { now, managers = this.#cluster.managers, leaderless } = line;
+        const { now, managers = [], leaderless: reason } = line;
+        const leaderless = reason === undefined ? undefined : { reason, since: this.#cluster.leaderless?.since ?? now };
         this.#change({ lostSince: undefined, clockOffset: now - Date.now(), managers, leaderless });
       }
     }

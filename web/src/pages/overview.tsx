@@ -2,7 +2,7 @@ import { type ReactNode, useState } from "react";
 import { Link } from "wouter";
 import type { Problem } from "../../../model/live.ts";
 import { serviceRows } from "../data/derive.ts";
-import { useCluster, usePart } from "../data/live.ts";
+import { type Cluster, useCluster, usePart } from "../data/live.ts";
 import { Ago, CommandLine } from "../parts/common.tsx";
 import { NodeCards } from "../parts/node-cards.tsx";
 import { ServiceTable } from "../parts/service-table.tsx";
@@ -13,17 +13,19 @@ export function OverviewPage(): ReactNode {
   const cluster = useCluster();
   const rows = serviceRows(cluster);
   const running = rows.reduce((sum, row) => sum + row.running, 0);
+  const problems = [...withoutLeader(cluster), ...cluster.problems];
   return (
     <>
+      <title>Overview · Skein</title>
       <h1 className="hidden">Overview</h1>
       <section aria-label="Problems">
-        {cluster.problems.length === 0 ? (
+        {problems.length === 0 ? (
           <p className="fine">
             <b>All is well.</b> {plural(rows.length, "service")} with {plural(running, "task")} on{" "}
             {plural(cluster.tables.node.size, "node")}.
           </p>
         ) : (
-          <Problems problems={cluster.problems} />
+          <Problems problems={problems} />
         )}
       </section>
       <h2>Nodes</h2>
@@ -32,6 +34,22 @@ export function OverviewPage(): ReactNode {
       <ServiceTable rows={rows} />
     </>
   );
+}
+
+/** No row can tell of this, because only a leader writes rows. */
+function withoutLeader({ leaderless }: Cluster): readonly Problem[] {
+  if (leaderless === undefined) return [];
+  return [
+    {
+      id: "leader",
+      level: "error",
+      about: { kind: "swarm", id: "", name: "managers" },
+      title: "No manager leads, and all below may be out of date",
+      cause: `${leaderless.reason} On each manager, run:`,
+      since: leaderless.since,
+      command: "systemctl status skeind",
+    },
+  ];
 }
 
 const problemsShownMax = 6;
