@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { rmSync, writeFileSync } from "node:fs";
+import { addAbortSignal, PassThrough } from "node:stream";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { asId } from "../../base/id.ts";
@@ -215,6 +216,74 @@ test("without a leader the overview does not say that all is well, or who leads"
   await link("m1").waitFor();
   expect(await page.getByRole("main").textContent()).toMatch(/No manager leads.*Too few managers.*m1readymanager ·/);
   expect(await page.getByText("All is well.").count()).toBe(0);
+});
+
+describe("logs", () => {
+  const record = (number, more = {}) => ({
+    kind: "line",
+    nodeId: "n1",
+    serviceId: "long",
+    taskId: "longt1",
+    stream: "stdout",
+    timestamp: `2026-01-02T03:04:05.${String(number).padStart(9, "0")}Z`,
+    text: Buffer.from(`line ${number}\n`),
+    ...more,
+  });
+  let records: PassThrough;
+  const send = (from, count) => {
+    for (let number = from; number < from + count; number += 1) records.write(record(number));
+  };
+  beforeEach(() => {
+    cluster.write(hardCluster());
+    records = new PassThrough({ objectMode: true });
+    cluster.endpoint.manager.logs = (_, signal) => addAbortSignal(signal, records);
+  });
+
+  test("stay where the reader has scrolled to, and are followed again from their end", async () => {
+    send(0, 100);
+    await open("/services/long/logs");
+    const log = page.getByRole("log");
+    const isAtEnd = () => log.evaluate((box) => box.scrollHeight - box.scrollTop - box.clientHeight < 5);
+    await user.sees("line 99");
+    await expect.poll(isAtEnd).toBe(true);
+    await log.hover();
+    await page.mouse.wheel(0, -5_000);
+    await expect.poll(() => log.evaluate((box) => box.scrollTop)).toBe(0);
+    send(100, 1);
+    await user.sees("101 lines");
+    expect(await log.evaluate((box) => box.scrollTop)).toBe(0);
+    await page.getByLabel("follow", { exact: true }).check();
+    send(101, 50);
+    await user.sees("151 lines");
+    await expect.poll(isAtEnd).toBe(true);
+  });
+
+  test("have the reader's time, as all other pages", async () => {
+    await (await page.context().newCDPSession(page)).send("Emulation.setTimezoneOverride", {
+      timezoneId: "Asia/Tokyo",
+    });
+    send(0, 1);
+    await open("/services/long/logs");
+    expect(await page.getByRole("log").locator("time").textContent()).toBe("12:04:05");
+  });
+
+  test("say above the lines that a node's are missing", async () => {
+    records.write({ kind: "error", message: "node w3 is not available" });
+    send(0, 100);
+    await open("/services/long/logs");
+    await user.sees("line 99");
+    expect(await page.getByRole("alert").allTextContents()).toEqual([
+      expect.stringContaining("node w3 is not available"),
+    ]);
+  });
+
+  test("of a global service keep to one row, however long the node's name is", async () => {
+    cluster.write([put("task", { ...cluster.rows.task(asId("longt1")), slot: 0 })]);
+    send(0, 1);
+    await open("/services/long/logs");
+    await user.sees("line 0");
+    expect((await page.getByRole("log").locator("b").boundingBox()).height).toBeLessThan(25);
+  });
 });
 
 test("a node that cannot show the cluster says why", async () => {

@@ -1,4 +1,4 @@
-import { type ReactNode, useEffect, useMemo, useRef, useState } from "react";
+import { memo, type ReactNode, useEffect, useMemo, useRef, useState } from "react";
 import { Refusal } from "../data/api.ts";
 import { follow } from "../data/follow.ts";
 import { useCluster } from "../data/live.ts";
@@ -6,6 +6,8 @@ import { followLogs, type LogLine } from "../data/log-stream.ts";
 
 /** The newest lines that are kept. Whoever needs more reads a file. */
 const linesMax = 5_000;
+const endPixels = 40;
+const clock = new Intl.DateTimeFormat(undefined, { timeStyle: "medium", hourCycle: "h23" });
 
 /** The merged output of a service's tasks, or of one task, as it comes. */
 export function Logs({ path }: { readonly path: string }): ReactNode {
@@ -23,14 +25,17 @@ export function Logs({ path }: { readonly path: string }): ReactNode {
     const latest = new Map<string, string>();
     const read = async (signal: AbortSignal): Promise<void> => {
       const known = new Map(latest);
+      let said = "";
       for await (const part of followLogs(path, signal)) {
-        const more = part.filter(({ task, at }) => !known.has(task) || at > (known.get(task) ?? ""));
+        const more = part.filter(({ task, at }) => at > (known.get(task) ?? ""));
         for (const { task, at } of more) if (at >= (latest.get(task) ?? "")) latest.set(task, at);
-        setProblem("");
+        // What the managers say themselves has no time, and would be sorted out of sight.
+        said = part.findLast(({ at }) => at === "")?.text ?? said;
+        setProblem(said);
         if (more.length > 0) setLines((before) => [...before, ...more].sort(byTime).slice(-linesMax));
       }
     };
-    void follow(read, (error) => setProblem(error instanceof Refusal ? error.message : ""), gone.signal);
+    void follow(read, (error) => error instanceof Refusal && setProblem(error.message), gone.signal);
     return () => gone.abort();
   }, [path]);
   const shown = useMemo(() => {
@@ -41,10 +46,17 @@ export function Logs({ path }: { readonly path: string }): ReactNode {
   useEffect(() => {
     if (isFollowing) place.current?.scrollTo(0, place.current.scrollHeight);
   }, [shown, isFollowing]);
+  const scrolledTo = useRef(0);
+  // Who scrolls up wants to read. Lines that are dropped or filtered also move the view up, but leave it at the end.
+  const noteScroll = ({ scrollTop, scrollHeight, clientHeight }: HTMLElement): void => {
+    if (scrollTop < scrolledTo.current && scrollHeight - scrollTop - clientHeight > endPixels) setFollowing(false);
+    scrolledTo.current = scrollTop;
+  };
   const nameOf = (id: string): string => {
     const task = tables.task.get(id);
     return task === undefined ? id.slice(0, 6) : `${task.slot || tables.node.get(task.node ?? "")?.name}`;
   };
+  const hasHostnames = shown.some(({ task }) => tables.task.get(task)?.slot === 0);
   return (
     <section className="logs">
       <div className="tools">
@@ -66,19 +78,37 @@ export function Logs({ path }: { readonly path: string }): ReactNode {
           {problem}
         </p>
       )}
-      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: Whoever has no mouse scrolls with the keys. */}
-      <div ref={place} className="lines" role="log" aria-label="Log lines" tabIndex={0}>
+      <div
+        ref={place}
+        className={hasHostnames ? "lines of-nodes" : "lines"}
+        role="log"
+        aria-label="Log lines"
+        // biome-ignore lint/a11y/noNoninteractiveTabindex: Whoever has no mouse scrolls with the keys.
+        tabIndex={0}
+        onScroll={({ currentTarget }) => noteScroll(currentTarget)}
+      >
         {shown.map((line) => (
-          <div key={line.key} className={line.stream}>
-            <time dateTime={line.at}>{line.at.slice(11, 19)}</time>
-            <b style={{ color: colorOf(line.task) }}>{nameOf(line.task)}</b>
-            <span>{line.text}</span>
-          </div>
+          <Line key={line.key} line={line} name={nameOf(line.task)} />
         ))}
       </div>
     </section>
   );
 }
+
+const Line = memo(function Line({ line, name }: { readonly line: LogLine; readonly name: string }): ReactNode {
+  const at = new Date(line.at);
+  return (
+    <div className={line.stream}>
+      <time dateTime={line.at} title={at.toDateString()}>
+        {at.getTime() > 0 && clock.format(at)}
+      </time>
+      <b style={{ color: colorOf(line.task) }} title={name}>
+        {name}
+      </b>
+      <span>{line.text}</span>
+    </div>
+  );
+});
 
 function byTime(left: LogLine, right: LogLine): number {
   return Number(left.at > right.at) - Number(left.at < right.at);
