@@ -511,6 +511,40 @@ describe("with the real planner", () => {
     await user.sees("No configs yet");
   });
 
+  test("a service that runs no task is not called running, and one that has done its work is not red", async () => {
+    planned.play("scale shop_web 0", "create once restart=none", "create agent global restart=none", "work");
+    planned.play("report once.1a=complete", ...["m1", "w1", "w2"].map((node) => `report agent.${node}a=failed:1`));
+    planned.play("wait 1000");
+    await link("once").waitFor();
+    const states = () =>
+      Promise.all(
+        ["web", "once", "agent"].map((name) =>
+          page
+            .getByRole("row")
+            .filter({ has: page.getByRole("link", { name, exact: true }) })
+            .locator(".badge")
+            .textContent(),
+        ),
+      );
+    await expect.poll(states, { timeout: 10_000 }).toEqual(["no tasks", "no tasks", "not running"]);
+  });
+
+  test("a number of tasks can be typed anew, and an empty field scales nothing", async () => {
+    await user.open("web");
+    await user.press("Scale");
+    const field = page.getByRole("spinbutton", { name: "Tasks" });
+    await field.press("End");
+    await field.press("Backspace");
+    expect(await field.inputValue()).toBe("");
+    await field.press("Enter");
+    await field.press("5");
+    await field.press("Enter");
+    await link("shop_web.5").waitFor();
+    expect(
+      planned.rows.task(planned.rows.tasksOfService(planned.rows.serviceByName("shop_web").id)[0].id).desiredState,
+    ).toBe("running");
+  });
+
   test("the keyboard finds everything", async () => {
     await user.sees("All is well.");
     const found = {

@@ -136,26 +136,27 @@ interface Sent {
 
 function Scale({ service }: { readonly service: LiveService }): ReactNode {
   const { id, name, replicas = 1 } = service;
-  const [wanted, setWanted] = useState(replicas);
+  const [wanted, setWanted] = useState("");
   const scale = async (): Promise<void> => {
     const { Version, Spec } = await ask<Sent>(`/services/${id}`);
-    const body = { ...Spec, Mode: { Replicated: { Replicas: wanted } } };
+    const body = { ...Spec, Mode: { Replicated: { Replicas: Number(wanted) } } };
     await ask(`/services/${id}/update?version=${Version.Index}`, { method: "POST", body });
   };
   return (
     <Action
       label="Scale"
       explain={`How many tasks should ${name} have?`}
-      command={`skein service scale ${name}=${wanted}`}
+      command={`skein service scale ${name}=${wanted || "NUMBER"}`}
       run={scale}
-      onOpen={() => setWanted(replicas)}
+      onOpen={() => setWanted(String(replicas))}
     >
       <input
         type="number"
         min="0"
+        required
         aria-label="Tasks"
         value={wanted}
-        onChange={(event) => setWanted(Math.max(0, Math.floor(event.target.valueAsNumber || 0)))}
+        onChange={(event) => setWanted(event.target.value)}
       />
     </Action>
   );

@@ -93,19 +93,20 @@ const Row = memo(function Row({ row }: { readonly row: ServiceRow }): ReactNode 
 /** What a service does, in one word. */
 export function ServiceState({ row }: { readonly row: ServiceRow }): ReactNode {
   const { service } = row;
-  const hasProblem = usePart(({ problems }) => isJob(service) && problems.some(({ about }) => about.id === service.id));
-  const [tone, word] = isJob(service) && !service.isStopped ? stateOfJob(row, hasProblem) : stateOf(row);
+  const hasProblem = usePart(({ problems }) => problems.some(({ about }) => about.id === service.id));
+  const [tone, word] = isJob(service) && !service.isStopped ? stateOfJob(row, hasProblem) : stateOf(row, hasProblem);
   return <Badge tone={tone}>{word}</Badge>;
 }
 
-function stateOf({ service, running, desired }: ServiceRow): readonly [Tone, string] {
+function stateOf({ service, tasks, running, desired }: ServiceRow, hasProblem: boolean): readonly [Tone, string] {
   const update = service.update?.state;
   if (service.isStopped) return ["off", "stopped"];
   if (update === "paused" || update === "rollback_paused") return ["bad", "paused"];
   if (update === "updating" || update === "rollback_started")
     return ["busy", update === "updating" ? "updating" : "rolling back"];
-  if (running >= desired) return ["good", "running"];
-  return running === 0 ? ["bad", "not running"] : ["busy", "partly"];
+  if (running === 0) return tasks.length === 0 && !hasProblem ? ["off", "no tasks"] : ["bad", "not running"];
+  if (running < desired) return ["busy", "partly"];
+  return hasProblem ? ["busy", "troubled"] : ["good", "running"];
 }
 
 function stateOfJob({ service, tasks, running }: ServiceRow, hasProblem: boolean): readonly [Tone, string] {
