@@ -1,6 +1,6 @@
 import { rmSync } from "node:fs";
 import axe from "axe-core";
-import type { Page } from "playwright-core";
+import type { Page, WebSocketRoute } from "playwright-core";
 import { beforeAll, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import { sample } from "../../manager/api/test/fake-manager.ts";
@@ -103,4 +103,22 @@ test("a viewer is offered neither files nor a terminal", async () => {
   await open("/tasks/t1/files");
   await page.getByRole("link", { name: "Use", exact: true }).waitFor();
   expect(await page.locator(".tabs a").allTextContents()).toEqual(["Logs", "Use", "Events"]);
+});
+
+test("the keyboard gets out of a terminal, which can be opened again and shows its command", async () => {
+  cluster.endpoint.caller = { name: "root", role: "admin" };
+  let sessions = 0;
+  await page.route("**/exec", (route) => route.fulfill({ status: 201, json: { Id: `session${++sessions}` } }));
+  const sockets: WebSocketRoute[] = [];
+  await page.routeWebSocket(/terminal/, (socket) => void sockets.push(socket));
+  await open("/tasks/t0/shell");
+  await page.locator(".shell textarea:focus").waitFor({ state: "attached" });
+  await page.keyboard.press("Shift+Tab");
+  expect(await page.locator(".shell :focus").count()).toBe(0);
+  await page.getByText("docker exec -it dead sh").waitFor();
+  await sockets[0]?.close();
+  await page.getByRole("button", { name: "Open again" }).click();
+  await expect.poll(() => sockets[1]?.url(), { timeout: 15_000 }).toContain("session2");
+  expect(await page.title()).toBe("web.1 · Skein");
+  await expectUsable();
 });

@@ -32,12 +32,16 @@ export function TaskPage({ id, tab }: { readonly id: string; readonly tab: strin
     events: "Events",
   };
   const shown = Object.hasOwn(names, tab) ? tab : "logs";
+  // A task of a global service has no slot, and is called after its node.
+  const place = task.Slot ?? tables.node.get(task.NodeID ?? "")?.name;
+  const suffix = place === undefined ? "" : `.${place}`;
   return (
     <>
+      <title>{`${service?.name ?? `Task ${id}`}${suffix} · Skein`}</title>
       <div className="title">
         <h1>
           {service === undefined ? `Task ${id}` : <Link href={`/services/${service.id}`}>{service.name}</Link>}
-          {task.Slot !== undefined && `.${task.Slot}`}
+          {suffix}
         </h1>
         <Badge tone={toneOf({ state, isAway: live?.isAway === true || state === "shutdown" })}>{state}</Badge>
       </div>

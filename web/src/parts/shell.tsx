@@ -4,11 +4,18 @@ import "@xterm/xterm/css/xterm.css";
 import { type ReactNode, useEffect, useRef, useState } from "react";
 import { ask } from "../data/api.ts";
 import { protocols } from "../data/session.ts";
+import { CommandLine } from "./common.tsx";
 
 const shell = ["/bin/sh", "-c", "command -v bash >/dev/null && exec bash || exec sh"];
 
 /** A shell in a container, on whichever node it runs. It ends with the page. */
 export function Shell({ container }: { readonly container: string }): ReactNode {
+  const [round, setRound] = useState(0);
+  return <Session key={round} container={container} onAgain={() => setRound(round + 1)} />;
+}
+
+function Session({ container, onAgain }: { readonly container: string; readonly onAgain: () => void }): ReactNode {
+  const [hasEnded, setEnded] = useState(false);
   const place = useRef<HTMLDivElement>(null);
   const [error, setError] = useState("");
   useEffect(() => {
@@ -37,7 +44,10 @@ export function Shell({ container }: { readonly container: string }): ReactNode 
         screen.focus();
       });
       socket.addEventListener("message", ({ data }) => screen.write(new Uint8Array(data as ArrayBuffer)));
-      socket.addEventListener("close", ({ reason }) => screen.write(`\r\n[ended${reason && `: ${reason}`}]\r\n`));
+      socket.addEventListener("close", ({ reason }) => {
+        screen.write(`\r\n[ended${reason && `: ${reason}`}]\r\n`);
+        setEnded(true);
+      });
     };
     begin().catch((reason: unknown) => setError(reason instanceof Error ? reason.message : String(reason)));
     return () => {
@@ -49,6 +59,15 @@ export function Shell({ container }: { readonly container: string }): ReactNode 
   }, [container]);
   return (
     <>
+      <div className="tools">
+        <CommandLine text={`docker exec -it ${container.slice(0, 12)} sh`} />
+        <span className="soft">Shift-Tab leaves the terminal.</span>
+        {(hasEnded || error !== "") && (
+          <button type="button" onClick={onAgain}>
+            Open again
+          </button>
+        )}
+      </div>
       {error !== "" && (
         <p className="error" role="alert">
           {error}
