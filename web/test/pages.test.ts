@@ -286,6 +286,18 @@ describe("logs", () => {
   });
 });
 
+test("a node's long name takes one line of a card or a list", async () => {
+  cluster.write(hardCluster());
+  for (const path of ["/nodes", "/services/paused"]) {
+    await open(path);
+    await link(cluster.rows.node(asId("n2")).description.hostname).waitFor();
+    const heights = await page
+      .locator("main a[href='/nodes/n2']")
+      .evaluateAll((all) => all.map((one) => one.offsetHeight));
+    expect(Math.max(...heights), path).toBeLessThan(30);
+  }
+});
+
 test("a node that cannot show the cluster says why", async () => {
   await page.route("**/live", (route) =>
     route.fulfill({ status: 503, json: { message: "This node is not a swarm manager." } }),
@@ -543,6 +555,20 @@ describe("with the real planner", () => {
     expect(
       planned.rows.task(planned.rows.tasksOfService(planned.rows.serviceByName("shop_web").id)[0].id).desiredState,
     ).toBe("running");
+  });
+
+  test("a task that is told to stop, or whose node is lost, is not shown as running", async () => {
+    planned.play("create kept constraint=node.hostname==w1 skein.on-lost=keep", "work");
+    await user.open("kept");
+    const state = (name) => page.getByRole("row", { name }).first().locator(".badge").textContent();
+    await link("kept.1").waitFor();
+    planned.play("kill w1");
+    await expect.poll(() => state("kept.1"), { timeout: 10_000 }).toBe("unknown");
+    await user.open("kept.1");
+    await page.locator(".title").getByText("unknown").waitFor();
+    planned.play("stop shop_db");
+    await user.open("Services", "db");
+    expect(await state("shop_db.1")).toBe("stopping");
   });
 
   test("the keyboard finds everything", async () => {

@@ -72,5 +72,5 @@ export function stackNames({ tables: { service, network, secret, config } }: Clu
 
 /** A text that changes whenever one of the tasks does. */
 export function versionOf(tasks: readonly LiveTask[]): string {
-  return tasks.map(({ id, state, desired, error }) => id + state + desired + error).join();
+  return tasks.map(({ id, state, desired, error, isAway }) => id + state + desired + error + isAway).join();
 }

@@ -2,8 +2,9 @@ import { lazy, type ReactNode, Suspense } from "react";
 import { Link } from "wouter";
 import type { Task } from "../../../model/answer.ts";
 import { useAnswer } from "../data/asked.ts";
+import { versionOf } from "../data/derive.ts";
 import { useCluster } from "../data/live.ts";
-import { Ago, Badge, NodeLink, toneOf } from "../parts/common.tsx";
+import { Ago, NodeLink, TaskState } from "../parts/common.tsx";
 import { Logs } from "../parts/logs.tsx";
 import { Tabs } from "../parts/tabs.tsx";
 import { TaskEvents } from "../parts/task-events.tsx";
@@ -17,7 +18,7 @@ export function TaskPage({ id, tab }: { readonly id: string; readonly tab: strin
   const { tables, caller } = useCluster();
   // The live rows lack tasks that have ended, so they only tell when to ask again.
   const live = tables.task.get(id);
-  const { answer: task, error } = useAnswer<Task>(`/tasks/${id}`, `${live?.state} ${live?.error}`);
+  const { answer: task, error } = useAnswer<Task>(`/tasks/${id}`, live && versionOf([live]));
   if (task === undefined || caller === undefined) return <p className="empty">{error || "Loading…"}</p>;
   const { State: state, Timestamp, Err, ContainerStatus } = task.Status;
   const service = tables.service.get(task.ServiceID);
@@ -43,7 +44,7 @@ export function TaskPage({ id, tab }: { readonly id: string; readonly tab: strin
           {service === undefined ? `Task ${id}` : <Link href={`/services/${service.id}`}>{service.name}</Link>}
           {suffix}
         </h1>
-        <Badge tone={toneOf({ state, isAway: live?.isAway === true || state === "shutdown" })}>{state}</Badge>
+        <TaskState task={task} />
       </div>
       <p className="soft">
         on <NodeLink id={task.NodeID} /> · {task.Spec.ContainerSpec.Image.split("@")[0]} · {state} for{" "}

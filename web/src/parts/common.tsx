@@ -1,5 +1,6 @@
 import { type ReactNode, useState } from "react";
 import { Link } from "wouter";
+import type { Task } from "../../../model/answer.ts";
 import type { LiveTask } from "../../../model/live.ts";
 import { usePart } from "../data/live.ts";
 import { stackPath } from "../data/places.ts";
@@ -16,6 +17,15 @@ export function toneOf({ state, isAway }: Pick<LiveTask, "state" | "isAway">): T
   if (isAway) return "off";
   if (state === "running" || state === "complete") return "good";
   return state === "failed" || state === "rejected" || state === "orphaned" ? "bad" : "busy";
+}
+
+/** A task's state. Its last report may be "running" although it is told to stop, or its node is lost. */
+export function TaskState({ task: { ID, Status, DesiredState } }: { readonly task: Task }): ReactNode {
+  const isAway = usePart(({ tables }) => tables.task.get(ID)?.isAway === true);
+  const { State: state } = Status;
+  if (state === "running" && isAway) return <Badge tone="off">unknown</Badge>;
+  if (state === "running" && ["shutdown", "remove"].includes(DesiredState)) return <Badge tone="busy">stopping</Badge>;
+  return <Badge tone={toneOf({ state, isAway: isAway || state === "shutdown" })}>{state}</Badge>;
 }
 
 /** One small square for each task, in the order of their slots. */
@@ -72,7 +82,9 @@ export function NodeLink({ id }: { readonly id: string | undefined }): ReactNode
   return node === undefined ? (
     <span className="soft">none yet</span>
   ) : (
-    <Link href={`/nodes/${node.id}`}>{node.name}</Link>
+    <Link href={`/nodes/${node.id}`} className="node" title={node.name}>
+      {node.name}
+    </Link>
   );
 }
 

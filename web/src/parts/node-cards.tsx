@@ -1,11 +1,10 @@
 import { memo, type ReactNode } from "react";
-import { Link } from "wouter";
 import type { LiveNode, LiveTask } from "../../../model/live.ts";
 import type { NodeUse } from "../../../model/usage.ts";
 import { isRunning, sortedNodes, tasksBy } from "../data/derive.ts";
 import { useCluster } from "../data/live.ts";
 import { usePolled } from "../data/polled.ts";
-import { Badge, Pips, type Tone } from "./common.tsx";
+import { Badge, NodeLink, Pips, type Tone } from "./common.tsx";
 import { Gauges } from "./gauges.tsx";
 import { plural, size } from "./text.ts";
 
@@ -37,7 +36,7 @@ const Card = memo(function Card({ node, leads, use, tasks = noTasks }: CardProps
   return (
     <li>
       <h3>
-        <Link href={`/nodes/${node.id}`}>{node.name}</Link>
+        <NodeLink id={node.id} />
       </h3>
       <NodeState node={node} />
       <p className="soft">

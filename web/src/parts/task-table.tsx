@@ -1,24 +1,11 @@
 import type { ReactNode } from "react";
 import { Link } from "wouter";
+import type { Task } from "../../../model/answer.ts";
 import { filtered } from "../data/api.ts";
 import { useAnswer } from "../data/asked.ts";
 import { usePart } from "../data/live.ts";
-import { Ago, Badge, NodeLink, toneOf } from "./common.tsx";
+import { Ago, NodeLink, TaskState } from "./common.tsx";
 import { partsOf, TablePart } from "./table-part.tsx";
-
-interface Task {
-  readonly ID: string;
-  readonly ServiceID: string;
-  readonly Slot?: number;
-  readonly NodeID?: string;
-  readonly DesiredState: string;
-  readonly Status: {
-    readonly State: never;
-    readonly Timestamp: string;
-    readonly Err?: string;
-    readonly Message?: string;
-  };
-}
 
 interface TaskTableProps {
   readonly filters: Readonly<Record<string, string>>;
@@ -61,7 +48,7 @@ export function TaskTable({ filters, version, isOfNode = false }: TaskTableProps
 function Row({ task, isOfNode }: { readonly task: Task; readonly isOfNode: boolean }): ReactNode {
   const service = usePart(({ tables }) => tables.service.get(task.ServiceID)?.name) ?? "";
   const node = usePart(({ tables }) => tables.node.get(task.NodeID ?? "")?.name);
-  const { State, Timestamp, Err = "" } = task.Status;
+  const { Timestamp, Err = "" } = task.Status;
   return (
     <tr className={isWanted(task) ? "" : "past"}>
       <th scope="row">
@@ -70,7 +57,7 @@ function Row({ task, isOfNode }: { readonly task: Task; readonly isOfNode: boole
         </Link>
       </th>
       <td>
-        <Badge tone={isWanted(task) ? toneOf({ state: State, isAway: false }) : "off"}>{State}</Badge>
+        <TaskState task={task} />
       </td>
       {!isOfNode && (
         <td>
