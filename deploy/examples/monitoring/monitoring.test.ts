@@ -9,6 +9,7 @@ import { parse } from "yaml";
 import { skein } from "../../../cli/test/session.ts";
 import { RemoteEndpoint, sha256 } from "../../../daemon/test/remote-endpoint.ts";
 import { freePort } from "../../../daemon/test/world.ts";
+import { sample } from "../../../manager/api/test/fake-manager.ts";
 import type { Labels } from "../../../model/meta.ts";
 import { viewingContainer } from "../../../worker/docker-socket.ts";
 import { until } from "../../tools/until.ts";
@@ -74,6 +75,7 @@ beforeAll(async () => {
     db: { "prometheus.port": `${port}` },
     web: {},
   });
+  base.manager.put("service", sample.service("broken", sample.spec("broken")));
   const text = read("prometheus.yml")
     .replaceAll("15s", "1s")
     .replace("port: 9324", `port: ${relayPort}`)
@@ -133,6 +135,16 @@ test.each(queries)("%s, %s: the query finds something", async (_, __, query) => 
     .replaceAll("$service", "web")
     .replaceAll("$node", "m1");
   await until({ what: filled, timeoutMs: 20_000 }, async () => (await prometheus.local.count(filled)) > 0);
+});
+
+test("a service of which no task runs can be chosen on its board", async () => {
+  const [, , query] = queries.find(([, title]) => title === "$service") ?? [];
+  await until({ what: "services", timeoutMs: 20_000 }, async () => (await prometheus.local.count(`${query}`)) > 0);
+  expect(
+    await prometheus.local.count(
+      `count by (service) (${query}) and on (service) skein_service_tasks_desired{service="broken"}`,
+    ),
+  ).toBe(1);
 });
 
 /** The configuration with the lines that its comment gives for TLS, and with their files. */
