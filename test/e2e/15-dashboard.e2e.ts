@@ -71,6 +71,15 @@ test("the overview has nodes and services, and follows them", async () => {
   await page.getByText("All is well.").waitFor();
 });
 
+test("a service that fails is a problem, also if it is global and nothing starts it again", async () => {
+  const flags = ["--name", "broken", "--mode", "global", "--restart-condition", "none"];
+  await docker("m1", "service", "create", "-d", ...flags, "busybox", "false");
+  await user.sees("broken does not run");
+  await user.sees(/non-zero exit.*the restart policy starts no other/);
+  await docker("m1", "service", "rm", "broken");
+  await user.sees("All is well.");
+});
+
 test("a service is scaled, and the page shows the command that does the same", async () => {
   await user.open("Services", "web");
   await page.getByRole("button", { name: "Scale" }).click();
