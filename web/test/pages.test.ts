@@ -298,6 +298,20 @@ test("a node's long name takes one line of a card or a list", async () => {
   }
 });
 
+test("times are right at once after a long stay on a page that has none", async () => {
+  cluster.write(hardCluster());
+  await page.clock.install();
+  const { link: address, close } = await cluster.open();
+  await page.goto(address);
+  await user.open("Nodes");
+  await page.getByRole("heading", { name: "Nodes", level: 1 }).waitFor();
+  await close();
+  await user.sees("The connection is lost");
+  await page.clock.pauseAt(Date.now() + 5_400_000);
+  await user.open("Services");
+  await expect.poll(() => page.locator("td time").first().textContent(), { timeout: 5_000 }).toBe("1 h");
+});
+
 test("a node that cannot show the cluster says why", async () => {
   await page.route("**/live", (route) =>
     route.fulfill({ status: 503, json: { message: "This node is not a swarm manager." } }),

@@ -18,6 +18,8 @@ class Ticks {
   }
 
   readonly subscribe = (listener: () => void): (() => void) => {
+    // The clock has stood still while no time was shown.
+    if (this.#timer === undefined) this.#tick();
     this.#listeners.add(listener);
     this.#timer ??= setInterval(this.#tick, tickMs);
     return () => {
