@@ -286,6 +286,18 @@ describe("logs", () => {
   });
 });
 
+test("a node that is down is not said to lead", async () => {
+  const status = { state: "down", message: "", address: "" };
+  const [m1] = hardCluster();
+  cluster.write([m1]);
+  cluster.endpoint.manager.states.set(asId("n1"), { leader: true, reachable: true });
+  await open("/nodes");
+  await user.sees(/lead/);
+  cluster.write([put("node", { ...m1.row, status })]);
+  await user.sees("down");
+  expect(await page.locator(".cards").textContent()).not.toContain("lead");
+});
+
 test("a node's long name takes one line of a card or a list", async () => {
   cluster.write(hardCluster());
   for (const path of ["/nodes", "/services/paused"]) {

@@ -11,7 +11,10 @@ import { plural, size } from "./text.ts";
 export function NodeCards(): ReactNode {
   const cluster = useCluster();
   const tasks = tasksBy(cluster, "node");
-  const leader = cluster.managers.find(({ Leader }) => Leader)?.NodeID;
+  // Who leads is told only every ten seconds, and that a node is down at once.
+  const leader = cluster.managers.find(
+    ({ Leader, NodeID }) => Leader && cluster.tables.node.get(NodeID)?.state !== "down",
+  )?.NodeID;
   const { answer = [], error } = usePolled<readonly NodeUse[]>("/skein/v1/usage/nodes");
   const uses = new Map(error === "" ? answer.map((use) => [use.id, use]) : []);
   return (
@@ -40,7 +43,7 @@ const Card = memo(function Card({ node, leads, use, tasks = noTasks }: CardProps
       </h3>
       <NodeState node={node} />
       <p className="soft">
-        {node.isManager ? (leads ? "manager, leads" : "manager") : "worker"} · {node.cpus} CPU · {size(node.memory)}
+        {node.isManager ? (leads ? "leader" : "manager") : "worker"} · {node.cpus} CPU · {size(node.memory)}
       </p>
       <Gauges node={node} use={node.state === "ready" ? use : undefined} />
       <p className="count">
