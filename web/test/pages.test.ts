@@ -258,6 +258,14 @@ describe("logs", () => {
     await expect.poll(isAtEnd).toBe(true);
   });
 
+  test("have another colour for each task, whatever its id", async () => {
+    for (const taskId of ["aa", "nt"]) records.write(record(0, { taskId }));
+    await open("/services/long/logs");
+    await user.sees("2 lines");
+    const colours = await page.locator(".lines b").evaluateAll((all) => all.map((one) => getComputedStyle(one).color));
+    expect(new Set(colours).size).toBe(2);
+  });
+
   test("have the reader's time, as all other pages", async () => {
     await (await page.context().newCDPSession(page)).send("Emulation.setTimezoneOverride", {
       timezoneId: "Asia/Tokyo",

@@ -16,6 +16,7 @@ export function Logs({ path }: { readonly path: string }): ReactNode {
   const [problem, setProblem] = useState("");
   const [wanted, setWanted] = useState("");
   const [isFollowing, setFollowing] = useState(true);
+  const [hues] = useState(() => new Map<string, number>());
   const place = useRef<HTMLDivElement>(null);
   useEffect(() => {
     const gone = new AbortController();
@@ -88,21 +89,27 @@ export function Logs({ path }: { readonly path: string }): ReactNode {
         onScroll={({ currentTarget }) => noteScroll(currentTarget)}
       >
         {shown.map((line) => (
-          <Line key={line.key} line={line} name={nameOf(line.task)} />
+          <Line key={line.key} line={line} name={nameOf(line.task)} hue={hueOf(hues, line.task)} />
         ))}
       </div>
     </section>
   );
 }
 
-const Line = memo(function Line({ line, name }: { readonly line: LogLine; readonly name: string }): ReactNode {
+interface LineProps {
+  readonly line: LogLine;
+  readonly name: string;
+  readonly hue: number;
+}
+
+const Line = memo(function Line({ line, name, hue }: LineProps): ReactNode {
   const at = new Date(line.at);
   return (
     <div className={line.stream}>
       <time dateTime={line.at} title={at.toDateString()}>
         {at.getTime() > 0 && clock.format(at)}
       </time>
-      <b style={{ color: colorOf(line.task) }} title={name}>
+      <b style={{ color: `light-dark(hsl(${hue} 70% 27%), hsl(${hue} 60% 70%))` }} title={name}>
         {name}
       </b>
       <span>{line.text}</span>
@@ -114,9 +121,9 @@ function byTime(left: LogLine, right: LogLine): number {
   return Number(left.at > right.at) - Number(left.at < right.at);
 }
 
-/** A task's lines have one colour, that no other task near it is likely to have. */
-function colorOf(id: string): string {
-  let hash = 0;
-  for (const letter of id) hash = ((hash + letter.charCodeAt(0)) * 137) % 360;
-  return `light-dark(hsl(${hash} 70% 27%), hsl(${hash} 60% 70%))`;
+/** Each task is the golden angle from the one that spoke before it, so that the colours of a few are far apart. */
+function hueOf(hues: Map<string, number>, task: string): number {
+  const hue = hues.get(task) ?? (210 + hues.size * 137.5) % 360;
+  hues.set(task, hue);
+  return hue;
 }
