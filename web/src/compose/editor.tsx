@@ -31,7 +31,7 @@ const extensions = [
   syntaxHighlighting(classHighlighter),
   autocompletion({ override: [complete], icons: false, interactionDelay: 0 }),
   keymap.of([...defaultKeymap, ...historyKeymap]),
-  placeholder("Paste a compose file, or drop it here. Ctrl-Space offers keys."),
+  placeholder("Paste a compose file, or drop it here.\nCtrl-Space offers keys."),
   EditorView.contentAttributes.of({ "aria-label": "Compose file", tabindex: "0" }),
   // Dropped files are the page's: the editor would insert a secret's file into the text.
   EditorView.domEventHandlers({ drop: ({ dataTransfer }) => (dataTransfer?.files.length ?? 0) > 0 }),
