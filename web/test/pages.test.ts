@@ -93,6 +93,7 @@ test("nothing is wider than a phone, whatever its name, and axe finds nothing se
     "/services": "checkout",
     "/services/long": "m1",
     "/services/failing": "shop_checkout.2",
+    "/services/paused": "Task 1",
     "/stacks/shop": "checkout",
     "/nodes": "w4",
     "/nodes/n2": "shop_checkout.2",
@@ -306,15 +307,15 @@ test("a node that is down is not said to lead", async () => {
   expect(await page.locator(".cards").textContent()).not.toContain("lead");
 });
 
-test("a node's long name takes one line of a card or a list", async () => {
+test("a node's long name takes two lines of a card, and one of a list", async () => {
   cluster.write(hardCluster());
-  for (const path of ["/nodes", "/services/paused"]) {
+  for (const [path, lines] of Object.entries({ "/nodes": 2, "/services/paused": 1 })) {
     await open(path);
     await link(cluster.rows.node(asId("n2")).description.hostname).waitFor();
     const heights = await page
       .locator("main a[href='/nodes/n2']")
       .evaluateAll((all) => all.map((one) => one.offsetHeight));
-    expect(Math.max(...heights), path).toBeLessThan(30);
+    expect(Math.round(Math.max(...heights) / 22.5), path).toBe(lines);
   }
 });
 
