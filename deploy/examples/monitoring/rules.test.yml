@@ -94,3 +94,14 @@ tests:
       - { series: 'skein_manager_reachable{node="m2"}', values: 1x10 }
     promql_expr_test:
       - { expr: 'ALERTS{alertstate="firing"}', eval_time: 10m, exp_samples: [] }
+
+  - name: a completed rollback is told for an hour, whichever manager leads
+    interval: 1m
+    input_series:
+      - { series: 'skein_service_update_state{service="web", state="rollback_completed", instance="m1"}', values: 1x50 }
+      - { series: 'skein_service_update_state{service="web", state="rollback_completed", instance="m2"}', values: _x50 1x50 }
+    promql_expr_test:
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 30m
+        exp_samples: [{ labels: '{alertname="RolledBack"}', value: 1 }]
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 90m, exp_samples: [] }

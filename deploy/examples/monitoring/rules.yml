@@ -74,11 +74,20 @@ groups:
           summary: "Tasks of {{ $labels.service }} fail again and again"
           remedy: "skein service ps {{ $labels.service }}"
       - alert: UpdateFailed
-        expr: skein_service_update_state{state=~"paused|rollback_.*"} == 1
+        expr: skein_service_update_state{state=~"paused|rollback_paused"} == 1
         labels: { severity: warning }
         annotations:
           summary: "The update of {{ $labels.service }} has failed: {{ $labels.state }}"
           remedy: "skein service ps {{ $labels.service }}"
+      # A service keeps this state until its next update, so the alert ends by itself.
+      - alert: RolledBack
+        expr: >-
+          skein_service_update_state{state="rollback_completed"} == 1
+          unless on (service, state) skein_service_update_state offset 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.service }} was rolled back within the last hour"
+          remedy: "skein service history {{ $labels.service }}"
       - alert: JobFailed
         expr: skein_job_last_run{outcome=~"failed|missed"} == 1
         labels: { severity: warning }
