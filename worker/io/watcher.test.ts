@@ -93,3 +93,18 @@ test("a task's container is watched, although its service or its image labels it
   await vi.advanceTimersByTimeAsync(0);
   expect(told).toEqual(["synced", "looks at t1"]);
 });
+
+test("a calm node checks its containers once a minute, and soon after an event", async () => {
+  const checksIn = async (seconds: number) => {
+    await pass(seconds);
+    return told.filter((word) => word === "synced").length;
+  };
+  expect(await checksIn(31)).toBe(2);
+  expect(await checksIn(180)).toBe(3);
+  engine.images.add("busybox:latest");
+  const task = aTask("t1");
+  const labels = containerLabels(task, asId("node1"));
+  const networking = { attachments: [], dns: [] };
+  await engine.start(await engine.create({ name: task.id, labels, spec: task.spec, networking, files: [] }));
+  expect(await checksIn(15)).toBe(1);
+});

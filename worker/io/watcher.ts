@@ -42,6 +42,8 @@ export interface WatcherOptions {
 
 /** How often all containers are checked, because events of the engine may be missed without notice. */
 const relistMs = 15_000;
+/** Engines lose events in bursts. After this many checks without any event, only every `every`th one is made. */
+const calm = { after: 2, every: 4 } as const;
 const retryMs = { first: 100, most: 2_000 } as const;
 /** How often the engine is pinged, because one that hangs keeps its event stream open. */
 const pulseMs = 5_000;
@@ -62,6 +64,8 @@ export class Watcher {
   /** Consecutive failures. */
   #failures = 0;
   #answeredAt: number;
+  /** How many checks have been due since the last event. */
+  #quietChecks = 0;
 
   constructor(options: WatcherOptions) {
     this.#options = options;
@@ -132,6 +136,7 @@ export class Watcher {
     const { promise: failure, reject } = Promise.withResolvers<never>();
     const read = async (): Promise<void> => {
       for await (const { containerId, action, labels } of events) {
+        this.#quietChecks = 0;
         // A container that is gone needs nobody any more.
         const record = this.#recordFor(labels, action === "destroy");
         if (record === undefined || (record.containerId ?? containerId) !== containerId) continue;
@@ -144,9 +149,12 @@ export class Watcher {
   }
 
   async #relist(signal: AbortSignal): Promise<void> {
+    this.#quietChecks = 0;
     for (;;) {
       await wait(relistMs, signal);
-      await this.sync();
+      this.#quietChecks += 1;
+      const calmChecks = this.#quietChecks - calm.after;
+      if (calmChecks <= 0 || calmChecks % calm.every === 0) await this.sync();
     }
   }
 
