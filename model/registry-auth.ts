@@ -28,7 +28,7 @@ export function isSameRegistry(left: ServiceSpec, right: ServiceSpec): boolean {
  * it could collect them. So they name the registry of the image that they came with, in a member that engines ignore.
  * Their own `serveraddress` does not serve, because clients leave it empty or write another name of the registry.
  */
-const registryMember = "skein.registry";
+const registryMember = "skeinregistry";
 
 /** The credentials, for the registry of this spec's image alone. */
 export function boundAuth(auth: string, spec: ServiceSpec): string {

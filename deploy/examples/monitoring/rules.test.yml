@@ -99,7 +99,10 @@ tests:
     interval: 1m
     input_series:
       - { series: 'skein_service_update_state{service="web", state="rollback_completed", instance="m1"}', values: 1x50 }
-      - { series: 'skein_service_update_state{service="web", state="rollback_completed", instance="m2"}', values: _x50 1x50 }
+      - {
+          series: 'skein_service_update_state{service="web", state="rollback_completed", instance="m2"}',
+          values: _x50 1x50,
+        }
     promql_expr_test:
       - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
         eval_time: 30m
