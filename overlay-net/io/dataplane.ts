@@ -2,6 +2,7 @@ import { rmSync } from "node:fs";
 import type { Server } from "node:http";
 import { messageOf } from "../../base/error.ts";
 import { CoalescedJob } from "../../base/io/coalesced-job.ts";
+import { waitAbout } from "../../base/io/coalesced-wait.ts";
 import { wait } from "../../base/io/wait.ts";
 import type { Assignments, TaskItem } from "../../model/assignment.ts";
 import type { ContainerNetworking } from "../../model/dataplane.ts";
@@ -354,7 +355,7 @@ class KernelDataplane implements Dataplane {
     const watch = new ChangeWatch(this.#host);
     while (!signal.aborted) {
       const isCalm = performance.now() - this.#reconciledAt >= calm.afterMs;
-      await wait(isCalm ? calm.watchMs : watchMs, signal).catch(() => {}); // Aborted: the loop ends.
+      await (isCalm ? waitAbout(calm.watchMs, signal) : wait(watchMs, signal)).catch(() => {}); // Aborted: the loop ends.
       if (signal.aborted) break;
       await (this.#failed ? this.#reconciler.request() : this.#reassert(watch)).catch((error: unknown) => {
         this.#failed = true;

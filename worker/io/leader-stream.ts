@@ -1,5 +1,6 @@
 import * as grpc from "@grpc/grpc-js";
 import { messageOf } from "../../base/error.ts";
+import { endDueWaits } from "../../base/io/coalesced-wait.ts";
 import { limits } from "../../base/limit.ts";
 import type { TaskReport } from "../../model/assignment.ts";
 import type { NodeDescription } from "../../model/node.ts";
@@ -193,6 +194,7 @@ export class LeaderStream {
     this.#send({ heartbeat: {} });
     this.#beatEvery(periodMs);
     if (this.isInDoubt) this.#listener.onDoubt();
+    endDueWaits();
   }
 }
 

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import type { Chance } from "../../base/clock.ts";
 import { asId } from "../../base/id.ts";
+import { endDueWaits } from "../../base/io/coalesced-wait.ts";
 import { realChance } from "../../base/io/real.ts";
 import { MemoryEngine } from "../engine/memory.ts";
 import { label } from "../naming.ts";
@@ -10,6 +11,8 @@ import { aTask, taskWith } from "../sample.ts";
 import { RecordingPath } from "./recording-path.ts";
 import { Wire } from "./wire.ts";
 import { until, World } from "./world.ts";
+
+vi.mock(import("../../base/io/coalesced-wait.ts"), { spy: true });
 
 let engine: MemoryEngine;
 let path: RecordingPath;
@@ -143,6 +146,30 @@ test("a leader that falls silent is left", async () => {
   await world.untilState("t1", "running");
   world.leader.answers = false;
   await until("another session", () => world.leader.sessions > 1);
+});
+
+test("regular work is done together with heartbeats", async () => {
+  vi.mocked(endDueWaits).mockClear();
+  world.leader.heartbeatMs = 50;
+  await world.start();
+  await until("three heartbeats", () => world.leader.heartbeats >= 3);
+  expect(vi.mocked(endDueWaits).mock.calls.length).toBeGreaterThanOrEqual(3);
+});
+
+test("a task that runs is reported although the starts of others do not end", async () => {
+  const { promise: held, resolve: release } = Promise.withResolvers<void>();
+  const start = engine.start.bind(engine);
+  const starts = vi.spyOn(engine, "start").mockImplementation(async (id) => {
+    if (engine.containers.get("web.1.t1")?.id !== id) await held;
+    else await until("all three start", () => starts.mock.calls.length === 3);
+    await start(id);
+  });
+  world.leader.assign(aTask("t1"), aTask("t2", { slot: 2 }), aTask("t3", { slot: 3 }));
+  await world.start();
+  await world.untilState("t1", "running");
+  expect(world.leader.statesOf("t2")).not.toContain("running");
+  release();
+  await world.untilState("t3", "running");
 });
 
 describe("a host that vanished", () => {

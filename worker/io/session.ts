@@ -2,6 +2,7 @@ import type * as grpc from "@grpc/grpc-js";
 import { present } from "../../base/assert.ts";
 import { type Chance, never } from "../../base/clock.ts";
 import { messageOf } from "../../base/error.ts";
+import { waitAbout } from "../../base/io/coalesced-wait.ts";
 import { wait } from "../../base/io/wait.ts";
 import { limits } from "../../base/limit.ts";
 import type { Assignments, TaskReport } from "../../model/assignment.ts";
@@ -56,9 +57,9 @@ const sleepMsMax = 60_000;
 /**
  * How long reports are collected before they are sent. Managers wait for the `awaited` ones. An intermediate state is
  * reported only if the task stays in it, because each report costs every manager a row. Tasks that run while
- * others still start are reported `together`, because each message costs every manager an entry.
+ * several others still start wait as long, because each message costs every manager an entry.
  */
-const flushMs = { awaited: 10, together: 1_000, all: 2_000 } as const;
+const flushMs = { awaited: 10, all: 2_000 } as const;
 type Flush = keyof typeof flushMs;
 
 /**
@@ -151,8 +152,8 @@ export class Session {
   report(report: TaskReport, { moreFollow = false }: { readonly moreFollow?: boolean } = {}): void {
     if (this.#current === undefined) return; // A session begins with the current report of every task.
     this.#outbox.add(report);
-    if (moreFollow && report.state === "running") this.#flushSoon("together");
-    else this.#flushSoon(isAwaited(report) ? "awaited" : "all");
+    const canWait = !isAwaited(report) || (moreFollow && report.state === "running");
+    this.#flushSoon(canWait ? "all" : "awaited");
   }
 
   /** Keeps the session until the signal. */
@@ -308,7 +309,7 @@ export class Session {
     while (!signal.aborted) {
       this.#sendDescription();
       const age = performance.now() - (this.#described?.at ?? 0);
-      await wait(Math.max(0, describeMs - age), signal).catch(() => undefined); // Rejects when the session ends.
+      await waitAbout(Math.max(0, describeMs - age), signal).catch(() => undefined); // Rejects when the session ends.
       if (signal.aborted) return;
       await this.#describe();
     }

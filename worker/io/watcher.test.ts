@@ -68,7 +68,7 @@ test("an engine that hangs is lost after a while, although its events stay open"
 test("a node that slept has not lost its engine", async () => {
   engine.hangs = true;
   sleptMs = 60_000;
-  expect(await pass(5)).toEqual([]);
+  expect(await pass(5.5)).toEqual([]);
   engine.hangs = false;
   expect(await pass(2)).toEqual(["synced"]);
 });

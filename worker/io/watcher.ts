@@ -3,6 +3,7 @@ import { messageOf } from "../../base/error.ts";
 import type { NodeId, TaskId } from "../../base/id.ts";
 import { asId } from "../../base/id.ts";
 import { CoalescedJob } from "../../base/io/coalesced-job.ts";
+import { waitAbout } from "../../base/io/coalesced-wait.ts";
 import { wait } from "../../base/io/wait.ts";
 import { limits } from "../../base/limit.ts";
 import type { Labels } from "../../model/meta.ts";
@@ -126,7 +127,7 @@ export class Watcher {
 
   async #feelPulse(signal: AbortSignal): Promise<void> {
     for (;;) {
-      await wait(pulseMs, signal);
+      await waitAbout(pulseMs, signal);
       await this.#options.engine.ping();
       this.#answered();
     }

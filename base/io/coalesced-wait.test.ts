@@ -1,0 +1,39 @@
+import { getEventListeners } from "node:events";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { endDueWaits, waitAbout } from "./coalesced-wait.ts";
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+/** When each of several waits in a row ends, in a process that wakes at these times. */
+async function endsOf(ms: number, wakes: readonly number[], untilMs: number): Promise<readonly number[]> {
+  const [began, stop, ends] = [performance.now(), new AbortController(), [] as number[]];
+  for (const at of wakes) setTimeout(endDueWaits, at);
+  const loop = async (): Promise<void> => {
+    for (;;) {
+      await waitAbout(ms, stop.signal);
+      ends.push(performance.now() - began);
+    }
+  };
+  const ended = loop();
+  await vi.advanceTimersByTimeAsync(untilMs);
+  expect(getEventListeners(stop.signal, "abort")).toHaveLength(1);
+  stop.abort(new Error("stopped"));
+  await expect(ended).rejects.toThrow("stopped");
+  expect(vi.getTimerCount()).toBe(0);
+  return ends;
+}
+
+test("waits end with a heartbeat, whenever they began", async () => {
+  const heartbeats = (first: number) => Array.from({ length: 7 }, (_, beat) => first + beat * 1_002);
+  expect(await endsOf(2_000, heartbeats(300), 7_000)).toEqual([2_304, 4_308, 6_312]);
+  expect(await endsOf(2_000, heartbeats(700), 7_000)).toEqual([1_702, 3_706, 5_710]);
+});
+
+test("without heartbeats they end half a second late", async () => {
+  expect(await endsOf(2_000, [], 6_000)).toEqual([2_500, 5_000]);
+});
+
+test("a signal that has aborted allows no wait", async () => {
+  await expect(waitAbout(1, AbortSignal.abort(new Error("stopped")))).rejects.toThrow("stopped");
+});
