@@ -38,3 +38,19 @@ test("while tasks start one after the other, a container's rules follow in risin
   expect(await serve(49)).toBe(7);
   await sandboxes.stop();
 });
+
+test("the more containers a node has, the more new tasks their rules get at once", async () => {
+  const ten = Array.from({ length: 10 }, (_, index) => sandbox.replace("/self", `${"/.".repeat(index)}/self`));
+  let services: readonly VirtualService[] = [];
+  const sandboxes = new Sandboxes({ servicesFor: () => services, log: () => undefined });
+  for (let count = 1; count <= 40; count += 1) {
+    const backends = Array.from({ length: count }, (_, index) => ({ address: `10.0.1.${index + 10}` }));
+    services = [{ address: "10.0.1.2", backends }];
+    await sandboxes.apply(ten);
+    await vi.advanceTimersByTimeAsync(100);
+  }
+  await vi.advanceTimersByTimeAsync(100);
+  expect(nft).toHaveBeenCalledTimes(3 * ten.length); // At once, and after two and four seconds.
+  expect(nft.mock.lastCall?.[0]).toContain("10.0.1.49");
+  await sandboxes.stop();
+});

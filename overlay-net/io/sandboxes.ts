@@ -15,6 +15,8 @@ import { forgetFlows } from "./udp-flows.ts";
 const parallelMax = 4;
 /** How long the rules may lack tasks that have been added to a service. */
 const followMs = { firstMs: 250, mostMs: 2_000 } as const;
+/** The same for each container of this node, up to `mostMs`: the rules are written once for each. */
+const followMsPerSandbox = 200;
 /** How long the engine may take from the driver's "Join" to the container's namespace. */
 const namespaceMs = 60_000;
 
@@ -96,7 +98,12 @@ export class Sandboxes {
           if (!this.#stopped.signal.aborted) this.#follow();
         },
       );
-    }, this.#pause.begin(performance.now()));
+    }, this.#pauseMs());
+  }
+
+  #pauseMs(): number {
+    const leastMs = Math.min(this.#applied.size * followMsPerSandbox, followMs.mostMs);
+    return Math.max(this.#pause.begin(performance.now()), leastMs);
   }
 
   /**
