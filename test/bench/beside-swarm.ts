@@ -60,12 +60,17 @@ interface CompareOptions {
 
 async function compare(scenario: Scenario, { rounds, say }: CompareOptions): Promise<Row> {
   const times = { skein: [] as number[], swarm: [] as number[], bare: [] as number[] };
-  for (let round = 0; round < rounds; round += 1) {
-    times.skein.push(await timeOn(skeinCluster, scenario));
-    times.swarm.push(await timeOn(swarmCluster, scenario));
-    const { isOnOverlay, ...bare } = scenario.bare;
+  const { isOnOverlay, ...bare } = scenario.bare;
+  const network = isOnOverlay ? "bench" : "bridge";
+  const runs = [
+    async () => times.skein.push(await timeOn(skeinCluster, scenario)),
+    async () => times.swarm.push(await timeOn(swarmCluster, scenario)),
     // On Swarm's engines, because skeind looks at what changes on its own.
-    times.bare.push(await byBareEngines(swarmCluster.lab, { ...bare, network: isOnOverlay ? "bench" : "bridge" }));
+    async () => times.bare.push(await byBareEngines(swarmCluster.lab, { ...bare, network })),
+  ];
+  for (let round = 0; round < rounds; round += 1) {
+    // The kernel is still removing the containers of one run when the next begins, so none always follows the same.
+    for (const run of round % 2 === 0 ? runs : [...runs.slice(0, 1), ...runs.slice(1).reverse()]) await run();
     const [skein, swarm, engines] = [times.skein, times.swarm, times.bare].map((all) => all.at(-1)?.toFixed(2));
     say(`Skein ${skein} s, Swarm ${swarm} s, engines alone ${engines} s`);
   }
