@@ -21,7 +21,16 @@ function actions(checks: string): string {
 test.each([
   ["a busy process is left alone", "busy150 busy200", "- -"],
   ["an idle one saves once", "idle130 idle110 idle100 idle100 idle104", "on - off+trim - -"],
-  ["and again when it has grown", "idle130 idle110 idle100 busy140 idle140", "on - off+trim - on"],
+  [
+    "and again a minute after it has grown",
+    "idle130 idle110 idle100 busy140 idle140 idle140 idle140 idle140",
+    "on - off+trim - - - - on",
+  ],
+  [
+    "but not between changes that follow each other",
+    "idle130 idle110 idle100 busy140 idle140 idle140 busy140 idle140 idle140",
+    "on - off+trim - - - - - -",
+  ],
   ["work ends the saving, which is made up for", "idle130 busy130 idle130", "on off on"],
 ])("%s", (_, checks, expected) => {
   expect(actions(checks)).toBe(expected);

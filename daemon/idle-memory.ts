@@ -14,6 +14,8 @@ export interface MemoryPort {
 const checkMs = 15_000;
 /** V8's memory reducer looks every eight seconds whether to run, and then collects twice. */
 const saverChecks = 2;
+/** Changes come in series, and the first one after a reduction takes a quarter more processor time. */
+const idleChecksMin = 4;
 const idleLoadMax = 0.05;
 const growthMax = 1.05;
 
@@ -24,10 +26,14 @@ const growthMax = 1.05;
 export function idleMemoryCheck(port: MemoryPort): () => void {
   let reducedBytes = 0;
   let checksLeft = 0;
+  let idleChecks = 0;
   return () => {
     const isIdle = port.load() < idleLoadMax;
+    idleChecks = isIdle ? idleChecks + 1 : 0;
     if (checksLeft === 0) {
-      if (!isIdle || port.residentBytes() <= reducedBytes * growthMax) return;
+      // What the start of the process has left is given back at once.
+      if (idleChecks < (reducedBytes === 0 ? 1 : idleChecksMin)) return;
+      if (port.residentBytes() <= reducedBytes * growthMax) return;
       checksLeft = saverChecks;
       port.setSaverMode(true);
       return;
@@ -41,11 +47,17 @@ export function idleMemoryCheck(port: MemoryPort): () => void {
   };
 }
 
+/** Saver mode alone would leave the heap so little room that even an idle process collects all of it again within two minutes. */
+const saverFlags = {
+  on: "--memory-saver-mode --heap-growing-percent=20",
+  off: "--no-memory-saver-mode --heap-growing-percent=0",
+} as const;
+
 export function reduceMemoryWhenIdle(): void {
   const check = idleMemoryCheck({
     load: loadMeter(),
     residentBytes: () => process.memoryUsage.rss(),
-    setSaverMode: (isOn) => setFlagsFromString(isOn ? "--memory-saver-mode" : "--no-memory-saver-mode"),
+    setSaverMode: (isOn) => setFlagsFromString(isOn ? saverFlags.on : saverFlags.off),
     trim: trimHeap,
   });
   setInterval(check, checkMs).unref();
