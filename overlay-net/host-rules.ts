@@ -6,7 +6,7 @@ import { familyWords } from "./family-words.ts";
 import { gatewayGroup, linkNames, meshMac, replyMac } from "./link-name.ts";
 import { mssClamp } from "./mss-clamp.ts";
 import { replyMark, replyMarkMask, replyMarkRest, replyMarkTag } from "./reply-mark.ts";
-import { balance, deleteTable, elements, replaceTable } from "./rule-text.ts";
+import { balance, defineTable, deleteTable, elements, replaceTable } from "./rule-text.ts";
 import { joined, type Script, script, word } from "./script.ts";
 import { blockOf, blocksInUse, sliceGateway, sliceSubnet } from "./slice.ts";
 import { isOverIpv6, type Tunnels, tunnelRules, tunnelTable6 } from "./tunnel-rules.ts";
@@ -19,7 +19,7 @@ const group = word.number(gatewayGroup);
  * the tables in one transaction. `attached` is described at Tunnels.
  */
 export function hostRules(desired: Desired, attached: Tunnels["attached"] = []): Script {
-  const ports = desired.ports.filter((port) => port.backends.length > 0);
+  const ports = desired.ports.filter(isServed);
   const published = ports.map((port) => publishedElement(tables.ip, port));
   const body = [
     ...tunnelRules({ ...desired, attached }),
@@ -32,6 +32,31 @@ export function hostRules(desired: Desired, attached: Tunnels["attached"] = []):
   ];
   const egress = replaceTable(tables.netdev, meshEgress(desired));
   return joined([replaceTable(tables.ip, body), ...published, egress, ...tunnelTable6({ ...desired, attached })], "\n");
+}
+
+/**
+ * The nft script that changes `hostRules` from the ports `before` to `next`, which takes far less than replacing the tables. Undefined if a
+ * chain would have to go.
+ */
+export function portRulesChange(before: readonly PortItem[], next: readonly PortItem[]): Script | undefined {
+  const left = new Map(before.filter(isServed).map((port) => [chainOf(port), port]));
+  const lines: Script[] = [];
+  for (const port of next.filter(isServed)) {
+    const former = left.get(chainOf(port));
+    left.delete(chainOf(port));
+    const chains = portChain(port, 4);
+    if (former === undefined) lines.push(...defineTable(tables.ip, chains), publishedElement(tables.ip, port));
+    else if ((former.on === undefined) !== (port.on === undefined)) return undefined;
+    else if (portChain(former, 4).join() !== chains.join()) {
+      const names = port.on === undefined ? [chainOf(port)] : [chainOf(port), onlyChainOf(port)];
+      lines.push(...names.map((name) => script`flush chain ${tables.ip} ${name}`), ...defineTable(tables.ip, chains));
+    }
+  }
+  return left.size === 0 ? joined(lines, "\n") : undefined;
+}
+
+function isServed(port: PortItem): boolean {
+  return port.backends.length > 0;
 }
 
 /** The subnets that the gateway addresses of all nodes' tasks are in. */
@@ -230,7 +255,7 @@ export function portChain(port: PortItem, family: IpFamily): readonly Script[] {
   if (port.on === undefined) return [script`chain ${chainOf(port)} { ${translate} }`];
   // One rule for each subnet, because nft allows no overlapping subnets in a set. On other addresses the port is handled as if nobody had
   // published it.
-  const only = script`only-${chainOf(port)}`;
+  const only = onlyChainOf(port);
   const { ip, subnet } = familyWords[family];
   const rules = port.on
     .filter((address) => familyOf(address) === family)
@@ -240,6 +265,10 @@ export function portChain(port: PortItem, family: IpFamily): readonly Script[] {
 
 function chainOf(port: PortItem): Script {
   return script`port-${word.protocol(port.protocol)}-${word.port(port.publishedPort)}`;
+}
+
+function onlyChainOf(port: PortItem): Script {
+  return script`only-${chainOf(port)}`;
 }
 
 function addressOf(task: Desired["tasks"][number]): Script {

@@ -2,7 +2,7 @@ import { networkInterfaces } from "node:os";
 import { isMeshEncrypted } from "../../model/encryption.ts";
 import { familyOf } from "../../model/ip-address.ts";
 import type { Desired } from "../desired.ts";
-import { deleteHostTables, hostRules, hostTables } from "../host-rules.ts";
+import { deleteHostTables, hostRules, hostTables, portRulesChange } from "../host-rules.ts";
 import { linkNames } from "../link-name.ts";
 import { meshLinks, meshPeers, meshRemoval, meshSetup, type ObservedMesh, observedMesh } from "../mesh-links.ts";
 import { routesIpv6 } from "../mesh6.ts";
@@ -31,7 +31,8 @@ export class Mesh {
   #opening: string | undefined;
   #links: string | undefined;
   #applied: { readonly desired: Desired; readonly mtu: number } | undefined;
-  #rules: string | undefined;
+  /** What the kernel has: the ports, and the rules but for those. */
+  #rules: { readonly ports: Desired["ports"]; readonly others: string } | undefined;
   /** What `#rules` was made from. */
   #inputs: string | undefined;
   /** The published UDP ports for which stale conntrack entries were last removed. */
@@ -118,18 +119,34 @@ export class Mesh {
       const inputs = JSON.stringify([self, peers, ports, tasks, vnis, attached]);
       // Most changes are about the services of a network, which the host's rules say nothing of.
       if (this.#rules !== undefined && this.#inputs === inputs) return;
-      const rules = hostRules(desired, attached);
+      const others = hostRules({ ...desired, ports: [] }, attached);
+      const before = this.#rules;
+      const isChanged = before?.others === others && (await this.#changePorts(before.ports, ports));
+      // Meanwhile forget() may have been called.
+      if (!isChanged || this.#rules !== before) {
+        this.#rules = undefined;
+        await this.#options.host.nft(hostRules(desired, attached));
+        this.#opening = earlyTunnelRules({ ...desired, attached });
+      }
+      this.#rules = { ports, others };
       this.#inputs = inputs;
-      if (this.#rules === rules) return;
-      this.#rules = undefined;
-      await this.#options.host.nft(rules);
-      this.#rules = rules;
-      this.#opening = earlyTunnelRules({ ...desired, attached });
     });
     const udpPorts = JSON.stringify(desired.ports.filter((port) => port.protocol === "udp"));
     if (this.#udpPorts === udpPorts) return;
     await forgetFlows(this.#options.host, isStaleOnHost(desired, ownAddresses()));
     this.#udpPorts = udpPorts;
+  }
+
+  /** False if the tables must be replaced instead, as when another program has just removed them. */
+  async #changePorts(before: Desired["ports"], next: Desired["ports"]): Promise<boolean> {
+    const change = portRulesChange(before, next);
+    if (change === undefined) return false;
+    try {
+      if (change !== "") await this.#options.host.nft(change);
+      return true;
+    } catch {
+      return false;
+    }
   }
 
   async #observe(): Promise<ObservedMesh> {

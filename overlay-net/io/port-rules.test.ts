@@ -1,0 +1,78 @@
+import { execFileSync } from "node:child_process";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { asId } from "../../base/id.ts";
+import type { PortItem, SelfItem } from "../../model/assignment.ts";
+import { hostRules, portRulesChange } from "../host-rules.ts";
+import { script } from "../script.ts";
+import { NetworkStack } from "./kernel/network-stack.ts";
+
+const name = `skein-port-rules-${process.pid}`;
+const on = (line: string): string =>
+  execFileSync("ip", ["netns", "exec", name, "sh", "-ec", line], { encoding: "utf8" });
+
+// The rules read no other fields.
+const self = { slice: 1, dataPathAddress: "10.99.0.1", meshPool: "10.200.0.0/16", dataPathPort: 4_789 } as SelfItem;
+const rulesOf = (ports: readonly PortItem[]) => hostRules({ self, peers: [], networks: new Map(), ports, tasks: [] });
+
+function port(publishedPort: number, tasks: readonly number[], more: Partial<PortItem> = {}): PortItem {
+  const backends = tasks.map((task) => ({ taskId: asId<"task">(`t${task}`), address: `10.200.2.${task}`, port: 80 }));
+  return { kind: "port", protocol: "tcp", publishedPort, serviceId: asId("s"), backends, ...more };
+}
+
+/** The kernel's chains, sets and maps, in an order that does not tell when they were made. */
+function listed(): readonly string[] {
+  const blocks = on("nft list table ip skein").match(/^\t\w.*?^\t}/gms) ?? [];
+  return blocks.toSorted();
+}
+
+const only = { on: ["10.99.0.0/24"] };
+
+test("ports that stay the same need no change", () => {
+  expect(portRulesChange([port(80, [2, 3]), port(81, [])], [port(80, [2, 3])])).toBe("");
+});
+
+test.each([
+  ["a port goes", [port(80, [2]), port(81, [3])], [port(80, [2])]],
+  ["a port loses its last task", [port(80, [2])], [port(80, [])]],
+  ["a port opens on all addresses", [port(80, [2], only)], [port(80, [2])]],
+])("the tables are replaced when %s", (_, before, next) => {
+  expect(portRulesChange(before, next)).toBeUndefined();
+});
+
+describe.runIf(process.getuid?.() === 0)("in the kernel", () => {
+  const stack = new NetworkStack(`/run/netns/${name}`);
+  beforeAll(() => {
+    execFileSync("ip", ["netns", "add", name]);
+    on("ip link add mesh0 type veth peer name other");
+  });
+  afterAll(async () => {
+    await stack.close();
+    execFileSync("ip", ["netns", "delete", name]);
+  });
+
+  test.each([
+    ["a first task", [port(80, []), port(81, [4])], [port(80, [2]), port(81, [4])]],
+    ["more tasks", [port(80, [2])], [port(80, [2, 3, 4])]],
+    ["fewer tasks", [port(80, [2, 3, 4])], [port(80, [3, 4])]],
+    ["sticky clients", [port(80, [2, 3])], [port(80, [2, 3], { isSticky: true })]],
+    ["the other protocol", [port(80, [2])], [port(80, [2]), port(80, [3, 4], { protocol: "udp" })]],
+    ["a first task on some addresses", [], [port(80, [2], only)]],
+    ["other tasks on other addresses", [port(80, [2], only)], [port(80, [3, 4], { on: ["10.98.0.1/32"] })]],
+  ])("a change to %s leaves what new tables would have", async (_, before, next) => {
+    await stack.nft(rulesOf(next));
+    const wanted = listed();
+    await stack.nft(rulesOf(before));
+    expect(listed()).not.toEqual(wanted);
+    await stack.nft(portRulesChange(before, next) ?? script`no change`);
+    expect(listed()).toEqual(wanted);
+  });
+
+  test.each([[[]], [[port(80, [2])]]])(
+    "after a flush a change fails, and leaves no part of a table",
+    async (before) => {
+      on("nft flush ruleset");
+      await expect(stack.nft(portRulesChange(before, [port(80, [2, 3])]) ?? script``)).rejects.toThrow("refused");
+      expect(on("nft list tables")).toBe("");
+    },
+  );
+});
