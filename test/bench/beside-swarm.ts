@@ -69,7 +69,7 @@ async function compare(scenario: Scenario, { rounds, say }: CompareOptions): Pro
     async () => times.bare.push(await byBareEngines(swarmCluster.lab, { ...bare, network })),
   ];
   for (let round = 0; round < rounds; round += 1) {
-    // The kernel is still removing the containers of one run when the next begins, so none always follows the same.
+    // The kernel is still removing the containers of one run when the next begins, so the order changes.
     for (const run of round % 2 === 0 ? runs : [...runs.slice(0, 1), ...runs.slice(1).reverse()]) await run();
     const [skein, swarm, engines] = [times.skein, times.swarm, times.bare].map((all) => all.at(-1)?.toFixed(2));
     say(`Skein ${skein} s, Swarm ${swarm} s, engines alone ${engines} s`);
