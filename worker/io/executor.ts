@@ -72,9 +72,9 @@ export class Executor {
     return this.#open;
   }
 
-  /** Whether several containers are being created or started, so that more reports are about to come. */
-  get isStartingMany(): boolean {
-    return this.#slots.starting.taken > 1;
+  /** How many containers are being created or started. */
+  get starting(): number {
+    return this.#slots.starting.taken;
   }
 
   /** The engine's containers are known now, so tasks can be driven. */

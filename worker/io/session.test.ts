@@ -156,20 +156,20 @@ test("regular work is done together with heartbeats", async () => {
   expect(vi.mocked(endDueWaits).mock.calls.length).toBeGreaterThanOrEqual(3);
 });
 
-test("a task that runs is reported although the starts of others do not end", async () => {
+test.each([1, 2])("a task that runs is reported although %i other starts do not end", async (others) => {
   const { promise: held, resolve: release } = Promise.withResolvers<void>();
   const start = engine.start.bind(engine);
   const starts = vi.spyOn(engine, "start").mockImplementation(async (id) => {
     if (engine.containers.get("web.1.t1")?.id !== id) await held;
-    else await until("all three start", () => starts.mock.calls.length === 3);
+    else await until("all start", () => starts.mock.calls.length > others);
     await start(id);
   });
-  world.leader.assign(aTask("t1"), aTask("t2", { slot: 2 }), aTask("t3", { slot: 3 }));
+  world.leader.assign(aTask("t1"), ...[aTask("t2", { slot: 2 }), aTask("t3", { slot: 3 })].slice(0, others));
   await world.start();
   await world.untilState("t1", "running");
   expect(world.leader.statesOf("t2")).not.toContain("running");
   release();
-  await world.untilState("t3", "running");
+  await world.untilState("t2", "running");
 });
 
 describe("a host that vanished", () => {

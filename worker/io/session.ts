@@ -57,9 +57,10 @@ const sleepMsMax = 60_000;
 /**
  * How long reports are collected before they are sent. Managers wait for the `awaited` ones. An intermediate state is
  * reported only if the task stays in it, because each report costs every manager a row. Tasks that run while
- * several others still start wait as long, because each message costs every manager an entry.
+ * several others still start wait as long, and for a single other one they wait to be reported `together`, because
+ * each message costs every manager an entry.
  */
-const flushMs = { awaited: 10, all: 2_000 } as const;
+const flushMs = { awaited: 10, together: 500, all: 2_000 } as const;
 type Flush = keyof typeof flushMs;
 
 /**
@@ -148,12 +149,12 @@ export class Session {
     this.#sendDescription();
   }
 
-  /** Sends the report to the leader, now or with the next session. */
-  report(report: TaskReport, { moreFollow = false }: { readonly moreFollow?: boolean } = {}): void {
+  /** Sends the report to the leader, now or with the next session. `starting` counts the tasks whose reports are about to come. */
+  report(report: TaskReport, { starting = 0 }: { readonly starting?: number } = {}): void {
     if (this.#current === undefined) return; // A session begins with the current report of every task.
     this.#outbox.add(report);
-    const canWait = !isAwaited(report) || (moreFollow && report.state === "running");
-    this.#flushSoon(canWait ? "all" : "awaited");
+    if (starting > 0 && report.state === "running") this.#flushSoon(starting === 1 ? "together" : "all");
+    else this.#flushSoon(isAwaited(report) ? "awaited" : "all");
   }
 
   /** Keeps the session until the signal. */

@@ -407,7 +407,7 @@ class Running implements Worker {
   }
 
   #reported(report: TaskReport): void {
-    this.#session.report(report, { moreFollow: this.#executor.isStartingMany });
+    this.#session.report(report, { starting: this.#executor.starting });
     this.#announce();
     this.#save();
   }
