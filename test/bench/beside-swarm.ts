@@ -10,6 +10,8 @@ import { quantile } from "./rest.ts";
 import type { Measures, Row } from "./run.ts";
 
 const restSeconds = 20;
+/** Engines and kernel go on removing a run's networks after they are out of the lists, which would slow the next run down. */
+const cleanUpMs = 3_000;
 
 interface Scenario {
   readonly name: string;
@@ -69,8 +71,11 @@ async function compare(scenario: Scenario, { rounds, say }: CompareOptions): Pro
     async () => times.bare.push(await byBareEngines(swarmCluster.lab, { ...bare, network })),
   ];
   for (let round = 0; round < rounds; round += 1) {
-    // The kernel is still removing the containers of one run when the next begins, so the order changes.
-    for (const run of round % 2 === 0 ? runs : [...runs.slice(0, 1), ...runs.slice(1).reverse()]) await run();
+    // The order changes, so that none always follows the same.
+    for (const run of round % 2 === 0 ? runs : [...runs.slice(0, 1), ...runs.slice(1).reverse()]) {
+      await wait(cleanUpMs, new AbortController().signal);
+      await run();
+    }
     const [skein, swarm, engines] = [times.skein, times.swarm, times.bare].map((all) => all.at(-1)?.toFixed(2));
     say(`Skein ${skein} s, Swarm ${swarm} s, engines alone ${engines} s`);
   }
