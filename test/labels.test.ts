@@ -46,7 +46,7 @@ function labelsInCode(): readonly string[] {
   const product = /^(model|manager|worker|overlay-net|scheduler|cli|daemon)\//;
   const files = String(listed)
     .split("\n")
-    .filter((file) => product.test(file) && !/\.test\.ts$|\.e2e\.ts$|contract\.ts$|\/(scenario|test)\//.test(file));
+    .filter((file) => product.test(file) && !/\.(test|e2e|long)\.ts$|contract\.ts$|\/(scenario|test)\//.test(file));
   const texts = files.map((file) => readFileSync(`${root}${file}`, "utf8"));
   const found = texts.flatMap((text) =>
     [...text.matchAll(/"(skein\.[a-z][a-z.-]*[a-z]\d?)"/g)].map(([, label = ""]) => label),

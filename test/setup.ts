@@ -2,18 +2,12 @@ import { requirements } from "../deploy/setup/requirements.ts";
 import { setUp } from "../deploy/setup/setup.ts";
 import { printedSteps } from "../deploy/tools/steps.ts";
 
-/* Installs what `npm test` needs: what the lab needs, and the programs that tests use Skein with. */
+/*
+ * Installs the requirements of `npm test`: those of the lab, and the programs that tests use Skein with. The argument
+ * `long` adds the requirements of `npm run test:long`.
+ */
 const { openssl, chromium, prometheus, socat, dockerPy, cfssl, faketime, wg, wireguard, tcpdump } = requirements;
-await setUp(printedSteps(process.stdout), [
-  openssl,
-  chromium,
-  prometheus,
-  socat,
-  dockerPy,
-  cfssl,
-  faketime,
-  wg,
-  wireguard,
-  tcpdump,
-]);
+const forAll = [openssl, chromium, prometheus, socat, dockerPy, cfssl, faketime, wg, wireguard, tcpdump];
+const forLong = process.argv.includes("long") ? [requirements.qemu, requirements.cpio, requirements.kmod] : [];
+await setUp(printedSteps(process.stdout), [...forAll, ...forLong]);
 console.log("everything is there");

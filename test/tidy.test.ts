@@ -26,7 +26,7 @@ const mayImport: Record<string, readonly string[]> = Object.fromEntries(
  */
 const shell = /(^|\/)io\/|^(cli|daemon|dashboard|web|deploy|test|manager\/api|worker\/engine|raft\/test|raft\/bench)\//;
 const isTest = (file: string): boolean =>
-  /\.test\.ts$|(^|\/)scenario\/|\.e2e\.ts$|contract\.ts$|(^|\/)test\//.test(file);
+  /\.(test|e2e|long)\.ts$|(^|\/)scenario\/|contract\.ts$|(^|\/)test\//.test(file);
 
 const files = execFileSync("git", ["ls-files", "--cached", "--others", "--exclude-standard", "*.ts", "*.tsx"], {
   cwd: root,

@@ -43,6 +43,14 @@ export const requirements = {
     "cfssl",
   ]),
   faketime: need("faketime", "the tests of wrong clocks", ["faketime", "libfaketime", "libfaketime", "libfaketime"]),
+  qemu: need("qemu-system-x86_64", "the power failure test", [
+    "qemu-system-x86",
+    "qemu-system-x86-core",
+    "qemu-system-x86",
+    "qemu-system-x86_64",
+  ]),
+  cpio: need("cpio", "the initramfs of the power failure test", ["cpio", "cpio", "cpio", "cpio"]),
+  kmod: need("modprobe", "the kernel modules of the power failure test", ["kmod", "kmod", "kmod", "kmod"]),
   redis: need("redis-server", "the redis image", ["redis-server", "redis", "redis", "redis"]),
 } as const satisfies Record<string, Requirement>;
 

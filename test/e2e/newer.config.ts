@@ -1,5 +1,5 @@
 import { defineConfig } from "vitest/config";
-import { FailureReporter } from "../failures/reporter.ts";
+import { summaryReporters } from "../runner/reporters.ts";
 
 /** A short test of a cluster on a newer engine than the machine's, in a lab of its own. */
 export default defineConfig({
@@ -9,6 +9,6 @@ export default defineConfig({
     env: { SKEIN_LAB: "e2enewer" },
     testTimeout: 120_000,
     hookTimeout: 180_000,
-    reporters: ["verbose", new FailureReporter()],
+    reporters: ["verbose", ...summaryReporters()],
   },
 });

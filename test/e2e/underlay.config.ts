@@ -1,5 +1,5 @@
 import { defineConfig } from "vitest/config";
-import { FailureReporter } from "../failures/reporter.ts";
+import { summaryReporters } from "../runner/reporters.ts";
 
 /** Clusters on other networks than the usual lab's, each in a lab of its own. */
 export default defineConfig({
@@ -10,6 +10,6 @@ export default defineConfig({
     fileParallelism: false,
     testTimeout: 180_000,
     hookTimeout: 240_000,
-    reporters: ["verbose", new FailureReporter()],
+    reporters: ["verbose", ...summaryReporters()],
   },
 });

@@ -1,5 +1,5 @@
 import { defineConfig } from "vitest/config";
-import { FailureReporter } from "../failures/reporter.ts";
+import { summaryReporters } from "../runner/reporters.ts";
 
 /** A cluster that begins with a former version, in a lab of its own. */
 export default defineConfig({
@@ -9,6 +9,6 @@ export default defineConfig({
     env: { SKEIN_LAB: "e2eupgrade" },
     testTimeout: 240_000,
     hookTimeout: 240_000,
-    reporters: ["verbose", new FailureReporter()],
+    reporters: ["verbose", ...summaryReporters()],
   },
 });

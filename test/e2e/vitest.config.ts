@@ -1,6 +1,6 @@
 import { defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
-import { FailureReporter } from "../failures/reporter.ts";
+import { summaryReporters } from "../runner/reporters.ts";
 
 /** Sorts the files by name: what a newcomer does comes first, faults come late. */
 class ByName extends BaseSequencer {
@@ -21,6 +21,6 @@ export default defineConfig({
     testTimeout: 240_000,
     hookTimeout: 240_000,
     sequence: { sequencer: ByName },
-    reporters: ["verbose", new FailureReporter()],
+    reporters: ["verbose", ...summaryReporters()],
   },
 });

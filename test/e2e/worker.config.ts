@@ -1,5 +1,5 @@
 import { configDefaults, defineConfig } from "vitest/config";
-import { FailureReporter } from "../failures/reporter.ts";
+import { summaryReporters } from "../runner/reporters.ts";
 
 /** Tests of the worker on a real engine, whose socket SKEIN_ENGINE_SOCKET names, and of the npm packages on another. */
 export default defineConfig({
@@ -9,6 +9,6 @@ export default defineConfig({
     fileParallelism: false,
     testTimeout: 90_000,
     hookTimeout: 90_000,
-    reporters: [...configDefaults.reporters, new FailureReporter()],
+    reporters: [...configDefaults.reporters, ...summaryReporters()],
   },
 });

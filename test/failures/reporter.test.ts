@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { reported } from "./report.ts";
+import { collectReports } from "../runner/reports.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "skein-reporter-"));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -17,13 +17,13 @@ describe("planted", () => {
 });
 `;
 
-test("failed tests and errors that nobody handled are reported, and nothing else", () => {
+test("failed tests and errors that nobody handled are reported, and nothing else", async () => {
   const config = `import { FailureReporter } from ${JSON.stringify(new URL("./reporter.ts", import.meta.url).href)};
     export default { test: { globals: true, reporters: [new FailureReporter()] } };`;
   writeFileSync(join(folder, "vitest.config.mjs"), config);
   writeFileSync(join(folder, "planted.test.mjs"), planted);
   writeFileSync(join(folder, "broken.test.mjs"), 'throw new Error("not loaded");');
-  const { result, failures } = reported((env) => spawnSync("vitest", ["run"], { cwd: folder, env }));
+  const { result, failures } = await collectReports((env) => spawnSync("vitest", ["run"], { cwd: folder, env }));
   expect(result.status).toBe(1);
   expect(failures.map(({ title, details }) => [title, details[0]]).sort()).toEqual([
     ["Uncaught Exception during planted.test.mjs > is there when that happens", "Error: left behind"],

@@ -1,5 +1,5 @@
 import { configDefaults, defineConfig } from "vitest/config";
-import { FailureReporter } from "../../../test/failures/reporter.ts";
+import { summaryReporters } from "../../../test/runner/reporters.ts";
 
 /** Tests of the data path with real engines: `npx vitest run --config overlay-net/io/test/vitest.config.ts`, as root. */
 export default defineConfig({
@@ -9,6 +9,6 @@ export default defineConfig({
     fileParallelism: false,
     testTimeout: 90_000,
     hookTimeout: 120_000,
-    reporters: [...configDefaults.reporters, new FailureReporter()],
+    reporters: [...configDefaults.reporters, ...summaryReporters()],
   },
 });

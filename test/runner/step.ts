@@ -1,0 +1,80 @@
+import { spawn } from "node:child_process";
+import { existsSync } from "node:fs";
+import { createInterface } from "node:readline";
+import { fileURLToPath } from "node:url";
+import { collectReports, type Reports } from "./reports.ts";
+
+/** One command of a test run, and one line of its summary. */
+export interface Step {
+  readonly name: string;
+  readonly what: string;
+  readonly command: readonly string[];
+  readonly env?: Readonly<Record<string, string>>;
+  /** Returns the reason why the step cannot run on this host, or undefined if it can. */
+  readonly skipReason?: () => string | undefined | Promise<string | undefined>;
+}
+
+export interface Outcome extends Reports {
+  readonly step: Step;
+  readonly kind: "passed" | "failed" | "not run";
+  readonly seconds: number;
+  readonly note: string;
+}
+
+export const root = fileURLToPath(new URL("../../", import.meta.url));
+
+/**
+ * Runs the steps in order, `lanes` of them at a time. With several lanes, each line of output starts with the name of
+ * its step.
+ */
+export async function runSteps(steps: readonly Step[], lanes = 1): Promise<readonly Outcome[]> {
+  const outcomes: Outcome[] = [];
+  const queue = steps.entries();
+  const isShared = lanes > 1 && steps.length > 1;
+  const runLane = async (): Promise<void> => {
+    for (const [index, step] of queue) outcomes[index] = await runStep(step, isShared);
+  };
+  await Promise.all(Array.from({ length: lanes }, runLane));
+  return outcomes;
+}
+
+async function runStep(step: Step, isOutputShared: boolean): Promise<Outcome> {
+  const reason = await step.skipReason?.();
+  if (reason !== undefined) return { step, kind: "not run", seconds: 0, note: reason, failures: [], files: [] };
+  console.log(`\n── ${step.name}: ${step.what}`);
+  const started = performance.now();
+  const { result: error, ...reports } = await collectReports((env) => runCommand(step, env, isOutputShared));
+  const seconds = (performance.now() - started) / 1000;
+  return { step, kind: error === undefined ? "passed" : "failed", seconds, note: error ?? "", ...reports };
+}
+
+/** Resolves to the reason of the command's failure, or to undefined if it succeeds. */
+function runCommand(step: Step, env: NodeJS.ProcessEnv, isOutputShared: boolean): Promise<string | undefined> {
+  const [program = "", ...args] = step.command;
+  const child = spawn(program, args, {
+    cwd: root,
+    env: { ...env, ...step.env },
+    stdio: isOutputShared ? ["ignore", "pipe", "pipe"] : "inherit",
+  });
+  for (const input of [child.stdout, child.stderr]) {
+    if (input !== null) createInterface({ input }).on("line", (line) => console.log(`${step.name} │ ${line}`));
+  }
+  return new Promise((resolve) => {
+    child.on("error", (error) => resolve(error.message));
+    child.on("close", (code, signal) => resolve(code === 0 ? undefined : `exit code ${code ?? signal}`));
+    // A daemon that a failed test leaves behind can hold the pipes open, which would delay "close" forever.
+    child.on("exit", () => {
+      setTimeout(() => {
+        child.stdout?.destroy();
+        child.stderr?.destroy();
+      }, 2_000).unref();
+    });
+  });
+}
+
+/** The `skipReason` of steps that need root and network namespaces. */
+export function needsRoot(): string | undefined {
+  if (process.platform !== "linux") return "needs Linux";
+  if (process.getuid?.() !== 0) return "needs root (network namespaces, engines): run it with sudo";
+  return existsSync("/proc/self/ns/net") ? undefined : "needs network namespaces in the kernel";
+}
