@@ -1,10 +1,11 @@
+import { present } from "../../base/assert.ts";
 import { messageOf } from "../../base/error.ts";
 import { limits } from "../../base/limit.ts";
 import type { AppliedEntry, StateMachine } from "../../raft/io/types.ts";
 import { convertEvent } from "../api/convert-event.ts";
 import type { CommitListener, CommittedChange, SwarmEvent } from "../api/port.ts";
 import { decodeEntry, type Entry } from "../store/codec.ts";
-import { captureSnapshot, restoreSnapshot } from "../store/snapshot.ts";
+import { type CapturedSnapshot, captureSnapshot, restoreSnapshot } from "../store/snapshot.ts";
 import { apply, createState, type State } from "../store/state.ts";
 
 type Proposed = Entry & { readonly bytes: Uint8Array };
@@ -18,6 +19,8 @@ export class Store implements StateMachine {
   readonly #waiting: ((outcome: ProposalOutcome) => void)[] = [];
   #proposed: Proposed | undefined;
   #lastOutcome: ProposalOutcome = "unknown";
+  /** The rows of the snapshot that Raft is writing. Raft takes one snapshot at a time. */
+  #unverified: CapturedSnapshot | undefined;
 
   get state(): State {
     return this.#state;
@@ -70,7 +73,15 @@ export class Store implements StateMachine {
 
   async *snapshot(): AsyncGenerator<Uint8Array> {
     // Rows are immutable, so the references are a consistent snapshot, however long the reader takes.
-    yield* captureSnapshot(this.#state);
+    this.#unverified = captureSnapshot(this.#state);
+    yield* this.#unverified;
+  }
+
+  async verifySnapshot(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    const verifier = present(this.#unverified, "the snapshot to verify").verifier();
+    this.#unverified = undefined;
+    for await (const chunk of chunks) verifier.push(chunk);
+    verifier.finish();
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>, index: number): Promise<void> {

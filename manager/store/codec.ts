@@ -1,3 +1,4 @@
+import { present } from "../../base/assert.ts";
 import type { Instant } from "../../base/clock.ts";
 import type { TaskSpec } from "../../model/service-spec.ts";
 import type { Task } from "../../model/task.ts";
@@ -23,7 +24,7 @@ export function encodeEntry(nowMs: Instant, changes: readonly Change[]): Uint8Ar
  */
 export function decodeEntry(bytes: Uint8Array): Entry {
   const { nowMs, changes, shared } = v1.Entry.decode(bytes);
-  const parts = shared.map((part) => JSON.parse(decoder.decode(part)) as Shared); // Our own bytes.
+  const parts = shared.map(decodeShared);
   return { nowMs, changes: changes.map((wire) => decodeChange(wire, parts)) };
 }
 
@@ -85,13 +86,13 @@ interface Part {
 const nothingShared: Part = { text: "", place: 0 };
 
 /** The row as JSON, without the fields that it shares with others. */
-function textOf({ table, row }: Change): string {
+export function textOf({ table, row }: Change): string {
   if (table !== "task" || row === undefined) return JSON.stringify(row);
   return JSON.stringify({ ...row, spec: undefined, serviceLabels: undefined });
 }
 
 /** The fields that the tasks of one service and spec have in common, and that are most of a task's row. */
-type Shared = Pick<Task, "spec" | "serviceLabels">;
+export type Shared = Pick<Task, "spec" | "serviceLabels">;
 
 const noRow = new Uint8Array();
 const encoder = new TextEncoder();
@@ -99,16 +100,20 @@ const decoder = new TextDecoder();
 /** A generous estimate for field headers and the table's name. */
 const headerBytes = 32;
 
-interface Wire {
+export interface Wire {
   readonly table?: string | null;
   readonly id?: string | null;
   readonly row?: Uint8Array | null;
   readonly shared?: number | null;
 }
 
-function decodeChange({ table, id, row, shared }: Wire, parts: readonly Shared[]): Change {
+export function decodeShared(bytes: Uint8Array): Shared {
+  return JSON.parse(decoder.decode(bytes)) as Shared; // Our own bytes.
+}
+
+export function decodeChange({ table, id, row, shared }: Wire, parts: readonly Shared[]): Change {
   if (row === undefined || row === null || row.length === 0) return { table, id } as Change; // Our own bytes.
   const own = JSON.parse(decoder.decode(row)) as object; // Likewise.
-  const part = shared === undefined || shared === null ? undefined : parts[shared - 1];
+  const part = shared ? present(parts[shared - 1], "the shared part that a row refers to") : undefined;
   return { table, id, row: part === undefined ? own : Object.assign(own, part) } as Change; // Likewise.
 }

@@ -1,36 +1,77 @@
 import { assert } from "../../base/assert.ts";
+import type { Task } from "../../model/task.ts";
 import type { Change, TableName } from "../../model/view.ts";
-import { decodeEntry, Packer } from "./codec.ts";
+import { Packer, textOf } from "./codec.ts";
 import type { IndexedView } from "./reads.ts";
+import { SnapshotDecoder } from "./snapshot-decoder.ts";
 import { type State, stateOf } from "./state.ts";
 
 const chunkBytesMax = 1_000_000;
+
+/** Consumes the bytes of a snapshot in order. They may be cut at any point. */
+interface SnapshotSink {
+  push(bytes: Uint8Array): void;
+}
+
+export interface CapturedSnapshot extends Iterable<Uint8Array> {
+  /** Decodes bytes as a restore would. `push` and `finish` throw unless they yield exactly the captured rows. */
+  verifier(): SnapshotSink & { finish(): void };
+}
 
 /**
  * The whole state as chunks of at most 1 MB (more only where one row is larger). The rows are those at the time of the
  * call: they are immutable, so keeping them is enough, and encoding can take its time while new entries are applied.
  */
-export function captureSnapshot(state: State): Iterable<Uint8Array> {
+export function captureSnapshot(state: State): CapturedSnapshot {
   const captured = state.tableNames.flatMap((table) => changesOf(state, table));
-  return { [Symbol.iterator]: () => chunks(captured) };
+  return { [Symbol.iterator]: () => chunks(captured), verifier: () => verifierOf(captured) };
 }
 
-/**
- * Rebuilds the state from a snapshot's chunks, pushed in order. `index` is the Raft index at which the snapshot was
- * taken.
- */
-export function restoreSnapshot(): { push(chunk: Uint8Array): void; finish(index: number): State } {
+/** Rebuilds the state from a snapshot. `index` is the Raft index at which the snapshot was taken. */
+export function restoreSnapshot(): SnapshotSink & { finish(index: number): State } {
   const rows: Change[] = [];
+  const decoder = new SnapshotDecoder((change) => rows.push(change));
   return {
-    push(chunk) {
-      for (const change of decodeEntry(chunk).changes) rows.push(change);
-    },
+    push: (bytes) => decoder.push(bytes),
     finish(index) {
+      decoder.finish();
       assert(
         rows.every((change) => (change.row?.meta.version ?? 0) <= index),
         "a snapshot holds nothing younger than itself",
       );
       return stateOf(rows, index);
+    },
+  };
+}
+
+/** Compares row by row, so that the verification never holds a second copy of the state. */
+function verifierOf(captured: readonly Change[]): SnapshotSink & { finish(): void } {
+  let count = 0;
+  const equalParts = new WeakMap<object, object>();
+  const isSamePart = (decoded: object | undefined, original: object | undefined): boolean => {
+    if (decoded === undefined || original === undefined) return decoded === original;
+    // Thousands of tasks share one spec, which is compared only once.
+    if (equalParts.get(decoded) === original) return true;
+    equalParts.set(decoded, original);
+    return JSON.stringify(decoded) === JSON.stringify(original);
+  };
+  const isSame = (decoded: Change, original: Change | undefined): boolean => {
+    if (decoded.table !== original?.table || decoded.id !== original.id) return false;
+    if (textOf(decoded) !== textOf(original)) return false;
+    if (decoded.table !== "task") return true;
+    const [left, right] = [decoded.row as Task, original.row as Task]; // Snapshots contain no dropped rows.
+    return isSamePart(left.spec, right.spec) && isSamePart(left.serviceLabels, right.serviceLabels);
+  };
+  const decoder = new SnapshotDecoder((change) => {
+    if (!isSame(change, captured[count]))
+      throw new Error(`${change.table} ${change.id} differs from the cluster state`);
+    count += 1;
+  });
+  return {
+    push: (bytes) => decoder.push(bytes),
+    finish() {
+      decoder.finish();
+      if (count < captured.length) throw new Error(`the snapshot contains ${count} of ${captured.length} objects`);
     },
   };
 }

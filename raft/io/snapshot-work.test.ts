@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { bytes, eventually, type Overrides, Recorder, TestCluster, type TestMember } from "../test/cluster.ts";
 import { Hop } from "../test/hop.ts";
+import { type FileLayer, realFiles } from "./files.ts";
 
 const mebibyte = 1024 * 1024;
 
@@ -253,6 +254,49 @@ test.each(["throws at once", "throws later"] as const)(
     expect(member.fatal).toEqual([]);
     expect(await filesOf(member)).toHaveLength(1);
     expect(machine.attempts).toBeLessThan(20);
+  },
+);
+
+test.each(["is damaged on disk", "is rejected by the state machine"] as const)(
+  "keeps the previous snapshot and the log when a new snapshot %s",
+  async (fault) => {
+    const member = await cluster.prepare();
+    let isFaulty = false;
+    class Verifying extends Recorder {
+      async verifySnapshot(): Promise<void> {
+        if (isFaulty && fault === "is rejected by the state machine") throw new Error("cannot decode");
+      }
+    }
+    const write: FileLayer["write"] = (file, data, position) => {
+      const isHit = isFaulty && fault === "is damaged on disk" && file === snapshotFile && position > 0;
+      return realFiles.write(file, isHit ? data.map((byte) => byte ^ 1) : data, position);
+    };
+    let snapshotFile: number | undefined;
+    const files: FileLayer = {
+      ...realFiles,
+      write,
+      open: async (path, flags) => {
+        const file = await realFiles.open(path, flags);
+        if (path.endsWith("taken.tmp")) snapshotFile = file;
+        else if (file === snapshotFile) snapshotFile = undefined;
+        return file;
+      },
+    };
+    member.makeRecorder = () => new Verifying();
+    await member.start({ ...optionsOf(1, { files }), bootstrap: [{ id: 1, address: member.address, learner: false }] });
+    await eventually(() => member.running.status().role === "leader", "the leader");
+    await proposeMany(member, 25);
+    await eventually(() => saw(1, "took a snapshot"), "the first snapshot");
+    const before = await filesOf(member);
+    isFaulty = true;
+    await proposeMany(member, 25);
+    const failure = "a new snapshot failed verification; the log is kept, and another snapshot will be taken";
+    await eventually(() => saw(1, failure), "the failed verification");
+    await member.stop();
+    expect(await filesOf(member)).toEqual(before);
+    await member.start(optionsOf(1));
+    await eventually(() => member.recorder.values.length === 50, "all entries");
+    expect(member.fatal).toEqual([]);
   },
 );
 

@@ -12,6 +12,7 @@ import { staleFiles } from "./rotation.ts";
 import type { Settings } from "./settings.ts";
 import type { Incoming } from "./snapshot-receiver.ts";
 import { SnapshotSender } from "./snapshot-sender.ts";
+import { VerificationFailure } from "./snapshot-verification.ts";
 import type { Snapshots } from "./snapshots.ts";
 import type { LogLimits } from "./types.ts";
 
@@ -175,7 +176,7 @@ export class SnapshotWork {
     applier.bytesSinceSnapshot = 0;
     this.#spoiled = false;
     const header = { index, term: core.termAt(index) ?? 0, config: core.config, addresses: members.addresses };
-    const taking = snapshots.take(header, () => settings.stateMachine.snapshot());
+    const taking = snapshots.take(header, settings.stateMachine);
     // The queued work below handles a failure when its turn comes. Until then the failure must not count as unhandled.
     taking.catch(() => undefined);
     this.#queue(async () => {
@@ -202,10 +203,11 @@ export class SnapshotWork {
       settings.log("warn", "no space for a snapshot; it will be tried again", { index });
     } else {
       this.#retryAtIndex = index + Math.ceil(this.#limits.snapshotEntries / 10);
-      settings.log("error", "the state machine gave no snapshot; it will be asked again", {
-        index,
-        error: String(error),
-      });
+      const message =
+        error instanceof VerificationFailure
+          ? "a new snapshot failed verification; the log is kept, and another snapshot will be taken"
+          : "the state machine gave no snapshot; it will be asked again";
+      settings.log("error", message, { index, error: String(error) });
     }
   }
 

@@ -3,6 +3,7 @@ import { publishSnapshot, readSnapshot, removeFile, type SnapshotFile, writeSnap
 import type { SnapshotStore } from "./snapshot-frames.ts";
 import { SnapshotReader } from "./snapshot-reader.ts";
 import { SnapshotReceiver } from "./snapshot-receiver.ts";
+import { type SnapshotSource, verifySnapshot } from "./snapshot-verification.ts";
 import { patient } from "./waiting.ts";
 
 /** The snapshots of one member: the newest one on disk, at most one being taken, at most one being received. */
@@ -34,10 +35,10 @@ export class Snapshots {
    * Writes a snapshot of the present state. The first step of `source` runs before this returns, so that even a lazy
    * generator captures the state of this moment. Resolves with undefined when a newer snapshot was installed meanwhile.
    */
-  take(header: SnapshotHeader, source: () => AsyncIterable<Uint8Array>): Promise<SnapshotFile | undefined> {
+  take(header: SnapshotHeader, source: SnapshotSource): Promise<SnapshotFile | undefined> {
     this.#takingWith = this.store.keys.currentName;
-    const chunks = started(source, this.#stopping);
-    return this.#write(header, chunks).finally(() => {
+    const chunks = started(() => source.snapshot(), this.#stopping);
+    return this.#write(header, chunks, source).finally(() => {
       this.#takingWith = undefined;
     });
   }
@@ -67,8 +68,14 @@ export class Snapshots {
     }
   }
 
-  async #write(header: SnapshotHeader, chunks: AsyncIterable<Uint8Array>): Promise<SnapshotFile | undefined> {
+  async #write(
+    header: SnapshotHeader,
+    chunks: AsyncIterable<Uint8Array>,
+    source: SnapshotSource,
+  ): Promise<SnapshotFile | undefined> {
     const written = await writeSnapshot(this.store, { header, chunks, name: "taken" });
+    // Publishing removes the previous snapshot, and the log is compacted afterwards.
+    await verifySnapshot(this.store, written, { source, signal: this.#stopping });
     const index = this.current?.header.index ?? 0;
     // A snapshot with the same index may only replace one that was written with another key.
     if (index > header.index || (index === header.index && this.current?.keyName === written.keyName)) {

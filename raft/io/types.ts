@@ -40,6 +40,11 @@ export interface StateMachine {
    */
   snapshot(): AsyncIterable<Uint8Array>;
   /**
+   * Receives the snapshot that was just written, read back from disk and cut as `restore` would receive it. Must not
+   * change the state. When it throws, the new snapshot is discarded, and the previous snapshot and the log are kept.
+   */
+  verifySnapshot?(chunks: AsyncIterable<Uint8Array>, index: number): Promise<void>;
+  /**
    * Replaces the state with a snapshot that includes all entries up to `index`. Throwing ends the member, because half
    * a state is of no use. If the member stops meanwhile, reading the chunks throws; `stop()` waits until `restore` has
    * returned.

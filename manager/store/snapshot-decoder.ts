@@ -1,0 +1,103 @@
+import type { Change } from "../../model/view.ts";
+import { v1 } from "../../proto/rpc.ts";
+import { decodeChange, decodeShared, type Shared, type Wire } from "./codec.ts";
+
+/** The protobuf tags of `Entry.changes` and `Entry.shared`. A snapshot's chunks have no other fields. */
+const changeTag = 0x12;
+const sharedTag = 0x1a;
+
+/**
+ * Decodes a snapshot from a byte stream that may be cut at any point.
+ *
+ * A snapshot is a sequence of `Entry` messages without delimiters. Each contains its changes and then its shared parts,
+ * which are numbered per message. So a message ends where a change follows a shared part. The end of a message without
+ * shared parts cannot be seen, and does not matter.
+ */
+export class SnapshotDecoder {
+  readonly #onRow: (change: Change) => void;
+  /** The beginning of an incomplete field. The pieces are joined only once `#neededBytes` have arrived. */
+  #buffered: Uint8Array[] = [];
+  #bufferedBytes = 0;
+  #neededBytes = 0;
+  /** Changes that cannot be decoded before the shared parts of their message have arrived. */
+  #waiting: Wire[] = [];
+  #parts: Shared[] = [];
+
+  constructor(onRow: (change: Change) => void) {
+    this.#onRow = onRow;
+  }
+
+  /** The caller may reuse `piece` afterwards. Throws if the bytes are not a snapshot. */
+  push(piece: Uint8Array): void {
+    this.#buffered.push(new Uint8Array(piece));
+    this.#bufferedBytes += piece.length;
+    if (this.#bufferedBytes < this.#neededBytes) return;
+    const bytes = joined(this.#buffered, this.#bufferedBytes);
+    let at = 0;
+    let field = fieldAt(bytes, at);
+    for (; field !== undefined && field.end <= bytes.length; field = fieldAt(bytes, at)) {
+      this.#decodeField(field.tag, bytes.subarray(field.start, field.end));
+      at = field.end;
+    }
+    this.#buffered = [bytes.subarray(at)];
+    this.#bufferedBytes = bytes.length - at;
+    this.#neededBytes = field === undefined ? 0 : field.end - at;
+  }
+
+  /** Throws if the stream ends inside a field, or before the shared parts that its last rows refer to. */
+  finish(): void {
+    if (this.#bufferedBytes > 0) throw new Error("the snapshot ends in the middle of an object");
+    this.#endMessage();
+  }
+
+  #decodeField(tag: number, bytes: Uint8Array): void {
+    if (tag === sharedTag) {
+      this.#parts.push(decodeShared(bytes));
+      return;
+    }
+    if (this.#parts.length > 0) this.#endMessage();
+    const wire = v1.Change.decode(bytes);
+    if (wire.shared === 0 && this.#waiting.length === 0) this.#onRow(decodeChange(wire, []));
+    else this.#waiting.push(wire);
+  }
+
+  #endMessage(): void {
+    for (const wire of this.#waiting) this.#onRow(decodeChange(wire, this.#parts));
+    this.#waiting = [];
+    this.#parts = [];
+  }
+}
+
+interface Field {
+  readonly tag: number;
+  readonly start: number;
+  /** May lie beyond the bytes that have arrived. */
+  readonly end: number;
+}
+
+/** Undefined if the field's tag and length have not arrived completely. */
+function fieldAt(bytes: Uint8Array, at: number): Field | undefined {
+  const tag = bytes[at];
+  if (tag === undefined) return undefined;
+  if (tag !== changeTag && tag !== sharedTag) throw new Error(`the snapshot contains the unknown field tag ${tag}`);
+  let length = 0;
+  for (const [place, byte] of bytes.subarray(at + 1, at + 1 + lengthBytesMax).entries()) {
+    length += (byte & 0x7f) * 2 ** (7 * place);
+    if (byte < 0x80) return { tag, start: at + 2 + place, end: at + 2 + place + length };
+  }
+  if (at + lengthBytesMax < bytes.length) throw new Error("the snapshot contains an invalid field length");
+  return undefined;
+}
+
+/** A protobuf length is a varint of at most 32 bits. */
+const lengthBytesMax = 5;
+
+function joined(pieces: readonly Uint8Array[], length: number): Uint8Array {
+  const bytes = new Uint8Array(length);
+  let at = 0;
+  for (const piece of pieces) {
+    bytes.set(piece, at);
+    at += piece.length;
+  }
+  return bytes;
+}
