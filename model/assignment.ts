@@ -66,6 +66,8 @@ export interface TaskItem {
   readonly genericResources?: readonly GenericResource[];
   /** The service's registry credentials (X-Registry-Auth), for pulls. */
   readonly registryAuth?: string;
+  /** The task has to stop, but load balancers on other nodes may still use it. Older versions ignore this field. */
+  readonly isDraining?: true;
 }
 
 /**

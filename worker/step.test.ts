@@ -7,6 +7,7 @@ import type { DesiredState, TaskState } from "../model/task.ts";
 import type { ContainerStatus } from "./container.ts";
 import { aContainer, aTask } from "./sample.ts";
 import {
+  drainWaitMs,
   failure,
   pathPatienceMs,
   resisted,
@@ -240,6 +241,13 @@ describe("stopping", () => {
       `+${times.drainMs} signal SIGTERM`,
       `+${times.drainMs} shutdown: shutdown`,
     ]);
+  });
+
+  test("delays the stop signal while the leader reports that other nodes use the task, up to a timeout", () => {
+    const draining = { ...stopping, item: aTask("t1", { desiredState: "shutdown", isDraining: true }) };
+    expect(timeline(draining, () => true)[0]).toBe(`+${drainWaitMs + times.drainMs} signal SIGTERM`);
+    const released = { ...stopping, stop: { because: "wanted", since: now - 700 } } as const;
+    expect(timeline(released, () => true)[0]).toBe(`+${times.drainMs} signal SIGTERM`);
   });
 
   test("killed after its grace", () => {

@@ -2,6 +2,7 @@ import { present } from "../base/assert.ts";
 import { nanosPerMs, never, type SteadyTime } from "../base/clock.ts";
 import { times } from "../base/limit.ts";
 import type { TaskItem, TaskReport } from "../model/assignment.ts";
+import { drainTimeoutMs } from "../model/drain.ts";
 import { type TaskState, taskStates } from "../model/task.ts";
 import { type AwaitedPorts, awaitedPorts } from "./awaited-ports.ts";
 import type { ContainerStatus } from "./container.ts";
@@ -73,6 +74,8 @@ export type Step =
 export const pathPatienceMs = 20_000;
 /** How long a stop waits for the data path. A broken one must not keep a task alive that has to go. */
 const pathWaitMs = 3_000;
+/** How long a stop waits for the leader to clear `isDraining`. The leader's own timeout is shorter, so this applies without a leader. */
+export const drainWaitMs = drainTimeoutMs + 1_000;
 const killAgainMs = 10_000;
 /** How long a container that is started by hand may take to appear after its network address was assigned. */
 const makingMs = 30_000;
@@ -185,14 +188,9 @@ function leave(facts: TaskFacts, now: SteadyTime): Step {
 
 /** Takes the container out of the load balancers, then sends its stop signal, and SIGKILL after the grace period. */
 function stopping(facts: TaskFacts, now: SteadyTime, because: StopProgress["because"]): Step {
-  const { stop, path, container } = facts;
+  const { stop, container } = facts;
   if (stop === undefined) return { do: "note", stop: { because, since: now } };
-  if (stop.askAt === undefined) {
-    const patience = stop.since + pathWaitMs;
-    if (!path.ready && now < patience) return { do: "wait", until: patience };
-    const drainMs = stop.because === "wanted" && stateOf(facts) === "running" ? times.drainMs : 0;
-    return { do: "note", stop: { ...stop, askAt: now + drainMs } };
-  }
+  if (stop.askAt === undefined) return drain(facts, stop, now);
   if (now < stop.askAt) return { do: "wait", until: stop.askAt };
   if (isUnkillable(facts, stop, now)) return say(facts, { state: "running", message: "started", error: unkillable });
   if (stop.askedAt === undefined) {
@@ -202,6 +200,15 @@ function stopping(facts: TaskFacts, now: SteadyTime, because: StopProgress["beca
   const killAt = stop.killedAt === undefined ? stop.askedAt + graceMs(facts) : stop.killedAt + killAgainMs;
   if (now < killAt) return { do: "wait", until: killAt };
   return { do: "signal", signal: "SIGKILL", stop: { ...stop, killedAt: now, overdueSince: stop.overdueSince ?? now } };
+}
+
+/** Waits until no load balancer uses the container, then schedules the stop signal so that requests in flight can finish. */
+function drain(facts: TaskFacts, stop: StopProgress, now: SteadyTime): Step {
+  const isServing = stop.because === "wanted" && stateOf(facts) === "running";
+  const isCalled = isServing && !facts.gone && facts.item?.isDraining === true;
+  const deadline = stop.since + (isCalled ? drainWaitMs : pathWaitMs);
+  if ((isCalled || !facts.path.ready) && now < deadline) return { do: "wait", until: deadline };
+  return { do: "note", stop: { ...stop, askAt: now + (isServing ? times.drainMs : 0) } };
 }
 
 /** The progress of the stop after the engine answered, but could not send the signal. */

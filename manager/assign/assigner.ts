@@ -2,10 +2,11 @@ import type { NetworkId, NodeId, ServiceId, TaskId } from "../../base/id.ts";
 import { type AssignmentItem, type Assignments, keyOf, type PortItem } from "../../model/assignment.ts";
 import { isMeshEncrypted } from "../../model/encryption.ts";
 import type { Service } from "../../model/service.ts";
-import { isTerminal } from "../../model/task.ts";
+import { isTerminal, type Task } from "../../model/task.ts";
 import type { IndexedView } from "../store/reads.ts";
 import type { AppliedChange } from "../store/state.ts";
 import { AssignmentChanges } from "./assignment-changes.ts";
+import { type Drain, findNewlyStopping, isStopping, planDrains } from "./drain.ts";
 import { FaultGuard } from "./fault-guard.ts";
 import { assignedTasks, ItemMemory, ownItems } from "./own-items.ts";
 import { endpointItem, ingressItems, networkItem, peerItem, serviceItem } from "./shared-items.ts";
@@ -51,7 +52,7 @@ interface NetworkPart {
 /**
  * Makes every node's assignments from committed rows. It keeps what it has made, is told of every entry, and makes only
  * those items anew that the entry has changed, once for all nodes that share them. It is only a cache: a new assigner
- * returns the same assignments.
+ * returns the same assignments, except for the flag `isDraining`.
  */
 export class Assigner {
   readonly #view: () => IndexedView;
@@ -61,6 +62,7 @@ export class Assigner {
   readonly #own = new Map<NodeId, Own>();
   readonly #stale = new Set<NodeId>();
   readonly #networks = new Map<NetworkId, NetworkPart>();
+  readonly #draining = new Set<TaskId>();
   #peers = new SharedPart();
   #ingress = new SharedPart();
 
@@ -106,6 +108,35 @@ export class Assigner {
     };
   }
 
+  /**
+   * Sets `isDraining` on the tasks that these changes begin to stop; without `changes`, on all stopping tasks. The caller must end each
+   * returned drain.
+   */
+  beginDrains(changes?: readonly AppliedChange[]): readonly Drain[] {
+    const view = this.#view();
+    const find = (): readonly Task[] =>
+      changes === undefined ? [...view.tasks()].filter(isStopping) : findNewlyStopping(changes);
+    const drains = this.#guard.make({ id: "stopping tasks" }, () => planDrains(view, find())) ?? [];
+    for (const { id, nodeId } of drains.flatMap(({ tasks }) => tasks)) {
+      this.#draining.add(id);
+      if (nodeId !== undefined) this.#stale.add(nodeId);
+    }
+    return drains;
+  }
+
+  /** Clears `isDraining`. Returns the nodes whose assignments have changed. */
+  endDrain({ tasks }: Drain): ReadonlySet<NodeId> {
+    for (const { id } of tasks) this.#draining.delete(id);
+    const nodes = new Set(tasks.flatMap(({ nodeId }) => nodeId ?? []));
+    for (const id of nodes) this.#stale.add(id);
+    return nodes;
+  }
+
+  /** Whether the node is down or removed, so that it receives no assignments. */
+  isDown(id: NodeId): boolean {
+    return (this.#view().node(id)?.status.state ?? "down") === "down";
+  }
+
   /** Begins anew on first use and whenever the whole state was replaced. True if it did. */
   #begin(): boolean {
     const view = this.#view();
@@ -147,7 +178,9 @@ export class Assigner {
         (task) => guard.make(task, () => (isTerminal(task) ? [] : task.attachments.map((leg) => leg.networkId))) ?? [],
       ),
     );
-    const items = ownItems(view, node, { memory: this.#memory, guard });
+    const items = ownItems(view, node, { memory: this.#memory, guard }).map((item) =>
+      item.kind === "task" && this.#draining.has(item.id) ? { ...item, isDraining: true as const } : item,
+    );
     return { items: new Map(items.map((item) => [keyOf(item), item])), networks: [...networks] };
   }
 

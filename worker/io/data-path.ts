@@ -1,10 +1,15 @@
 import type { Clock, SteadyTime } from "../../base/clock.ts";
 import { messageOf } from "../../base/error.ts";
+import type { TaskId } from "../../base/id.ts";
+import { abortable } from "../../base/io/abortable.ts";
 import { wait } from "../../base/io/wait.ts";
+import { withTimeout } from "../../base/io/with-timeout.ts";
 import type { Assignments } from "../../model/assignment.ts";
+import { type DrainRequest, drainTimeoutMs, drainTopic } from "../../model/drain.ts";
 import type { Dataplane } from "../dataplane.ts";
 import type { PathFacts } from "../step.ts";
 import type { Log } from "./log.ts";
+import type { Topics } from "./reply.ts";
 
 export interface DataPathOptions {
   readonly dataplane: Dataplane;
@@ -27,6 +32,15 @@ export class DataPath {
   #since: SteadyTime;
   #error: string | undefined;
   #loop: Promise<void> | undefined;
+  /** Resolves when assignments are set or applied, and is then replaced. */
+  #progress = Promise.withResolvers<void>();
+  /** The leader's requests that the data path answers. */
+  readonly topics: Topics = {
+    [drainTopic]: (body) => {
+      const tasks = new Set((body as DrainRequest).taskIds); // The leader has written it.
+      return withTimeout(drainTimeoutMs, this.#options.signal, (signal) => this.#untilUnused(tasks, signal));
+    },
+  };
 
   constructor(options: DataPathOptions) {
     this.#options = options;
@@ -38,6 +52,7 @@ export class DataPath {
     if (this.#loop === undefined) this.#since = this.#options.clock.monotonic();
     this.#wanted = { version, assignments };
     this.#loop ??= this.#run();
+    this.#notify();
   }
 
   /** Whether the data path has applied the assignments of that version or newer ones. */
@@ -49,6 +64,19 @@ export class DataPath {
   /** Resolves when no run is in progress. */
   async idle(): Promise<void> {
     await this.#loop;
+  }
+
+  /** Resolves when no load balancer of this node uses the tasks. The request may arrive before the assignments that remove them. */
+  async #untilUnused(tasks: ReadonlySet<TaskId>, signal: AbortSignal): Promise<void> {
+    while (this.#wanted === undefined || hasBackend(this.#wanted.assignments, tasks))
+      await abortable(this.#progress.promise, signal);
+    const { version } = this.#wanted;
+    while (this.#applied < version) await abortable(this.#progress.promise, signal);
+  }
+
+  #notify(): void {
+    this.#progress.resolve();
+    this.#progress = Promise.withResolvers();
   }
 
   async #run(): Promise<void> {
@@ -66,6 +94,7 @@ export class DataPath {
         this.#since = clock.monotonic();
         this.#error = undefined;
         failures = 0;
+        this.#notify();
         onChange(before);
       } catch (error) {
         this.#error = messageOf(error);
@@ -77,4 +106,10 @@ export class DataPath {
       }
     }
   }
+}
+
+function hasBackend(assignments: Assignments, tasks: ReadonlySet<TaskId>): boolean {
+  return [...assignments.values()].some(
+    (item) => "backends" in item && item.backends.some(({ taskId }) => tasks.has(taskId)),
+  );
 }

@@ -1,0 +1,50 @@
+import type { NetworkId, NodeId } from "../../base/id.ts";
+import { isTerminal, isWanted, type Task } from "../../model/task.ts";
+import type { IndexedView } from "../store/reads.ts";
+import type { AppliedChange } from "../store/state.ts";
+import { ingressPorts, isBackend } from "./shared-items.ts";
+
+/** Running tasks of one service that have to stop, and the nodes whose load balancers may still send connections to them. */
+export interface Drain {
+  readonly tasks: readonly Task[];
+  readonly callers: ReadonlySet<NodeId>;
+}
+
+/** The tasks that these changes remove from the load balancers in order to stop them. */
+export function findNewlyStopping(changes: readonly AppliedChange[]): readonly Task[] {
+  return changes.flatMap(({ change, before }) => {
+    if (change.table !== "task" || change.row === undefined || before === undefined) return [];
+    return isStopping(change.row) && isBackend(before as Task) ? change.row : []; // Both rows are of one table.
+  });
+}
+
+export function isStopping(task: Task): boolean {
+  return task.status.state === "running" && !isWanted(task);
+}
+
+/** Groups the tasks by service. Omits tasks that no other node calls, and tasks of removed services, which have no successors. */
+export function planDrains(view: IndexedView, stopping: readonly Task[]): readonly Drain[] {
+  const nodesByNetwork = new Map<NetworkId, readonly NodeId[]>();
+  const nodesOn = (id: NetworkId): readonly NodeId[] => {
+    const nodes = nodesByNetwork.get(id) ?? findNodesOn(view, id);
+    nodesByNetwork.set(id, nodes);
+    return nodes;
+  };
+  return [...Map.groupBy(stopping, (task) => task.serviceId)].flatMap(([serviceId, tasks]) => {
+    const service = view.service(serviceId);
+    if (service === undefined || service.removedAt !== undefined) return [];
+    const networks = new Set(tasks.flatMap(({ attachments }) => attachments.map(({ networkId }) => networkId)));
+    const isPublished = ingressPorts(service).length > 0;
+    const callers = new Set(isPublished ? [...view.nodes()].map(({ id }) => id) : [...networks].flatMap(nodesOn));
+    // A worker waits for its own data plane in any case.
+    const isLocal = [...callers].every((node) => tasks.every(({ nodeId }) => nodeId === node));
+    return isLocal ? [] : { tasks, callers };
+  });
+}
+
+function findNodesOn(view: IndexedView, id: NetworkId): readonly NodeId[] {
+  if (view.network(id)?.kind !== "overlay") return [];
+  return [
+    ...new Set(view.find("task", "network", id).flatMap((task) => (isTerminal(task) ? [] : (task.nodeId ?? [])))),
+  ];
+}
