@@ -4,6 +4,7 @@ import { RisingPause } from "../../base/rising-pause.ts";
 import type { CommittedChange } from "../api/port.ts";
 import type { Assigner } from "../assign/assigner.ts";
 import { Broadcast } from "./broadcast.ts";
+import { Drains } from "./drains.ts";
 import { Session, type SessionCall, type SessionPort } from "./session.ts";
 
 /** The sessions of all workers with this leader, one per node. */
@@ -18,6 +19,7 @@ export class Sessions {
   #later: NodeJS.Timeout | undefined;
   readonly #pause = new RisingPause(patienceMs);
   readonly #broadcast: Broadcast;
+  readonly #drains: Drains;
   #closed = false;
 
   readonly #onGone: (node: NodeId) => void;
@@ -30,6 +32,11 @@ export class Sessions {
       () => [...this.#sessions.keys()],
       (node) => this.#sessions.get(node)?.update(),
     );
+    this.#drains = new Drains({
+      assigner,
+      questionsOf: (node) => this.#sessions.get(node)?.questions,
+      update: (node) => this.#sessions.get(node)?.update(),
+    });
   }
 
   /**
@@ -71,6 +78,7 @@ export class Sessions {
   committed(changes: readonly CommittedChange[]): void {
     if (this.#closed) return;
     const { nodes, patient, everybody, canWait } = this.#assigner.committed(changes);
+    this.#drains.committed(changes);
     for (const node of nodes) (patient.has(node) ? this.#patient : this.#waiting).add(node);
     if (this.#waiting.size > 0) this.#due ??= setImmediate(() => this.#tellWaiting());
     if (this.#patient.size > 0)
@@ -83,6 +91,7 @@ export class Sessions {
     clearImmediate(this.#due);
     clearTimeout(this.#later);
     this.#broadcast.stop();
+    this.#drains.close();
     for (const session of this.#sessions.values()) session.end(error);
     this.#sessions.clear();
   }

@@ -196,7 +196,7 @@ class Running implements Worker {
       onManagers: () => this.#save(),
       onStranger: () => options.onStranger?.(),
       logs: this.#logs,
-      topics: { ...this.#usage.topics, ...doctorTopics(options) },
+      topics: { ...this.#usage.topics, ...this.#dataPath.topics, ...doctorTopics(options) },
       tunnels: new TunnelDesk(options.engineSocket, signal),
     });
     this.#fitness = new Fitness(this.#session);
