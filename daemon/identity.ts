@@ -1,7 +1,9 @@
-import { mkdir, readdir, readFile, rm } from "node:fs/promises";
+import { existsSync } from "node:fs";
+import { readdir, readFile, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { messageOf } from "../base/error.ts";
 import type { ClusterId, NodeId } from "../base/id.ts";
+import { createDurableDirectory, syncDirectory } from "../base/io/durable-directory.ts";
 import { replaceFile, temporaryPathOf } from "../base/io/replace-file.ts";
 import { nameOfUnlockKey, seal, unseal } from "../manager/ca/io/seal.ts";
 import type { Role } from "../model/node.ts";
@@ -127,8 +129,13 @@ export async function readIdentity(stateDir: string): Promise<Identity | LockedI
  * at a time.
  */
 export async function writeIdentity(stateDir: string, identity: Identity): Promise<void> {
-  await mkdir(stateDir, { recursive: true, mode: 0o700 });
-  await replaceFile(statePaths(stateDir).identity, `${JSON.stringify(formOnDisk(identity), undefined, 2)}\n`);
+  const path = statePaths(stateDir).identity;
+  try {
+    await createDurableDirectory(stateDir);
+    await replaceFile(path, `${JSON.stringify(formOnDisk(identity), undefined, 2)}\n`);
+  } catch (error) {
+    throw new Error(`failed to save ${path}: ${messageOf(error)}`, { cause: error });
+  }
 }
 
 /** Whether the directory contains the log of a Raft member. */
@@ -140,11 +147,21 @@ export async function hasRaftLog(stateDir: string): Promise<boolean> {
   return names.some((name) => name.endsWith(".seg"));
 }
 
-/** Removes all state of a membership. The identity is removed last, so that an interrupted leave can be repeated. */
+/**
+ * Removes all state of a membership, durably. The identity is removed last, so that an interrupted leave can be repeated.
+ */
 export async function removeState(stateDir: string): Promise<void> {
   const { identity, raft, worker, formerWorker } = statePaths(stateDir);
   const ofWorker = [worker, formerWorker, memoryFolder(stateDir, "worker")];
+  // The log is renamed first, because a manager cannot start from a log that a crash has left half removed.
+  const removedRaft = `${raft}.removed`;
+  await rm(removedRaft, { recursive: true, force: true });
+  await rename(raft, removedRaft)
+    .then(() => syncDirectory(stateDir))
+    .catch(() => undefined); // There is no log, or no space for the new name. The log is then removed in place.
   // A crash may have left the temporary file of the next identity, which contains its key.
-  for (const path of [raft, ...ofWorker, temporaryPathOf(identity), identity])
+  for (const path of [removedRaft, raft, ...ofWorker, temporaryPathOf(identity), identity])
     await rm(path, { recursive: true, force: true });
+  // Otherwise a power loss could make the node a member again.
+  if (existsSync(stateDir)) await syncDirectory(stateDir);
 }

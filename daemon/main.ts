@@ -1,7 +1,7 @@
-import { mkdirSync } from "node:fs";
 import { enableCompileCache, flushCompileCache } from "node:module";
 import { join } from "node:path";
 import { messageOf, SkeinError } from "../base/error.ts";
+import { createDurableDirectory } from "../base/io/durable-directory.ts";
 import { wait } from "../base/io/wait.ts";
 import { ActivatedSocket } from "./activated-socket.ts";
 import { parseFlags, unknownVariables } from "./flags.ts";
@@ -24,7 +24,7 @@ async function main(): Promise<void> {
   const die = (error: unknown): void => end(log, error);
   process.on("uncaughtException", die);
   process.on("unhandledRejection", die);
-  mkdirSync(settings.stateDir, { recursive: true, mode: 0o700 });
+  await createDurableDirectory(settings.stateDir);
   // Keeps compiled code on disk, which halves the time of a restart.
   enableCompileCache(join(settings.stateDir, "cache"));
   // Imported only now, because static imports are compiled before the cache is enabled.

@@ -1,5 +1,6 @@
-import { open, rename, rm, writeFile } from "node:fs/promises";
+import { rename, rm, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
+import { syncDirectory } from "./durable-directory.ts";
 
 /**
  * Replaces a file atomically: after a power loss the file has the old text or the new one, and certainly the new one once this promise has
@@ -14,12 +15,7 @@ export async function replaceFile(path: string, text: string): Promise<void> {
     await rm(temporary, { force: true }); // The unfinished file may contain a key, and the disk may be full.
     throw error;
   }
-  const folder = await open(dirname(path));
-  try {
-    await folder.sync();
-  } finally {
-    await folder.close();
-  }
+  await syncDirectory(dirname(path));
 }
 
 /** The path of the temporary file that the new text is written to. A crash may leave it there until the next replacement. */

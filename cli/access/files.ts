@@ -13,7 +13,7 @@ export interface ClientFiles {
 /** Writes a new file that only its owner can read. Returns what removes it again. */
 export function writeNew(path: string, content: string | Buffer): () => void {
   try {
-    writeFileSync(path, content, { flag: "wx", mode: 0o600 });
+    writeFileSync(path, content, { flag: "wx", mode: 0o600, flush: true });
   } catch (error) {
     if (existsSync(path)) throw new CliFailure(`${path} exists already: remove it, or choose another place`);
     throw new CliFailure(`cannot write ${path}: ${error instanceof Error ? error.message : String(error)}`);

@@ -1,0 +1,21 @@
+import { mkdir, open } from "node:fs/promises";
+import { dirname, resolve } from "node:path";
+
+/** Creates a directory and its missing parents, for the owner only. They survive a power loss once this promise has resolved. */
+export async function createDurableDirectory(path: string): Promise<void> {
+  const firstCreated = await mkdir(resolve(path), { recursive: true, mode: 0o700 });
+  if (firstCreated === undefined) return;
+  for (let created = resolve(path); created.length >= firstCreated.length; created = dirname(created)) {
+    await syncDirectory(dirname(created));
+  }
+}
+
+/** Makes the creation, renaming and removal of a directory's entries durable. */
+export async function syncDirectory(path: string): Promise<void> {
+  const directory = await open(path);
+  try {
+    await directory.sync();
+  } finally {
+    await directory.close();
+  }
+}
