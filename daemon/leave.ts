@@ -13,7 +13,13 @@ export function refuseLeave(manager: Manager | undefined): SkeinError {
     return refusal(`${intro}${lost}${outro}`);
   }
   const voters = manager.raft.status().members.filter((member) => !member.learner);
-  const reachable = voters.filter((member) => member.reachable !== false).length;
+  // A follower learns only from the rows that another manager's disk is full.
+  const fullNodes = [...manager.store.state.nodes()].filter((node) => node.fullLogDirectory !== undefined);
+  const isFull = (id: number): boolean => fullNodes.some((node) => node.manager?.raftId === id);
+  // The warning assumes that the leaving manager is one of the reachable ones.
+  const reachable = voters.filter(
+    (member) => member.id === manager.options.raftId || (member.reachable !== false && !isFull(member.id)),
+  ).length;
   return refusal(leaveWarning(intro, outro, { reachable, unreachable: voters.length - reachable }));
 }
 

@@ -322,6 +322,8 @@ export interface Outage {
   readonly Hostname: string;
   /** Whether enough managers would be left to change anything. */
   readonly KeepsMajority: boolean;
+  /** The other managers that do not count towards quorum now, each with the reason. */
+  readonly UnhealthyManagers?: readonly string[];
   /** A drain was planned. Leaders of older versions plan a failure, whatever they are asked. */
   readonly Drain?: true;
   readonly Services: readonly ServiceOutage[];

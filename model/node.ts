@@ -18,6 +18,8 @@ export interface Node {
   readonly status: NodeStatus;
   /** Present on managers that are Raft members. */
   readonly manager?: { readonly raftId: number; readonly address: string };
+  /** The directory of this manager's Raft log, while its disk has no space for the log. The leader sets and clears it. */
+  readonly fullLogDirectory?: string;
   /**
    * The number of this node's /24 in the mesh pool, which starts at the pool's base plus slice × 256. Unique, from 1.
    */
@@ -97,6 +99,8 @@ export interface NodeDescription {
   readonly pathMtu?: number;
   /** The engine's folder and skeind's, if their disk is nearly full. */
   readonly fullDisks?: readonly string[];
+  /** The engine's directory and skeind's, if their disk has no space or no inodes left. The node takes no new tasks then. */
+  readonly exhaustedDisks?: readonly string[];
   /** Set by versions that can lock a manager's disk. */
   readonly canLock?: boolean;
   /** Whether the kernel has IPv6. Absent in versions whose networks have one subnet. */

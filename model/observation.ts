@@ -8,6 +8,8 @@ import type { NodeDescription, NodeStatus } from "./node.ts";
  */
 export type Observation =
   | { readonly kind: "reports"; readonly nodeId: NodeId; readonly reports: readonly TaskReport[] }
+  /** A manager has no space left for its Raft log in `fullDirectory`, or has space again. */
+  | { readonly kind: "logDisk"; readonly nodeId: NodeId; readonly fullDirectory: string | undefined }
   | {
       /**
        * `ready`: a session was opened. `disconnected`: it has ended (not stored). `down`: its lease has run out.

@@ -128,7 +128,8 @@ export type FilterName =
   | "networks"
   | "together"
   | "apart"
-  | "viewSocket";
+  | "viewSocket"
+  | "disk";
 
 /** Observed states in order; they only move forward. The numbers are those of Docker's swarmkit. */
 export const taskStates = {

@@ -1,5 +1,6 @@
 import type { NodeId } from "../base/id.ts";
 import { viewsDockerSocket } from "../model/container-label.ts";
+import { exhaustedDirectoriesOf } from "../model/full-disk.ts";
 import { type NetworkNeed, unmetNeeds } from "../model/network-needs.ts";
 import type { Node } from "../model/node.ts";
 import type { TaskSpec } from "../model/service-spec.ts";
@@ -197,6 +198,17 @@ function hasViewSocket({ description }: Node): boolean {
   return description?.followsRoot === true;
 }
 
+const disk = byRow({
+  name: "disk",
+  // The user who starts a standalone container has chosen the node.
+  asked: ({ spec }) => spec.Runtime !== "attachment",
+  concerns: (isScheduled) => isScheduled,
+  admits: (_, node) => exhaustedDirectoriesOf(node).length === 0,
+  explain: (nodes) => `disk full on ${count(nodes)}`,
+  reasons: (_, node) =>
+    exhaustedDirectoriesOf(node).map((directory) => `disk full: no space or inodes left in ${directory}`),
+});
+
 /** In swarmkit's order, ours last. */
 export const filters: readonly Filter[] = [
   ready,
@@ -211,6 +223,7 @@ export const filters: readonly Filter[] = [
   together,
   apart,
   viewSocket,
+  disk,
 ];
 
 /**

@@ -42,6 +42,8 @@ const dockerTable =
  */
 export function nodeListing(nodes: readonly Node[], self: Info["Swarm"] | undefined): Listing {
   const isVersioned = nodes.some((node) => skeinVersion(node) !== "");
+  const hasProblems = nodes.some((node) => problemText(node) !== "");
+  const optionalColumns = [isVersioned ? "\t{{.SkeinVersion}}" : "", hasProblems ? "\t{{.Problem}}" : ""];
   return {
     titles: {
       ID: "ID",
@@ -53,8 +55,9 @@ export function nodeListing(nodes: readonly Node[], self: Info["Swarm"] | undefi
       EngineVersion: "ENGINE VERSION",
       TLSStatus: "TLS STATUS",
       SkeinVersion: "SKEIN VERSION",
+      Problem: "PROBLEM",
     },
-    table: isVersioned ? `${dockerTable}\t{{.SkeinVersion}}` : dockerTable,
+    table: dockerTable + optionalColumns.join(""),
     rows: nodes
       .toSorted((left, right) => naturalOrder(hostnameOf(left), hostnameOf(right)))
       .map((node) => ({
@@ -63,6 +66,7 @@ export function nodeListing(nodes: readonly Node[], self: Info["Swarm"] | undefi
         Hostname: hostnameOf(node),
         ID: node.ID,
         ManagerStatus: managerText(node),
+        ...(hasProblems && { Problem: problemText(node) }),
         ...(isVersioned && { SkeinVersion: skeinVersion(node) }),
         Self: node.ID === self?.NodeID,
         Status: capitalized(node.Status.State),
@@ -78,6 +82,11 @@ function hostnameOf({ Description: { Hostname = "" } }: Node): string {
 /** The node's version of Skein; "" if that version does not report it. */
 function skeinVersion({ Description: { Engine: engine } }: Node): string {
   return engine?.Labels?.["skein.version"] ?? "";
+}
+
+/** What is wrong with a node that is ready, such as a full disk. For other nodes the status column shows the problem. */
+function problemText({ Status: status }: Node): string {
+  return status.State === "ready" ? (status.Message ?? "") : "";
 }
 
 function managerText({ ManagerStatus: status }: Node): string {

@@ -35,6 +35,7 @@ export const outage = command({
         `Too few managers would be left: what runs would go on, and nothing could be changed until ${visibleLine(found.Hostname)} ` +
           "is back, nor would lost tasks start elsewhere.\n",
       );
+      for (const manager of found.UnhealthyManagers ?? []) terminal.warn(`Unhealthy manager ${visibleLine(manager)}\n`);
     }
     return 0;
   },

@@ -1,4 +1,5 @@
 import { collectDefaultMetrics, Gauge, Registry } from "prom-client";
+import { exhaustedDirectoriesOf } from "../../model/full-disk.ts";
 import { lastRun } from "../../model/job-run.ts";
 import type { Node } from "../../model/node.ts";
 import { modeOf, type Service } from "../../model/service.ts";
@@ -32,7 +33,9 @@ export class Metrics {
     networks: this.#gauge("swarm_manager_networks_total", "Networks"),
     secrets: this.#gauge("swarm_manager_secrets_total", "Secrets"),
     configs: this.#gauge("swarm_manager_configs_total", "Configs"),
-    reachable: this.#gauge("skein_manager_reachable", "Whether the leader reaches a manager", ["node"]),
+    reachable: this.#gauge("skein_manager_reachable", "Whether a manager counts towards quorum", ["node"]),
+    diskFull: this.#gauge("skein_node_disk_full", "1 for a directory without space or inodes", ["node", "directory"]),
+    logFull: this.#gauge("skein_manager_disk_full", "Whether this manager has no space for the Raft log"),
     running: this.#gauge("skein_service_tasks_running", "Tasks that run of a service, jobs left out", ["service"]),
     desired: this.#gauge("skein_service_tasks_desired", "Tasks that should run of it", ["service"]),
     update: this.#gauge("skein_service_update_state", "1 for the state of its last update", ["service", "state"]),
@@ -52,10 +55,11 @@ export class Metrics {
   async text(query = new URLSearchParams()): Promise<string> {
     const { build: _, ...current } = this.#gauges;
     for (const gauge of Object.values(current)) gauge.reset();
-    const { local, role, nodeId = "", clusterId = "" } = this.#node.state();
+    const { local, role, nodeId = "", clusterId = "", isDiskFull } = this.#node.state();
     if (nodeId !== "") current.node.set({ node_id: nodeId, swarm_id: clusterId }, 1);
     current.isManager.set(role === "manager" ? 1 : 0);
     current.isLocked.set(local === "locked" ? 1 : 0);
+    current.logFull.set(isDiskFull ? 1 : 0);
     const leader = this.#node.presumedLeader();
     current.isLeader.set(leader === undefined ? 0 : 1);
     const view = leader?.manager.view();
@@ -81,6 +85,10 @@ export class Metrics {
     const gauges = this.#gauges;
     for (const [id, { reachable }] of manager.managerStates()) {
       gauges.reachable.set({ node: view.node(id)?.description?.hostname ?? id }, reachable ? 1 : 0);
+    }
+    for (const node of view.nodes()) {
+      const name = node.description?.hostname ?? node.id;
+      for (const directory of exhaustedDirectoriesOf(node)) gauges.diskFull.set({ node: name, directory }, 1);
     }
     const services = servicesOf(view);
     gauges.services.set(services.length);

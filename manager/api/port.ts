@@ -143,6 +143,10 @@ export interface SwarmState {
   readonly controlAvailable: boolean;
   /** Whether this node is a manager that knows who leads. */
   readonly hasLeader: boolean;
+  /** Whether this node is a manager without space for the Raft log, so that `appliedRows` are out of date. */
+  readonly isDiskFull?: boolean;
+  /** Names the managers without space for the Raft log, as far as this manager knows them. */
+  readonly fullDisks?: string | undefined;
   readonly remoteManagers: readonly { readonly nodeId: string; readonly address: string }[];
   readonly clusterId?: string;
 }

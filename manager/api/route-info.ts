@@ -1,4 +1,5 @@
 import type * as answer from "../../model/answer.ts";
+import { fullDiskMessageOf } from "../../model/full-disk.ts";
 import { type Answer, type ClusterRoute, json, readRoute } from "./call.ts";
 import { answerOf } from "./convert-meta.ts";
 import { convertCluster } from "./convert-swarm.ts";
@@ -16,16 +17,24 @@ const twoManagers =
   "         Refer to https://docs.docker.com/engine/swarm/admin_guide/ to configure the\n" +
   "         Swarm for fault-tolerance.";
 
+/** `skein node ls` shows all of them. */
+const diskWarningsMax = 20;
+
 async function clusterInfo(manager: ReadPort): Promise<Answer> {
   const view = manager.view();
   const cluster = view.cluster();
   const nodes = [...view.nodes()];
   const managers = nodes.filter((node) => node.spec.Role === "manager").length;
+  const fullDisks = nodes.flatMap((node) => {
+    const message = fullDiskMessageOf(node);
+    return message === undefined ? [] : [`WARNING: node ${hostnameOf(node)}: ${message}`];
+  });
+  const warnings = [...(managers === 2 ? [twoManagers] : []), ...fullDisks.slice(0, diskWarningsMax)];
   const info = answerOf<answer.ClusterInfo>({
     Nodes: nodes.length,
     Managers: managers,
     Cluster: cluster && convertCluster(cluster, nodes),
-    Warnings: managers === 2 ? [twoManagers] : undefined,
+    Warnings: warnings.length > 0 ? warnings : undefined,
   });
   return json(200, info);
 }

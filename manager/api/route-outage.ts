@@ -1,4 +1,5 @@
 import type * as answer from "../../model/answer.ts";
+import { statusMessageOf } from "../../model/full-disk.ts";
 import type { ServiceOutage } from "../../model/node-outage.ts";
 import type { View } from "../../model/view.ts";
 import { type Answer, type Call, type ClusterRoute, json } from "./call.ts";
@@ -20,11 +21,15 @@ async function nodeOutage(manager: ManagerPort, { params, query }: Call): Promis
   const node = findNode(view, params["id"] ?? "");
   const states = manager.managerStates();
   const left = [...states].filter(([id, { reachable }]) => reachable && id !== node.id).length;
+  const unhealthy = [...view.nodes()]
+    .filter(({ id }) => id !== node.id && states.get(id)?.reachable === false)
+    .map((other) => `${hostnameOf(other)}: ${statusMessageOf(other) || "unreachable"}`);
   const outage: answer.Outage = {
     NodeID: node.id,
     Hostname: hostnameOf(node),
     ...(isDrain && { Drain: true }),
     KeepsMajority: isDrain || !states.has(node.id) || left * 2 > states.size,
+    ...(unhealthy.length > 0 && { UnhealthyManagers: unhealthy }),
     Services: manager.outage(node.id, isDrain ? "drain" : "failure").map((service) => convertOutage(service, view)),
   };
   return json(200, outage);

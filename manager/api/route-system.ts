@@ -74,7 +74,10 @@ function withOurVersions(component: unknown): unknown {
 
 async function getInfo(here: Here, call: Call, clock: Clock): Promise<Answer> {
   const [engine, swarm] = await Promise.all([engineInfo(here, call, clock), swarmInfo(here, call)]);
-  return json(200, { ...engine, Swarm: swarm });
+  // This warning needs no quorum, unlike those in `Swarm`, which come from the rows.
+  const { fullDisks } = here.node.state();
+  const warnings = fullDisks && { Warnings: [...listOf(engine["Warnings"]), `WARNING: ${fullDisks}`] };
+  return json(200, { ...engine, ...warnings, Swarm: swarm });
 }
 
 /** `docker node ls` asks for `/info` too: it must not fail because the engine is down. */
@@ -102,7 +105,7 @@ async function swarmInfo(here: Here, call: Call): Promise<answer.SwarmInfo> {
     NodeAddr: state.nodeAddress ?? "",
     LocalNodeState: state.local,
     ControlAvailable: state.controlAvailable,
-    Error: state.error ?? "",
+    Error: state.error ?? (state.isDiskFull ? state.fullDisks : undefined) ?? "",
     RemoteManagers: managers.length === 0 ? null : managers,
   };
   if (state.role !== "manager" || state.local !== "active") return info;

@@ -15,7 +15,14 @@ export function observe(draft: Draft, observation: Observation, context: Context
   const node = draft.node(observation.nodeId);
   if (node === undefined) return; // The node was removed meanwhile, and its tasks are orphaned.
   if (observation.kind === "nodeStatus") observeStatus(draft, node, observation, context.now);
+  else if (observation.kind === "logDisk") observeLogDisk(draft, node, observation.fullDirectory);
   else for (const report of observation.reports) observeReport(draft, node.id, report, context.now);
+}
+
+function observeLogDisk(draft: Draft, node: Node, fullLogDirectory: string | undefined): void {
+  const { fullLogDirectory: before, ...rest } = node;
+  if (before === fullLogDirectory) return;
+  draft.put("node", fullLogDirectory === undefined ? rest : { ...rest, fullLogDirectory });
 }
 
 function observeStatus(draft: Draft, node: Node, seen: Observation & { kind: "nodeStatus" }, now: Instant): void {

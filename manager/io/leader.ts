@@ -27,6 +27,7 @@ import { outageOf } from "../plan/outage.ts";
 import { movesNow } from "../plan/reconcile/rebalance.ts";
 import { Alerts } from "./alerts.ts";
 import { AsyncQueue } from "./async-queue.ts";
+import { FullDiskGuard, isHealthy, logDiskChanges } from "./full-managers.ts";
 import { LogRelay } from "./log-relay.ts";
 import { Loop, type LoopOptions } from "./loop.ts";
 import { type ManagerAddresses, managerAddresses } from "./manager-addresses.ts";
@@ -79,6 +80,7 @@ export class Leader implements ManagerPort {
   readonly #watchers = new Set<AsyncQueue<CommittedChange>>();
   readonly #repeated = new RepeatedUpdates();
   readonly #unknown = new UnknownMembers();
+  readonly #diskGuard: FullDiskGuard;
   readonly #stopListening: () => void;
   #managers: ManagerAddresses;
   #signer: { readonly cluster: Cluster; readonly signer: Signer } | undefined;
@@ -105,6 +107,10 @@ export class Leader implements ManagerPort {
       },
     });
     this.loop = loop;
+    this.#diskGuard = new FullDiskGuard(
+      () => raft.status(),
+      () => store.state,
+    );
     const assigner = new Assigner(
       () => store.state,
       (error) => log(error.message, { stack: error.stack }, "error"),
@@ -149,13 +155,20 @@ export class Leader implements ManagerPort {
   start(): void {
     this.loop.run().catch((error: unknown) => this.#options.onFatal(error));
     this.usage.run().catch((error: unknown) => this.#options.onFatal(error));
-    const timer = setInterval(() => this.#askUpkeep(), upkeepMs);
+    const timer = setInterval(() => this.checkManagers(), upkeepMs);
     this.#ended.signal.addEventListener("abort", () => clearInterval(timer), { once: true });
+  }
+
+  /** Acts on the current state of Raft's members: their disks, and their rows. */
+  checkManagers(): void {
+    this.#diskGuard.check();
+    this.#askUpkeep();
   }
 
   /** Ends everything that clients and workers wait for; streams end with `error`. */
   stop(error: unknown): void {
     this.#ended.abort(new SkeinError("NO_LEADER", {}));
+    this.#diskGuard.check(); // A full disk may be the reason.
     this.#stopListening();
     this.loop.stop();
     this.sessions.close(error);
@@ -184,13 +197,13 @@ export class Leader implements ManagerPort {
     for (const node of store.state.nodes()) {
       const member = members.find(({ id }) => id === node.manager?.raftId);
       if (node.manager === undefined) continue;
-      states.set(node.id, { leader: member?.id === leaderId, reachable: member?.reachable === true });
+      states.set(node.id, { leader: member?.id === leaderId, reachable: member !== undefined && isHealthy(member) });
     }
     return states;
   }
 
   submit(command: Command, signal: AbortSignal): Promise<CommandResult> {
-    return this.loop.submit(command, signal);
+    return this.#diskGuard.run((guarded) => this.loop.submit(command, guarded), signal);
   }
 
   isUpToDate(task: Task): boolean {
@@ -332,6 +345,7 @@ export class Leader implements ManagerPort {
     this.#upkeep = this.#upkeep.then(async () => {
       this.#upkeepAsked = false;
       try {
+        await this.#recordFullDisks();
         await this.#keepMembers();
         await this.#keepRoot();
       } catch (error) {
@@ -339,6 +353,12 @@ export class Leader implements ManagerPort {
         if (!this.#ended.signal.aborted) this.#options.log("membership upkeep failed", { error: messageOf(error) });
       }
     });
+  }
+
+  async #recordFullDisks(): Promise<void> {
+    const { raft, store } = this.#options;
+    if (!this.loop.isCaughtUp) return;
+    await Promise.all(logDiskChanges(raft.status(), store.state).map((change) => this.loop.observe(change)));
   }
 
   async #keepMembers(): Promise<void> {
@@ -357,11 +377,14 @@ export class Leader implements ManagerPort {
 
   /** Ends the nodes' move to another root certificate when they have moved. */
   async #keepRoot(): Promise<void> {
-    const { store } = this.#options;
+    const { store, raft } = this.#options;
     const { signal } = this.#ended;
     const cluster = store.state.cluster();
     if (cluster?.rootMoveMs === undefined || !this.loop.isCaughtUp || signal.aborted) return;
-    const reachable = new Set([...this.managerStates()].flatMap(([id, state]) => (state.reachable ? [id] : [])));
+    // A manager with a full disk is still a member, and needs a certificate of the new root.
+    const responding = raft.status().members.flatMap(({ id, reachable }) => (reachable === true ? [id] : []));
+    const managers = [...store.state.nodes()].filter(({ manager }) => manager && responding.includes(manager.raftId));
+    const reachable = new Set(managers.map(({ id }) => id));
     const step = nextRootStep({ cluster, nodes: store.state.nodes(), reachable });
     if (step?.kind === "finish" && cluster.nextRoot !== undefined) {
       const { certificate } = cluster.nextRoot;

@@ -17,6 +17,7 @@ import { isRead } from "../api/change-key.ts";
 import type { ClusterAccess, HandedRequest, HandedResponse, PresumedLeader } from "../api/port.ts";
 import { FollowerReads } from "./follower-reads.ts";
 import { type Attempt, forwardOnce } from "./forward.ts";
+import { describeFullManagers, lacksQuorumForSpace } from "./full-managers.ts";
 import { Leader } from "./leader.ts";
 import { type CallerKind, ManagerListener, serverOptions } from "./manager-listener.ts";
 import { raftOptions } from "./raft-options.ts";
@@ -171,23 +172,34 @@ export class Manager {
     return this.raft.status().leaderId !== 0;
   }
 
+  /** Whether this manager has no space for the Raft log. Its rows then fall behind, even though it may know the leader. */
+  get isDiskFull(): boolean {
+    return this.raft.status().diskFull;
+  }
+
+  /** Names the managers that have no space for the Raft log, as far as this manager knows them. Undefined if there is none. */
+  get fullDisks(): string | undefined {
+    return describeFullManagers(this.raft.status(), this.store.state);
+  }
+
   /**
    * Returns how to handle a client's request: here, or by forwarding it to the leader. Throws SkeinError NO_LEADER or MANAGER_STARTING if
-   * there is no leader for too long.
+   * there is no leader for too long, and UNAVAILABLE if full disks are a cause.
    */
   async access(signal: AbortSignal): Promise<ClusterAccess> {
     const first = await this.#confirmed(signal);
     if (first !== undefined) return { kind: "leader", manager: first };
     const patience = AbortSignal.any([signal, this.#stopped.signal, AbortSignal.timeout(this.#patienceMs())]);
     for (;;) {
-      if (this.#leaderElsewhere() !== undefined && this.store.state.cluster() !== undefined) {
+      // A manager that has started on a full disk may have no rows, but can forward requests.
+      if (this.#leaderElsewhere() !== undefined && (this.store.state.cluster() !== undefined || this.isDiskFull)) {
         return {
           kind: "follower",
           forward: (request, until) => this.#forward(request, until),
-          rows: (until) => this.#reads.rows(until),
+          rows: async (until) => (this.isDiskFull ? undefined : await this.#reads.rows(until)),
         };
       }
-      if (patience.aborted) throw this.#noLeader(signal);
+      if (patience.aborted || lacksQuorumForSpace(this.raft.status())) throw this.#noLeader(signal);
       await this.#changed(patience);
       const leading = await this.#confirmed(patience);
       if (leading !== undefined) return { kind: "leader", manager: leading };
@@ -286,6 +298,7 @@ export class Manager {
     this.#leaderlessSince = status.leaderId === 0 ? (this.#leaderlessSince ?? now) : undefined;
     if (status.role === "leader" && this.#leading === undefined) this.#startLeading(leaderlessMs);
     if (status.role !== "leader" && this.#leading !== undefined) this.#stopLeading(status.leaderAddress);
+    this.#leading?.checkManagers();
     for (const wake of this.#waiting) wake();
   }
 
@@ -321,6 +334,8 @@ export class Manager {
   /** The leader's parts, after a quorum has confirmed that this manager leads, so that the rows are up to date. */
   async #confirmed(signal: AbortSignal): Promise<Leader | undefined> {
     const leading = this.#leading;
+    // A new leader serves reads only after it has committed an entry, which needs disk space.
+    if (leading?.loop.isCaughtUp === false && lacksQuorumForSpace(this.raft.status())) return undefined;
     if (leading === undefined || (await this.#readIndex({ signal })) === undefined) return undefined;
     return leading === this.#leading && this.store.state.cluster() !== undefined ? leading : undefined;
   }
@@ -431,6 +446,10 @@ export class Manager {
 
   #noLeader(signal: AbortSignal): unknown {
     if (signal.aborted) return signal.reason;
+    const { fullDisks } = this;
+    if (fullDisks !== undefined) {
+      return new SkeinError("UNAVAILABLE", { reason: `The swarm does not have a leader: ${fullDisks}` });
+    }
     return new SkeinError(this.isReady ? "NO_LEADER" : "MANAGER_STARTING", {});
   }
 

@@ -2,6 +2,7 @@ import type { NodeId } from "../../base/id.ts";
 import type { Node } from "../../model/node.ts";
 import type { Member, RaftStatus } from "../../raft/io/types.ts";
 import { keepsQuorum, type Voter } from "../control/quorum.ts";
+import { isHealthy } from "./full-managers.ts";
 
 /** A step that makes Raft's members match the managers in the rows. */
 export type MembershipAction =
@@ -56,9 +57,9 @@ export function nextMembershipAction(state: MembershipState): MembershipAction |
   return expired === undefined ? undefined : { kind: "removeStray", raftId: expired };
 }
 
-/** The members that have a vote, as the leader sees them. */
+/** The members that have a vote, as the leader sees them. A member with a full disk counts as unreachable. */
 export function votersOf({ members }: Pick<RaftStatus, "members">): readonly Voter[] {
-  return members.filter(({ learner }) => !learner).map(({ id, reachable }) => ({ id, reachable: reachable === true }));
+  return members.filter(({ learner }) => !learner).map((member) => ({ id: member.id, reachable: isHealthy(member) }));
 }
 
 /** How long a member may have no row. It may be joining with the help of the previous leader. */

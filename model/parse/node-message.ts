@@ -145,6 +145,7 @@ const description: Field<NodeDescription> = shape<NodeDescription>(
     networks: list(subnet),
     pathMtu: count,
     fullDisks: list(words),
+    exhaustedDisks: list(words),
     canLock: flag,
     hasIpv6: kept(flag),
     hasLocalNetworks: flag,

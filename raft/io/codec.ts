@@ -24,9 +24,17 @@ export interface Route {
 }
 
 /** The messages that are sent on the Deliver stream. Snapshots have their own call, Install. */
-export type Sendable = Exclude<Message, { readonly kind: "snapshot" }>;
+export type Sendable = Exclude<Message, { readonly kind: "snapshot" }> & {
+  /** The sender's directory, while its disk has no space for the log. */
+  readonly fullDirectory?: string;
+};
 
 export function toWire(message: Sendable): raft.Message.$Properties {
+  const { fullDirectory } = message;
+  return fullDirectory === undefined ? bodyToWire(message) : { ...bodyToWire(message), fullDirectory };
+}
+
+function bodyToWire(message: Sendable): raft.Message.$Properties {
   const { term } = message;
   switch (message.kind) {
     case "append": {

@@ -18,6 +18,7 @@ import {
   StoppedError,
 } from "./errors.ts";
 import { Exclusive } from "./exclusive.ts";
+import { FullPeers } from "./full-peers.ts";
 import { Heard } from "./heard.ts";
 import { changeMembers } from "./joint-change.ts";
 import { Listeners } from "./listeners.ts";
@@ -68,6 +69,7 @@ export class Driver implements RaftNode {
   readonly #departure: Departure;
   readonly #turns = new Turns();
   readonly #heard: Heard;
+  readonly #fullPeers: FullPeers;
   readonly #pace = new Pace(
     () => this.#run(),
     () => this.#proposals.unanswered,
@@ -84,6 +86,7 @@ export class Driver implements RaftNode {
     this.#departure = new Departure(settings.id);
     this.#disk = loaded.log;
     this.#heard = new Heard(settings.tickMs * settings.electionTicks);
+    this.#fullPeers = new FullPeers(5 * settings.tickMs * settings.electionTicks);
     this.#snapshots = new Snapshots(loaded.store, loaded.snapshot, this.#stopping.signal);
     this.#members = new Members(loaded.snapshot?.header.addresses ?? new Map());
     this.#core = new RaftCore(coreOptions(settings), loaded.saved);
@@ -150,7 +153,9 @@ export class Driver implements RaftNode {
       ...(leaderAddress === undefined ? {} : { leaderAddress }),
       commitIndex: commit,
       appliedIndex: this.#core.appliedIndex,
-      members: this.#members.list(this.#core.config).map((member) => {
+      members: this.#members.list(this.#core.config).map((listed) => {
+        const fullDirectory = this.#fullDirectoryOf(listed.id);
+        const member = fullDirectory === undefined ? listed : { ...listed, fullDirectory };
         if (role !== "leader") return member;
         return { ...member, reachable: member.id === id || this.#heard.recently(member.id) };
       }),
@@ -250,6 +255,7 @@ export class Driver implements RaftNode {
     for (const wire of batch.messages ?? []) {
       const message = fromWire(wire, { from, to: this.settings.id });
       if (message !== undefined) this.#hand(() => this.#core.step(this.#memory.keepAll(message), this.#now()));
+      if (this.#fullPeers.note(from, wire.fullDirectory ?? "")) this.#statusListeners.emit(this.status());
     }
     this.#pace.soon();
   }
@@ -382,8 +388,13 @@ export class Driver implements RaftNode {
   }
 
   #send(message: Message): void {
-    if (message.kind !== "snapshot") this.#peers.send(message);
-    else this.#snapshotWork.send(message.to, message.term);
+    if (message.kind === "snapshot") this.#snapshotWork.send(message.to, message.term);
+    else this.#peers.send(this.#disk.full ? { ...message, fullDirectory: this.settings.directory } : message);
+  }
+
+  #fullDirectoryOf(id: number): string | undefined {
+    if (id !== this.settings.id) return this.#fullPeers.directoryOf(id);
+    return this.#disk.full ? this.settings.directory : undefined;
   }
 
   #onChange(change: ConfigChange, left: readonly number[]): void {
@@ -420,7 +431,8 @@ export class Driver implements RaftNode {
           await work();
         }),
       refusal: () => this.#refusal(),
-      heardFrom: (id) => this.#heard.recently(id),
+      // A member without space cannot take over the leadership.
+      heardFrom: (id) => this.#heard.recently(id) && this.#fullDirectoryOf(id) === undefined,
     };
   }
 

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { emptyConfigState } from "../core/config.ts";
 import type { Entry, SavedState } from "../core/types.ts";
 import { DiskLog, type DiskLogOptions, type QueuedSave } from "./disk-log.ts";
-import { DamagedError, OptionInvalidError } from "./errors.ts";
+import { DamagedError, DiskFullError, NotLeaderError, OptionInvalidError } from "./errors.ts";
 import { removeTemporaries } from "./files.ts";
 import type { Replayed } from "./replay.ts";
 import { newestSnapshot, type SnapshotFile } from "./snapshot-file.ts";
@@ -39,6 +39,9 @@ export async function load(options: LoadOptions): Promise<Loaded> {
     const saved = combine(recovered, snapshot, options);
     const empty = saved.hard.term === 0 && saved.entries.length === 0 && snapshot === undefined;
     const founds = empty && options.bootstrap !== undefined;
+    // Otherwise the start would wait for space without a reason that the caller could show.
+    if (founds && log.full)
+      throw new DiskFullError(options.directory, new NotLeaderError({ id: 0, address: undefined }));
     const mark = missingMark(recovered, saved);
     if (mark !== undefined) log.append({ ...nothing, mark, done: () => undefined });
     const begun = founds ? await found(log, options.bootstrap, options.self.id) : await goOnAlone(log, saved, options);

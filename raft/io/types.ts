@@ -162,8 +162,12 @@ export interface RaftStatus {
   readonly commitIndex: number;
   /** All entries up to this index are in this member's state machine. */
   readonly appliedIndex: number;
-  /** `reachable` is set on the leader only: whether it has heard from the member within the last election timeout. */
-  readonly members: readonly (Member & { readonly reachable?: boolean })[];
+  /**
+   * `reachable` is set on the leader only: whether it has heard from the member within the last election timeout.
+   * `fullDirectory` is the directory of a member that has no space for the log. Such a member is reachable, but does
+   * not help to commit. The leader and candidates learn this of every member, a follower only of itself.
+   */
+  readonly members: readonly (Member & { readonly reachable?: boolean; readonly fullDirectory?: string })[];
   /** The disk has no space for the log. Until it has, this member neither leads nor takes proposals. */
   readonly diskFull: boolean;
 }

@@ -40,6 +40,8 @@ tests:
       - { series: 'skein_manager_reachable{node="m3"}', values: 0x1500 }
       - { series: 'swarm_manager_nodes{state="down"}', values: 1x1500 }
       - { series: 'skein_node_locked{instance="m3"}', values: 1x1500 }
+      - { series: 'skein_manager_disk_full{instance="m3"}', values: 1x1500 }
+      - { series: 'skein_node_disk_full{node="m3", directory="/var/lib/skein"}', values: 1x1500 }
       - { series: 'skein_service_tasks_running{service="web"}', values: 1x1500 }
       - { series: 'skein_service_tasks_desired{service="web"}', values: 2x1500 }
       - { series: 'skein_service_update_state{service="web", state="paused"}', values: 1x1500 }
@@ -66,6 +68,8 @@ tests:
           - { labels: '{alertname="JobFailed"}', value: 1 }
           - { labels: '{alertname="OutOfMemory"}', value: 1 }
           - { labels: '{alertname="DiskFull"}', value: 1 }
+          - { labels: '{alertname="DiskExhausted"}', value: 1 }
+          - { labels: '{alertname="RaftDiskFull"}', value: 1 }
           - { labels: '{alertname="MemoryFull"}', value: 1 }
     alert_rule_test:
       - eval_time: 1h

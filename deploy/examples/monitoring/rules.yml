@@ -24,8 +24,8 @@ groups:
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: "The manager {{ $labels.node }} is not reachable"
-          remedy: "systemctl status skeind, on {{ $labels.node }}"
+          summary: "The manager {{ $labels.node }} is not reachable, or its disk is full"
+          remedy: "skein node ls, and systemctl status skeind on {{ $labels.node }}"
       - alert: ManagerLocked
         expr: skein_node_locked == 1
         labels: { severity: critical }
@@ -113,6 +113,21 @@ groups:
         annotations:
           summary: "The engine's disk on {{ $labels.node }} is {{ $value | humanizePercentage }} full"
           remedy: "docker system df, on {{ $labels.node }}"
+      - alert: DiskExhausted
+        expr: skein_node_disk_full == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.node }} takes no new tasks: no space or inodes left in {{ $labels.directory }}"
+          remedy: "docker system df, on {{ $labels.node }}"
+      - alert: RaftDiskFull
+        # Each manager reports this itself, so it needs no leader.
+        expr: skein_manager_disk_full == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The manager {{ $labels.instance }} has no space for the Raft log"
+          remedy: "df -h /var/lib/skein, on {{ $labels.instance }}"
       - alert: MemoryFull
         expr: >-
           max by (node) (skein_machine_memory_bytes)

@@ -11,6 +11,7 @@ import {
   type ProbeStep,
   probeKinds,
 } from "../../../model/doctor.ts";
+import { fullDiskMessageOf } from "../../../model/full-disk.ts";
 import { splitHostPort } from "../../../model/host-port.ts";
 import type { Node } from "../../../model/node.ts";
 import { choice, list, readDocument, shape, textUpTo, whole } from "../../../model/parse/schema.ts";
@@ -89,6 +90,12 @@ class Run {
     if (questions === undefined || state !== "ready") {
       const cause = state === "ready" ? "is not connected to the leader" : `is ${state}${message && ` (${message})`}`;
       this.report.add("node", [node], { cause, remedy: this.#howToConnect() });
+      return false;
+    }
+    const fullDisk = fullDiskMessageOf(node);
+    if (fullDisk !== undefined) {
+      const remedy = "free disk space there (see `docker system df`); recovery is automatic";
+      this.report.add("node", [node], { cause: `was not tested: ${fullDisk}`, remedy });
       return false;
     }
     if (questions.knows("doctor")) return true;

@@ -1,21 +1,25 @@
 import { hostnameOf } from "../../../model/description.ts";
+import { fullDiskMessageOf } from "../../../model/full-disk.ts";
 import type { Problem } from "../../../model/live.ts";
 import type { Node } from "../../../model/node.ts";
 
-/** The problem of a node that says that a disk is nearly full. */
+/** The problems of a node whose disk is full or nearly full. They are separate, so that each sends its own alert. */
 export function fullDiskOf(node: Node): readonly Problem[] {
-  const folders = node.description?.fullDisks ?? [];
-  if (folders.length === 0) return [];
+  const message = fullDiskMessageOf(node);
+  const nearlyFull = node.description?.fullDisks ?? [];
   const name = hostnameOf(node);
+  const problem = (kind: string, state: string, cause: string): Problem => ({
+    id: `${kind}/${node.id}`,
+    level: "error",
+    about: { kind: "node", id: node.id, name },
+    title: `The disk of ${name} is ${state}`,
+    cause: `${cause}. On ${name}, run:`,
+    since: node.meta.updatedAt,
+    command: "docker system df",
+  });
+  const high = `Space or inodes have reached 90 % on the disk with ${nearlyFull.join(" and ")}`;
   return [
-    {
-      id: `disk/${node.id}`,
-      level: "error",
-      about: { kind: "node", id: node.id, name },
-      title: `The disk of ${name} is nearly full`,
-      cause: `Space or inodes have reached 90 % on the disk with ${folders.join(" and ")}. On ${name}, run:`,
-      since: node.meta.updatedAt,
-      command: "docker system df",
-    },
+    ...(message === undefined ? [] : [problem("disk-full", "full", message)]),
+    ...(nearlyFull.length === 0 ? [] : [problem("disk", "nearly full", high)]),
   ];
 }

@@ -57,7 +57,9 @@ function ofNode(node: Node): readonly Problem[] {
 
 function ofManagers(nodes: readonly Node[], now: Instant): readonly Problem[] {
   const managers = nodes.filter(({ manager }) => manager !== undefined);
-  const ready = managers.filter(({ status }) => status.state !== "down");
+  const ready = managers.filter(
+    ({ status, fullLogDirectory }) => status.state !== "down" && fullLogDirectory === undefined,
+  );
   const majority = Math.floor(managers.length / 2) + 1;
   if (managers.length < 3 || ready.length > majority) return [];
   const since = Math.max(...managers.map(({ status }) => status.downSince ?? 0)) || now;

@@ -1,4 +1,5 @@
 import { least } from "../../../base/extremes.ts";
+import { exhaustedDirectoriesOf } from "../../../model/full-disk.ts";
 import type { Node } from "../../../model/node.ts";
 import type { Service } from "../../../model/service.ts";
 import { endedByItself, isAssigned, isSuccessor, type Task } from "../../../model/task.ts";
@@ -49,7 +50,8 @@ export function reconcileGlobal(
 /** Whether an update skips the slot because its node takes no new tasks. A successor that is already there goes on. */
 function isPaused({ wanted }: Slot, node: Node | undefined): boolean {
   const isPrepared = node?.status.state === "ready" && wanted.some((task) => isSuccessor(task) && isAssigned(task));
-  return !isOpen(node) && !isPrepared;
+  const isDiskFull = node !== undefined && exhaustedDirectoriesOf(node).length > 0;
+  return (!isOpen(node) || isDiskFull) && !isPrepared;
 }
 
 /** Whether tasks may be started there now. */

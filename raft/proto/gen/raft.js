@@ -678,6 +678,7 @@ export const raft = $root.raft = (() => {
          * @property {raft.VoteReply.$Properties|null} [preVoteReply] Message preVoteReply
          * @property {raft.TimeoutNow.$Properties|null} [timeoutNow] Message timeoutNow
          * @property {number|null} [term] Message term
+         * @property {string|null} [fullDirectory] Message fullDirectory
          * @property {"append"|"appendReply"|"heartbeat"|"heartbeatReply"|"vote"|"voteReply"|"preVote"|"preVoteReply"|"timeoutNow"} [body] Message body
          * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
          */
@@ -703,6 +704,7 @@ export const raft = $root.raft = (() => {
          *   preVoteReply?: raft.VoteReply.$Shape|null;
          *   timeoutNow?: raft.TimeoutNow.$Shape|null;
          *   term?: number|null;
+         *   fullDirectory?: string|null;
          *   $unknowns?: Array.<Uint8Array>;
          * } & (
          *   ({ body?: undefined; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; vote?: null; voteReply?: null; preVote?: null; preVoteReply?: null; timeoutNow?: null }|{ body?: "append"; append: raft.Append.$Shape; appendReply?: null; heartbeat?: null; heartbeatReply?: null; vote?: null; voteReply?: null; preVote?: null; preVoteReply?: null; timeoutNow?: null }|{ body?: "appendReply"; append?: null; appendReply: raft.AppendReply.$Shape; heartbeat?: null; heartbeatReply?: null; vote?: null; voteReply?: null; preVote?: null; preVoteReply?: null; timeoutNow?: null }|{ body?: "heartbeat"; append?: null; appendReply?: null; heartbeat: raft.Heartbeat.$Shape; heartbeatReply?: null; vote?: null; voteReply?: null; preVote?: null; preVoteReply?: null; timeoutNow?: null }|{ body?: "heartbeatReply"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply: raft.HeartbeatReply.$Shape; vote?: null; voteReply?: null; preVote?: null; preVoteReply?: null; timeoutNow?: null }|{ body?: "vote"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; vote: raft.VoteRequest.$Shape; voteReply?: null; preVote?: null; preVoteReply?: null; timeoutNow?: null }|{ body?: "voteReply"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; vote?: null; voteReply: raft.VoteReply.$Shape; preVote?: null; preVoteReply?: null; timeoutNow?: null }|{ body?: "preVote"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; vote?: null; voteReply?: null; preVote: raft.VoteRequest.$Shape; preVoteReply?: null; timeoutNow?: null }|{ body?: "preVoteReply"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; vote?: null; voteReply?: null; preVote?: null; preVoteReply: raft.VoteReply.$Shape; timeoutNow?: null }|{ body?: "timeoutNow"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; vote?: null; voteReply?: null; preVote?: null; preVoteReply?: null; timeoutNow: raft.TimeoutNow.$Shape })
@@ -804,6 +806,14 @@ export const raft = $root.raft = (() => {
          */
         Message.prototype.term = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
 
+        /**
+         * Message fullDirectory.
+         * @member {string} fullDirectory
+         * @memberof raft.Message
+         * @instance
+         */
+        Message.prototype.fullDirectory = "";
+
         // OneOf field names bound to virtual getters and setters
         let $oneOfFields;
 
@@ -870,6 +880,8 @@ export const raft = $root.raft = (() => {
                 $root.raft.TimeoutNow.encode(message.timeoutNow, writer.uint32(/* id 10, wireType 2 =*/82).fork(), _depth + 1).ldelim();
             if (message.term != null && $Object.hasOwnProperty.call(message, "term") && (typeof message.term === "object" ? message.term.low || message.term.high : message.term !== 0))
                 writer.uint32(/* id 15, wireType 0 =*/120).uint64(message.term);
+            if (message.fullDirectory != null && $Object.hasOwnProperty.call(message, "fullDirectory") && message.fullDirectory !== "")
+                writer.uint32(/* id 16, wireType 2 =*/130).string(message.fullDirectory);
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                 for (let i = 0; i < message.$unknowns.length; ++i)
                     writer.raw(message.$unknowns[i]);
@@ -997,6 +1009,15 @@ export const raft = $root.raft = (() => {
                             message.term = value;
                         else
                             delete message.term;
+                        continue;
+                    }
+                case 16: {
+                        if (wireType !== 2)
+                            break;
+                        if ((value = reader.stringVerify()).length)
+                            message.fullDirectory = value;
+                        else
+                            delete message.fullDirectory;
                         continue;
                     }
                 }
@@ -1139,6 +1160,9 @@ export const raft = $root.raft = (() => {
             if (message.term != null && $Object.hasOwnProperty.call(message, "term"))
                 if (!$util.isInteger(message.term) && !(message.term && $util.isInteger(message.term.low) && $util.isInteger(message.term.high)))
                     return "term: integer|Long expected";
+            if (message.fullDirectory != null && $Object.hasOwnProperty.call(message, "fullDirectory"))
+                if (!$util.isString(message.fullDirectory))
+                    return "fullDirectory: string expected";
             return null;
         };
 
@@ -1215,6 +1239,9 @@ export const raft = $root.raft = (() => {
                         message.term = object.term;
                     else if (typeof object.term === "object")
                         message.term = new $util.LongBits(object.term.low >>> 0, object.term.high >>> 0).toNumber(true);
+            if (object.fullDirectory != null)
+                if (typeof object.fullDirectory !== "string" || object.fullDirectory.length)
+                    message.fullDirectory = $String(object.fullDirectory);
             return message;
         };
 
@@ -1235,12 +1262,14 @@ export const raft = $root.raft = (() => {
             if (_depth > $util.recursionLimit)
                 throw $Error("max depth exceeded");
             let object = {};
-            if (options.defaults)
+            if (options.defaults) {
                 if ($util.Long) {
                     let long = new $util.Long(0, 0, true);
                     object.term = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
                 } else
                     object.term = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                object.fullDirectory = "";
+            }
             if (message.append != null && $Object.hasOwnProperty.call(message, "append")) {
                 object.append = $root.raft.Append.toObject(message.append, options, _depth + 1);
                 if (options.oneofs)
@@ -1293,6 +1322,8 @@ export const raft = $root.raft = (() => {
                     object.term = options.longs === $String ? $String(message.term) : message.term;
                 else
                     object.term = options.longs === $String ? $util.Long.prototype.toString.call(message.term) : options.longs === $Number ? new $util.LongBits(message.term.low >>> 0, message.term.high >>> 0).toNumber(true) : message.term;
+            if (message.fullDirectory != null && $Object.hasOwnProperty.call(message, "fullDirectory"))
+                object.fullDirectory = message.fullDirectory;
             return object;
         };
 

@@ -6,16 +6,36 @@ export interface DiskSpace {
   readonly size: number;
   /** The share of the inodes that is in use. */
   readonly inodes: number;
+  /** Absent on file systems without a fixed number of inodes. */
+  readonly freeInodes?: number;
 }
 
 /** Of the disk that has this folder. */
 export async function diskSpaceOf(folder: string): Promise<DiskSpace> {
   const { bsize, blocks, bfree, bavail, files, ffree } = await statfs(folder);
   const used = (blocks - bfree) * bsize;
-  return { used, size: used + bavail * bsize, inodes: files > 0 ? 1 - ffree / files : 0 };
+  return {
+    used,
+    size: used + bavail * bsize,
+    ...(files > 0 ? { inodes: 1 - ffree / files, freeInodes: ffree } : { inodes: 0 }),
+  };
 }
 
 /** A full disk stays so until it is clearly emptier, because each change is written to Raft and may send an alert. */
 export function isFull({ used, size, inodes }: DiskSpace, wasFull: boolean): boolean {
   return Math.max(used / size, inodes) >= (wasFull ? 0.88 : 0.9);
+}
+
+/** A container and the next files of the Raft log need about this much. A disk below 2.5 GiB needs only its `share` free. */
+const reserve = { bytes: 128 * 1024 * 1024, inodes: 1_000, share: 0.05 } as const;
+
+/**
+ * Whether too little is left to start a task. The limits are absolute, because 1 % of a large disk is plenty. An exhausted
+ * disk needs twice the reserve to recover, so that the node does not flap.
+ */
+export function isExhausted({ used, size, inodes, freeInodes }: DiskSpace, wasExhausted: boolean): boolean {
+  const factor = wasExhausted ? 2 : 1;
+  const lacksBytes = size - used < factor * Math.min(reserve.bytes, reserve.share * size);
+  const lacksInodes = (freeInodes ?? Infinity) < factor * reserve.inodes && 1 - inodes < factor * reserve.share;
+  return lacksBytes || lacksInodes;
 }

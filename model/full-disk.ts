@@ -1,0 +1,26 @@
+import type { Node } from "./node.ts";
+
+/** The directories of a node that have no space or no inodes left. Empty on a healthy node. */
+export function exhaustedDirectoriesOf({ description, fullLogDirectory }: Node): readonly string[] {
+  const reported = description?.exhaustedDisks ?? none;
+  if (fullLogDirectory === undefined) return reported;
+  // The Raft log is in skeind's state directory.
+  return reported.some((directory) => fullLogDirectory.startsWith(`${directory}/`))
+    ? reported
+    : [...reported, fullLogDirectory];
+}
+
+const none: readonly string[] = [];
+
+/** Names the full directories and the consequences. Undefined if the node has free space. */
+export function fullDiskMessageOf(node: Node): string | undefined {
+  const directories = exhaustedDirectoriesOf(node);
+  if (directories.length === 0) return undefined;
+  const raft = node.fullLogDirectory === undefined ? "" : ", and this manager does not count towards quorum";
+  return `disk full: no space or inodes left in ${directories.join(" and ")}; the node takes no new tasks${raft}`;
+}
+
+/** The node's status message for users, including a full disk. */
+export function statusMessageOf(node: Node): string {
+  return [node.status.message, fullDiskMessageOf(node)].filter(Boolean).join("; ");
+}

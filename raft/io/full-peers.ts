@@ -1,0 +1,23 @@
+/** The peers that have reported a full disk. Every message of a peer repeats or withdraws its report. */
+export class FullPeers {
+  readonly #reports = new Map<number, { readonly directory: string; readonly at: number }>();
+  readonly #validMs: number;
+
+  /** Reports expire after `validMs`, because followers exchange no messages while they have a leader. */
+  constructor(validMs: number) {
+    this.#validMs = validMs;
+  }
+
+  /** Records the report in a message; "" means that the peer has space. Returns whether the report has changed. */
+  note(id: number, directory: string): boolean {
+    const before = this.directoryOf(id) ?? "";
+    if (directory === "") this.#reports.delete(id);
+    else this.#reports.set(id, { directory, at: performance.now() });
+    return directory !== before;
+  }
+
+  directoryOf(id: number): string | undefined {
+    const report = this.#reports.get(id);
+    return report !== undefined && performance.now() - report.at < this.#validMs ? report.directory : undefined;
+  }
+}

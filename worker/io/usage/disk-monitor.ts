@@ -1,0 +1,76 @@
+import { messageOf } from "../../../base/error.ts";
+import { waitAbout } from "../../../base/io/coalesced-wait.ts";
+import type { NodeDescription } from "../../../model/node.ts";
+import type { Log } from "../log.ts";
+import { diskSpaceOf, isExhausted } from "./disk-space.ts";
+
+export interface DiskMonitorOptions {
+  /** skeind's state directory. */
+  readonly stateDir: string;
+  /** Where the engine keeps images and containers. */
+  readonly engineDirectory: () => Promise<string>;
+  readonly spaceOf?: typeof diskSpaceOf;
+  /** Called when a disk has become full, or has space again. */
+  readonly onChange: (exhaustedDisks: readonly string[]) => void;
+  readonly log: Log;
+}
+
+const periodMs = 3_000;
+/** The engine's directory rarely changes, and asking for it costs far more than a statfs. */
+const checksPerEngineRequest = 20;
+
+/** Detects disks on which no task could start, because they have no space or no inodes left. */
+export class DiskMonitor {
+  readonly #options: DiskMonitorOptions;
+  #engineDirectory: string | undefined;
+  #checks = 0;
+  #exhausted: readonly string[] = [];
+
+  constructor(options: DiskMonitorOptions) {
+    this.#options = options;
+  }
+
+  /** The part of the node's description that lists those disks. */
+  get described(): Pick<NodeDescription, "exhaustedDisks"> {
+    return this.#exhausted.length > 0 ? { exhaustedDisks: this.#exhausted } : {};
+  }
+
+  /** Checks the disks every few seconds, until the signal. */
+  async run(signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      await this.check();
+      await waitAbout(periodMs, signal).catch(() => undefined); // Rejects only on the signal, which ends the loop.
+    }
+  }
+
+  async check(): Promise<void> {
+    const { stateDir, engineDirectory, onChange, log } = this.#options;
+    if (this.#engineDirectory === undefined || this.#checks % checksPerEngineRequest === 0) {
+      // While the engine is down, its last directory stays valid.
+      this.#engineDirectory = await engineDirectory().catch(() => this.#engineDirectory);
+    }
+    this.#checks += 1;
+    const exhausted: string[] = [];
+    for (const directory of new Set([this.#engineDirectory ?? stateDir, stateDir])) {
+      if (await this.#isExhausted(directory)) exhausted.push(directory);
+    }
+    if (exhausted.join() === this.#exhausted.join()) return;
+    this.#exhausted = exhausted;
+    if (exhausted.length > 0)
+      log("error", "disk full: this node takes no new tasks", { directories: exhausted.join(", ") });
+    else log("info", "disk space is available again: this node takes new tasks", {});
+    onChange(exhausted);
+  }
+
+  async #isExhausted(directory: string): Promise<boolean> {
+    const { spaceOf = diskSpaceOf, log } = this.#options;
+    try {
+      return isExhausted(await spaceOf(directory), this.#exhausted.includes(directory));
+    } catch (error) {
+      // For example, skeind runs in a container that does not see the engine's directory. The node must stay usable.
+      const isFirst = this.#checks === 1;
+      if (isFirst) log("debug", "failed to measure free disk space", { directory, reason: messageOf(error) });
+      return false;
+    }
+  }
+}
