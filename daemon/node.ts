@@ -121,6 +121,7 @@ export class SwarmNode implements NodePort {
       clusterId: identity.clusterId,
       controlAvailable: manager?.isReady === true,
       hasLeader: manager?.hasLeader === true,
+      ...(manager?.fullDisks !== undefined && { isDiskFull: manager.isDiskFull, fullDisks: manager.fullDisks }),
       remoteManagers: remoteManagersOf(membership.member),
     };
   }
@@ -130,9 +131,10 @@ export class SwarmNode implements NodePort {
     return this.#membership.kind === "member" && this.#membership.member.manager?.isLeader === true;
   }
 
-  /** Whether this node's manager knows who leads. `state` says so as well, but takes long in large swarms. */
+  /** Whether this node's manager receives and stores a leader's changes, such as revoked access. With a full disk it does not. */
   get hasLeader(): boolean {
-    return this.#membership.kind === "member" && this.#membership.member.manager?.hasLeader === true;
+    const manager = this.#membership.kind === "member" ? this.#membership.member.manager : undefined;
+    return manager?.hasLeader === true && !manager.isDiskFull;
   }
 
   /** This node's own certificate and key; undefined outside of a swarm. */

@@ -42,6 +42,7 @@ export function workerStarter(options: WorkerStartOptions): StartWorker {
     const worker = await createWorker({
       nodeId,
       stateDir: statePaths(stateDir).worker,
+      daemonStateDir: stateDir,
       engine,
       engineSocket,
       socket,

@@ -1,4 +1,5 @@
 import type { Clock } from "../../base/clock.ts";
+import { SkeinError } from "../../base/error.ts";
 import { wait } from "../../base/io/wait.ts";
 import type { Caller } from "../../model/access.ts";
 import type { LiveLine, LiveRow } from "../../model/live.ts";
@@ -31,6 +32,8 @@ async function follow(here: Here, call: Call, clock: Clock): Promise<Answer> {
   await here.node.settled();
   // On a worker this throws the error that tells so.
   if (here.node.appliedRows() === undefined) await here.node.access(call.signal);
+  const stale = whyStale(here);
+  if (stale !== undefined) throw new SkeinError("UNAVAILABLE", { reason: stale });
   const headers = { "content-type": "application/x-ndjson", "cache-control": "no-store" };
   return { status: 200, headers, body: linesOf(here, call, clock) };
 }
@@ -152,10 +155,18 @@ function concerns(reader: Caller, { change, before }: CommittedChange): boolean 
 
 /** Who leads and which managers are reachable, as the leader sees them. */
 async function managersOf(here: Here, call: Call): Promise<object> {
+  const stale = whyStale(here);
+  if (stale !== undefined) return { leaderless: stale };
   const path = "/skein/v1/status";
   const asked = { ...call, path, url: path, params: {}, query: new URLSearchParams() };
   const { status, value } = await attemptCluster(here, asked);
   return status === 200 ? { managers: memberOf(value, "Managers") } : { leaderless: memberOf(value, "message") };
+}
+
+/** A manager with a full disk applies no changes. Without a leader there are none, and readers are warned anyway. */
+function whyStale(here: Here): string | undefined {
+  const { isDiskFull, fullDisks, hasLeader } = here.node.state();
+  return isDiskFull && hasLeader ? `This manager's data is out of date; use another manager: ${fullDisks}.` : undefined;
 }
 
 function visible(caller: Caller, rows: View): View {

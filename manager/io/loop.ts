@@ -353,6 +353,7 @@ function failureOf(error: unknown): SkeinError {
   if (!(error instanceof RaftError)) throw error;
   switch (error.code) {
     case "NOT_LEADER":
+    case "DISK_FULL": // Nothing was written, and this manager steps down.
       return new SkeinError("NO_LEADER", {}, error);
     case "QUEUE_FULL":
       return new SkeinError("BUSY", { queue: "the Raft log", limit: "its limit" }, error);

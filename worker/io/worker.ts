@@ -28,6 +28,7 @@ import { Session } from "./session.ts";
 import { shelvesOf } from "./shelves.ts";
 import type { TaskRecord } from "./task-record.ts";
 import { TunnelDesk } from "./tunnel-desk.ts";
+import { DiskMonitor } from "./usage/disk-monitor.ts";
 import { UsageRecorder } from "./usage/recorder.ts";
 import { runningIn } from "./usage/sampler.ts";
 import { Watcher } from "./watcher.ts";
@@ -35,6 +36,8 @@ import { Watcher } from "./watcher.ts";
 export interface WorkerOptions {
   readonly nodeId: NodeId;
   readonly stateDir: string;
+  /** skeind's whole state directory, whose free space is monitored; `stateDir` if absent. */
+  readonly daemonStateDir?: string;
   readonly engine: Engine;
   /** The engine's unix socket, through which managers reach its containers. */
   readonly engineSocket: string;
@@ -111,6 +114,7 @@ class Running implements Worker {
   readonly #session: Session;
   readonly #fitness: Fitness;
   readonly #usage: UsageRecorder;
+  readonly #diskMonitor: DiskMonitor;
   #recording: Promise<void> | undefined;
   #assignments: Assignments = new Map();
   #version = 0;
@@ -178,6 +182,12 @@ class Running implements Worker {
       running: () => runningIn(this.#executor.records.values()),
       engineFolder: async () => (await engine.info()).directory,
     });
+    this.#diskMonitor = new DiskMonitor({
+      log,
+      stateDir: options.daemonStateDir ?? options.stateDir,
+      engineDirectory: async () => (await engine.info()).directory,
+      onChange: (exhaustedDisks) => this.#session.amend({ exhaustedDisks }),
+    });
     this.#session = new Session({
       ...{
         ...common,
@@ -186,7 +196,11 @@ class Running implements Worker {
         dataPathAddress: options.dataPathAddress,
       },
       credentials: () => options.credentials(),
-      describe: async () => ({ ...(await options.describe()), ...this.#usage.described }),
+      describe: async () => ({
+        ...(await options.describe()),
+        ...this.#usage.described,
+        ...this.#diskMonitor.described,
+      }),
       assignments: () => this.#assignments,
       shelves: shelvesOf,
       // A remembered task may have ended while this process was down. If it were reported as running, the leader would
@@ -229,6 +243,7 @@ class Running implements Worker {
     };
     const runs = [this.#watcher.run(), this.#session.run(), this.#imageCleaner.run(this.#abort.signal)];
     this.#ended = Promise.all(runs.map((run) => run.catch(crash)));
+    this.#diskMonitor.run(this.#abort.signal).catch(crash); // Not awaited at the stop, because statfs can hang.
   }
 
   assignments(): Assignments {
@@ -287,7 +302,7 @@ class Running implements Worker {
     // the leader soon takes the node for down.
     if (this.#stopped === undefined && !(how.containersStay && this.#watcher.isWaiting)) this.#session.sayGoodbye(how);
     // Only once, because by the second call another worker may own the folder.
-    this.#stopped ??= this.#halt().then(() => this.#disk.save());
+    this.#stopped ??= this.#halt().then(() => this.#saveNow());
     return this.#stopped;
   }
 
@@ -433,11 +448,15 @@ class Running implements Worker {
   #save(): void {
     this.#saving ??= setTimeout(() => {
       this.#saving = undefined;
-      this.#disk.save().catch((error: unknown) => {
-        // A full disk must stop neither containers nor traffic; the next change tries again.
-        this.#options.log("error", "what this node does could not be remembered", { reason: messageOf(error) });
-      });
+      void this.#saveNow();
     }, saveMs);
+  }
+
+  async #saveNow(): Promise<void> {
+    await this.#disk.save().catch((error: unknown) => {
+      // A full disk must prevent neither traffic nor a restart or a leave; the next change tries again.
+      this.#options.log("error", "what this node does could not be remembered", { reason: messageOf(error) });
+    });
   }
 
   /** Only logs errors, for work that is repeated later anyway. */

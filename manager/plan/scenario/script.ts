@@ -143,7 +143,7 @@ export class Script {
     return this.#command({ kind: "updateNode", id, version, spec: { ...spec, ...part } });
   }
 
-  /** The node reports another description: cpus=2, named=gpu:a,b, counted=disk:3, at=192.168.1.9. */
+  /** The node reports another description: cpus=2, named=gpu:a,b, counted=disk:3, full=/var/lib/docker, at=192.168.1.9. */
   #describe(name: string, words: readonly string[]): readonly string[] {
     const id = asId<"node">(name);
     const before = present(present(this.world.state.node(id), `node ${name}`).description, "its description");
@@ -294,6 +294,7 @@ function described(before: NodeDescription, word: string): NodeDescription {
   const { genericResources = [] } = before;
   const named = amount.split(",").map((Value) => ({ NamedResourceSpec: { Kind: kind, Value } }));
   if (key === "cpus") return { ...before, nanoCpus: Number(value) * 1e9 };
+  if (key === "full") return { ...before, exhaustedDisks: value === "" ? [] : [value] };
   if (key === "named") return { ...before, genericResources: [...genericResources, ...named] };
   if (key !== "counted") return before;
   const counted = { DiscreteResourceSpec: { Kind: kind, Value: Number(amount) } };

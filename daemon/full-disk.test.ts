@@ -1,0 +1,250 @@
+import { execFileSync, spawnSync } from "node:child_process";
+import { randomBytes } from "node:crypto";
+import { mkdirSync, rmSync, symlinkSync } from "node:fs";
+import { join } from "node:path";
+import { afterEach, describe, expect, test } from "vitest";
+import { present } from "../base/assert.ts";
+import { problemsOf } from "../manager/api/overview/problem.ts";
+import { inNewWorlds } from "./test/new-worlds.ts";
+import { type Machine, until, type World } from "./test/world.ts";
+
+/* Nodes whose state directory is a small file system that really fills up. Mounting needs root. */
+
+let world: World;
+const mounts: string[] = [];
+// Registered first, so that it runs after the machines have stopped. The mounts are outside the world's directory.
+afterEach(() => {
+  for (const mount of mounts.splice(0)) {
+    execFileSync("umount", ["--lazy", mount]);
+    rmSync(mount, { recursive: true });
+  }
+});
+inNewWorlds((fresh) => {
+  world = fresh;
+});
+
+describe.runIf(process.getuid?.() === 0)("a full disk", { timeout: 120_000 }, () => {
+  test("makes a follower unhealthy everywhere, until space is freed", async () => {
+    const [m1, m2, m3] = await threeManagers();
+    fill(m3);
+    await writeUntil(m1, () => m3.node.state().isDiskFull === true);
+    expect((await createConfig(m1, "late")).status).toBe(201);
+    await until("the report", async () => (await inspect(m1, m3)).Status.Message?.includes("quorum"));
+
+    for (const asked of [m1, m2, m3]) {
+      expect(await inspect(asked, m3)).toMatchObject({
+        Status: { State: "ready", Message: expect.stringContaining(`left in ${m3.stateDir}`) },
+        ManagerStatus: { Reachability: "unreachable" },
+      });
+      expect((await asked.ask("GET", "/info")).body.Swarm.Warnings.join()).toContain(m3.stateDir);
+      expect((await asked.ask("GET", "/configs/late")).status).toBe(200);
+    }
+    expect((await m3.ask("GET", "/info")).body.Swarm.Error).toContain(`${m3.stateDir}/raft`);
+    expect((await m3.ask("GET", "/skein/v1/live")).body.message).toContain("out of date");
+    expect((await m1.ask("GET", `/skein/v1/nodes/${idOf(m2)}/outage`)).body).toMatchObject({
+      KeepsMajority: false,
+      UnhealthyManagers: [expect.stringContaining(m3.stateDir)],
+    });
+    expect((await demote(m1, m2)).body.message).toContain("loss of quorum");
+    expect((await m2.ask("POST", "/swarm/leave")).body.message).toContain("leaves 1 managers out of 3");
+    expect(problemIds(m2)).toEqual(expect.arrayContaining([`disk-full/${idOf(m3)}`, "quorum"]));
+    expect((await m1.ask("POST", "/skein/v1/doctor")).body.Findings).toContainEqual(
+      expect.objectContaining({ Check: "node", Severity: "error", Cause: expect.stringContaining(m3.stateDir) }),
+    );
+
+    free(m3);
+    await untilHealthy(m1, m3);
+    expect((await m1.ask("GET", `/skein/v1/nodes/${idOf(m2)}/outage`)).body.KeepsMajority).toBe(true);
+    expect(problemIds(m1)).not.toContain("quorum");
+  });
+
+  test("moves the leadership to another manager, and the full manager can be demoted", async () => {
+    const [m1, m2] = await threeManagers();
+    fill(m1);
+    await writeUntil(m2, () => m1.node.state().isDiskFull === true);
+    expect((await createConfig(m1, "forwarded")).status).toBe(201);
+    expect(m1.node.leads).toBe(false);
+    await until("the report", async () => (await inspect(m2, m1)).Status.Message?.includes("quorum"));
+    expect((await demote(m2, m1)).status).toBe(200);
+    await until("the removal", async () => (await inspect(m2, m1)).ManagerStatus === undefined);
+    free(m1);
+    await until("a worker", async () => m1.node.state().role === "worker");
+    await until("no message", async () => (await inspect(m2, m1)).Status.Message === undefined);
+  });
+
+  test("is named in the errors of a single manager, also after a restart, and no write is lost", async () => {
+    const m1 = await founder();
+    fill(m1);
+    const { acknowledged, refusal } = await writeUntilRefused(m1);
+    expect(refusal).toContain(`no space left for the Raft log in ${m1.stateDir}/raft`);
+    expect((await m1.ask("GET", "/configs")).body.message).toContain(m1.stateDir);
+
+    const restarted = await restartFull(m1);
+    expect((await restarted.ask("GET", "/configs")).body.message).toContain(m1.stateDir);
+    expect((await restarted.ask("GET", "/info")).body.Warnings.join()).toContain(m1.stateDir);
+    free(m1);
+    await until("a leader", async () => restarted.node.leads);
+    for (const name of acknowledged) expect((await restarted.ask("GET", `/configs/${name}`)).status).toBe(200);
+  });
+
+  test("on two of three managers fails changes at once, and names both disks", async () => {
+    const [m1, m2, m3] = await threeManagers();
+    for (const machine of [m2, m3]) fill(machine);
+    await writeUntilRefused(m1);
+    for (const asked of [m1, m2]) {
+      const { status, body } = await createConfig(asked, "refused");
+      expect(status).toBe(503);
+      for (const { stateDir } of [m2, m3]) expect(body.message).toContain(`${stateDir}/raft`);
+      expect((await inspect(asked, m3)).ManagerStatus.Reachability).toBe("unreachable");
+    }
+    free(m2);
+    await until("a change", async () => (await createConfig(m1, "accepted")).status === 201);
+    expect((await m1.ask("GET", "/configs/refused")).status).toBe(404);
+  });
+
+  test("on the leader and a follower is named by the third manager", async () => {
+    const [m1, m2, m3] = await threeManagers();
+    const full = [await restartFull(m2), await restartFull(m1)];
+    await until("both disks in the error", async () => {
+      const { message = "" } = (await m3.ask("GET", "/nodes")).body;
+      return full.every(({ stateDir }) => message.includes(stateDir));
+    });
+    for (const machine of full) free(machine);
+    await until("a change", async () => (await createConfig(m3, "accepted")).status === 201);
+  });
+
+  test("at the restart of a follower leaves the follower forwarding requests", async () => {
+    const [m1, , before] = await threeManagers();
+    const m3 = await restartFull(before);
+    expect((await createConfig(m1, "late")).status).toBe(201);
+    expect((await m3.ask("GET", "/configs/late")).status).toBe(200);
+    await until("the report", async () => (await inspect(m1, m3)).Status.Message?.includes("quorum"));
+    free(m3);
+    await untilHealthy(m1, m3);
+  });
+
+  test("on a worker keeps its running tasks, and holds back new tasks with the reason", async () => {
+    const m1 = await founder();
+    const w1 = await joined(m1, "w1", "Worker");
+    const Placement = { Constraints: [`node.id==${idOf(w1)}`] };
+    const create = (Name: string) =>
+      m1.ask("POST", "/services/create", { Name, TaskTemplate: { ContainerSpec: { Image: "busybox" }, Placement } });
+    const statusOf = async (name: string) =>
+      (await m1.ask("GET", `/tasks?filters=${encodeURIComponent(JSON.stringify({ service: [name] }))}`)).body[0].Status;
+    await create("old");
+    await until("the old task", async () => (await statusOf("old")).State === "running");
+    fill(w1);
+    await until("the report", async () => (await inspect(m1, w1)).Status.Message?.includes(w1.stateDir));
+    await create("new");
+    expect(await statusOf("new")).toMatchObject({
+      State: "pending",
+      Err: expect.stringMatching("disk full on 1 node"),
+    });
+    expect(JSON.stringify((await m1.ask("GET", "/skein/v1/services/new/explain")).body)).toContain(w1.stateDir);
+    expect((await statusOf("old")).State).toBe("running");
+    free(w1);
+    await until("the new task", async () => (await statusOf("new")).State === "running");
+  });
+
+  test("fails swarm init and swarm join with the directory's name", async () => {
+    const m1 = await founder();
+    const m2 = await startOnSmallDisk("m2");
+    fill(m2);
+    expect((await m2.ask("POST", "/swarm/init", {})).body.message).toContain(m2.stateDir);
+    expect((await askToJoin(m1, m2, "Manager")).body.message).toContain(m2.stateDir);
+    expect((await createConfig(m1, "accepted")).status).toBe(201);
+  });
+});
+
+async function startOnSmallDisk(name: string): Promise<Machine> {
+  const mount = `${world.directory}-${name}`;
+  mkdirSync(mount);
+  execFileSync("mount", ["-t", "tmpfs", "-o", "size=100m", "tmpfs", mount]);
+  mounts.push(mount);
+  symlinkSync(mount, join(world.directory, name));
+  return await world.start(name);
+}
+
+function fill({ stateDir }: Machine): void {
+  spawnSync("dd", ["if=/dev/zero", `of=${stateDir}/filler`, "bs=1M", "oflag=append", "conv=notrunc"]);
+}
+
+function free({ stateDir }: Machine): void {
+  rmSync(join(stateDir, "filler"));
+}
+
+/** The disk is filled after the stop, because a stop frees the log's spare file. */
+async function restartFull(machine: Machine): Promise<Machine> {
+  await machine.stop();
+  fill(machine);
+  return await world.start(machine.name);
+}
+
+async function founder(): Promise<Machine> {
+  const first = await startOnSmallDisk("m1");
+  expect((await first.ask("POST", "/swarm/init", {})).status).toBe(200);
+  return first;
+}
+
+async function threeManagers(): Promise<readonly [Machine, Machine, Machine]> {
+  const first = await founder();
+  return [first, await joined(first, "m2", "Manager"), await joined(first, "m3", "Manager")];
+}
+
+async function joined(first: Machine, name: string, role: "Manager" | "Worker"): Promise<Machine> {
+  const machine = await startOnSmallDisk(name);
+  expect((await askToJoin(first, machine, role)).status).toBe(200);
+  await until("a ready node", async () => (await inspect(first, machine)).Status.State === "ready");
+  return machine;
+}
+
+async function askToJoin(first: Machine, machine: Machine, role: "Manager" | "Worker") {
+  const { JoinTokens } = (await first.ask("GET", "/swarm")).body;
+  return await machine.ask("POST", "/swarm/join", { RemoteAddrs: [first.address], JoinToken: JoinTokens[role] });
+}
+
+function idOf(machine: Machine): string {
+  return machine.node.state().nodeId ?? "";
+}
+
+async function inspect(asked: Machine, machine: Machine) {
+  return (await asked.ask("GET", `/nodes/${idOf(machine)}`)).body;
+}
+
+async function demote(asked: Machine, machine: Machine) {
+  const { ID, Version, Spec } = await inspect(asked, machine);
+  return await asked.ask("POST", `/nodes/${ID}/update?version=${Version.Index}`, { ...Spec, Role: "worker" });
+}
+
+function problemIds({ node }: Machine): readonly string[] {
+  return problemsOf(present(node.appliedRows(), "a manager's rows"), Date.now()).map(({ id }) => id);
+}
+
+async function untilHealthy(asked: Machine, machine: Machine): Promise<void> {
+  await until("a healthy manager", async () => {
+    const { Status, ManagerStatus } = await inspect(asked, machine);
+    return Status.Message === undefined && ManagerStatus.Reachability === "reachable";
+  });
+}
+
+function createConfig(machine: Machine, Name: string, bytes = 10) {
+  return machine.ask("POST", "/configs/create", { Name, Data: randomBytes(bytes).toString("base64") });
+}
+
+/** The log has preallocated up to 16 MB, which these writes use up. */
+const large = { count: 60, bytes: 400_000 } as const;
+
+async function writeUntil(machine: Machine, isDone: () => boolean): Promise<void> {
+  for (let at = 0; at < large.count && !isDone(); at += 1) await createConfig(machine, `large-${at}`, large.bytes);
+  await until("a full log", async () => isDone());
+}
+
+async function writeUntilRefused(machine: Machine): Promise<{ acknowledged: readonly string[]; refusal: string }> {
+  const acknowledged: string[] = [];
+  for (let at = 0; at < large.count; at += 1) {
+    const { status, body } = await createConfig(machine, `large-${at}`, large.bytes);
+    if (status !== 201) return { acknowledged, refusal: body.message };
+    acknowledged.push(`large-${at}`);
+  }
+  throw new Error("every write was accepted");
+}
