@@ -1,11 +1,25 @@
 import { configDefaults, defineConfig } from "vitest/config";
 import { summaryReporters } from "./test/runner/reporters.ts";
+import { unitFiles } from "./test/runner/unit-files.ts";
+
+const files = unitFiles();
+// The timeouts only end tests that hang. They are generous because files run in parallel.
+const timeouts = { testTimeout: 90_000, hookTimeout: 90_000, expect: { poll: { timeout: 15_000 } } };
+// Node.js imports the sources itself, as in production. Vite's module runner needs about a third more CPU time.
+const native = { ...timeouts, experimental: { viteModuleRunner: false, nodeLoader: false } };
+// Synchronous tests keep a core busy, so they run before the tests that depend on the real clock.
+const first = { maxWorkers: 2, sequence: { groupOrder: 1 } };
+// The other tests mostly wait. More than three of them overload two cores, and elections time out.
+const second = { maxWorkers: 3, sequence: { groupOrder: 2 } };
 
 export default defineConfig({
   test: {
-    include: ["**/*.test.ts"],
-    exclude: ["**/node_modules/**", "test/e2e/**", ".cache/**"],
-    testTimeout: 30_000,
     reporters: [...configDefaults.reporters, ...summaryReporters()],
+    projects: [
+      { test: { name: "sync", include: files.sync, isolate: false, ...native, ...first } },
+      { test: { name: "component", include: files.component, ...native, ...second } },
+      { test: { name: "integration", include: files.integration, ...native, ...second } },
+      { test: { name: "mocked", include: files.mocked, ...timeouts, ...second } },
+    ],
   },
 });

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { Random } from "../raft/test/random.ts";
+import { soakSize } from "../raft/test/soak.ts";
 import { inNewWorlds } from "./test/new-worlds.ts";
 import { linesOf, RandomSwarm } from "./test/random-swarm.ts";
 import type { World } from "./test/world.ts";
@@ -14,9 +15,9 @@ inNewWorlds((fresh) => {
   world = fresh;
 });
 
-// With seed 1 the majority is away for a long time, which takes too long for a test that runs every day.
-const first = 2;
-const { SEED, RUNS = SEED === undefined ? "3" : "1" } = process.env;
+// Seed 1 has a long loss of quorum, so only `npm run test:long` runs it.
+const { first, runs } = soakSize({ sample: { first: 2, runs: 1 }, full: { first: 1, runs: 4 } });
+const { SEED, RUNS = SEED === undefined ? runs : 1 } = process.env;
 const seeds = Array.from({ length: Number(RUNS) }, (_, index) => Number(SEED ?? first) + index);
 
 test.each(seeds)("at rest all agree (SEED=%i)", { timeout: 300_000 }, async (seed) => {

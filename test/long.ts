@@ -15,12 +15,27 @@ const setup: Step = {
   skipReason: needsRoot,
 };
 
+/** Soak tests run a sample in `npm test`, and their full size here: see `soakSize`. */
+const soakParts = [
+  soak("mutants", "every planted Raft bug is found", ["raft/test/mutant/mutant.test.ts"]),
+  soak("simulation", "500 seeds of the Raft simulation", ["raft/test/sim/simulation.test.ts"]),
+  soak("kill", "Raft processes are killed under load", ["raft/test/kill/kill.test.ts"]),
+  soak("model", "2,000 random histories of the planner", ["test/model/model.test.ts", "test/model/spoilt.test.ts"]),
+  soak("swarms", "random faults in clusters, with loss of quorum", ["daemon/random-swarm.test.ts"]),
+  soak("fuzz", "random worker messages, and all long inputs for parsers", [
+    "manager/io/random-worker.test.ts",
+    "test/parsers.test.ts",
+    "test/cli-parsers.test.ts",
+  ]),
+];
+
 const longFiles = globSync("**/*.long.ts", { cwd: root, exclude: ["**/node_modules", "dist"] }).sort();
-const parts: readonly Step[] = longFiles.map((file) => ({
+const fileParts = longFiles.map((file) => ({
   name: basename(file, ".long.ts"),
   what: file,
   command: ["vitest", "run", "--config", "test/long.config.ts", file],
 }));
+const parts: readonly Step[] = [...soakParts, ...fileParts];
 
 const wanted = process.argv.slice(2);
 const unknown = wanted.filter((name) => !parts.some((part) => part.name === name));
@@ -30,3 +45,7 @@ if (unknown.length > 0) {
 }
 const chosen = parts.filter((part) => wanted.length === 0 || wanted.includes(part.name));
 exitWithSummary(await runSteps([setup, ...chosen]));
+
+function soak(name: string, what: string, files: readonly string[]): Step {
+  return { name, what, command: ["vitest", "run", ...files], env: { SOAK: "full" } };
+}

@@ -1,33 +1,82 @@
-import { needsRoot, runSteps, type Step } from "./runner/step.ts";
+import { type Suite, suites, withFiles } from "./e2e/suites.ts";
+import { needsRoot, type Outcome, runSteps, type Step } from "./runner/step.ts";
 import { exitWithSummary } from "./runner/summary.ts";
 
 /*
- * `npm test` runs everything that proves the project, one step after the other, and prints one summary at the end,
- * and under it the tests that failed. The exit code is 0 only if every step passed. `npm test -- unit types` runs the
- * named steps only.
+ * `npm test` runs all steps and prints one summary. The exit code is 0 only if no step failed. Arguments select steps by
+ * name, `quick` for the inner loop, `e2e` for all end-to-end suites, or end-to-end files by path.
  */
 
-const steps: readonly Step[] = [
-  { name: "setup", what: "what the machine needs", command: ["node", "test/setup.ts"], skipReason: needsRoot },
-  { name: "types", what: "TypeScript, strict, without the tests", command: ["tsc", "-p", "tsconfig.source.json"] },
-  { name: "page-types", what: "the same for the dashboard's pages", command: ["tsc", "-p", "web/tsconfig.json"] },
-  { name: "lint", what: "format and lint", command: ["biome", "check", "--error-on-warnings", "."] },
+const setup: Step = {
+  name: "setup",
+  what: "required packages",
+  command: ["node", "test/setup.ts"],
+  skipReason: needsRoot,
+};
+
+const staticChecks: readonly Step[] = [
   { name: "promises", what: "no promise floats", command: ["oxlint", "--type-aware", "--deny-warnings"] },
-  { name: "generated", what: "protobuf code is what the .proto files say", command: ["node", "test/generated.ts"] },
+  { name: "types", what: "TypeScript, strict, without the tests", command: ["tsc", "-p", "tsconfig.source.json"] },
   { name: "dead-code", what: "nothing is unused", command: ["knip", "--no-progress"] },
-  { name: "unit", what: "unit, scenario, simulation, contract, tidy", command: ["vitest", "run"] },
-  {
-    name: "e2e",
-    what: "real engines, real containers, real packets in the lab",
-    command: ["node", "test/e2e/run.ts"],
-    skipReason: needsRoot,
-  },
+  { name: "page-types", what: "TypeScript of the dashboard", command: ["tsc", "-p", "web/tsconfig.json"] },
+  { name: "lint", what: "format and lint", command: ["biome", "check", "--error-on-warnings", "."] },
+  { name: "generated", what: "protobuf code matches the .proto files", command: ["node", "test/generated.ts"] },
 ];
 
+const unitQuick: Step = {
+  name: "unit:quick",
+  what: "pure code, scenarios, the API, the CLI, tidy",
+  command: ["vitest", "run", "--project", "sync", "--project", "component"],
+};
+const unitIntegration: Step = {
+  name: "unit:integration",
+  what: "clusters in one process, Raft over loopback, the kernel, a browser",
+  command: ["vitest", "run", "--project", "integration", "--project", "mocked"],
+};
+
+const prepare: Step = {
+  name: "e2e:prepare",
+  what: "demo images and the Debian package",
+  command: ["node", "test/e2e/prepare.ts"],
+  skipReason: needsRoot,
+};
+
+const groups: Readonly<Record<string, readonly Step[]>> = {
+  quick: [...staticChecks, unitQuick],
+  unit: [unitQuick, unitIntegration],
+  e2e: suites,
+};
+
+/** More than two labs at a time overload two cores. LANES=1 runs the suites one after the other. */
+const lanes = process.env["LANES"] === "1" ? 1 : 2;
+
 const wanted = process.argv.slice(2);
-const unknown = wanted.filter((name) => !steps.some((step) => step.name === name));
+const steps = [setup, ...staticChecks, unitQuick, unitIntegration, ...suites];
+const names = [...Object.keys(groups), ...steps.map((step) => step.name)];
+const unknown = wanted.filter((word) => !names.includes(word) && !suites.some(({ files }) => files.includes(word)));
 if (unknown.length > 0) {
-  console.error(`unknown step: ${unknown.join(", ")}. Steps: ${steps.map((step) => step.name).join(", ")}`);
+  console.error(`unknown step: ${unknown.join(", ")}. Use the path of a *.e2e.ts file, or one of: ${names.join(", ")}`);
   process.exit(2);
 }
-exitWithSummary(await runSteps(steps.filter((step) => wanted.length === 0 || wanted.includes(step.name))));
+
+const chosenSuites = suites
+  .flatMap(selectFiles)
+  .map((suite) => ({ ...suite, env: { ...suite.env, SKEIN_E2E_PREPARED: "1" } }));
+const outcomes: readonly Outcome[] = [
+  ...(await runSteps([setup].filter(isWanted))),
+  ...(await runSteps(staticChecks.filter(isWanted), 2)),
+  ...(await runSteps([unitQuick, unitIntegration].filter(isWanted))),
+  ...(await runSteps(chosenSuites.length === 0 ? [] : [prepare])),
+  ...(await runSteps(chosenSuites, lanes)),
+];
+exitWithSummary(outcomes);
+
+function isWanted(step: Step): boolean {
+  return wanted.length === 0 || wanted.some((word) => word === step.name || groups[word]?.includes(step));
+}
+
+function selectFiles(suite: Suite): readonly Suite[] {
+  if (isWanted(suite)) return [suite];
+  const files = suite.files.filter((file) => wanted.includes(file));
+  return files.length === 0 ? [] : [withFiles(suite, files)];
+}

@@ -85,13 +85,15 @@ describe.each(shapes)("%s", (title, { compose, files = {}, environment = {}, mea
     expect(read ?? {}).toMatchObject(means);
   });
 
-  test.runIf(problem === undefined)("means the same when what is printed is read again", async () => {
+  if (problem !== undefined) return; // An invalid file is neither printed nor deployed.
+
+  test("means the same when what is printed is read again", async () => {
     const { stdout } = await run("config");
     writeFileSync(join(directory(), "printed.yml"), stdout);
     expect(await run("config", "-c", "printed.yml")).toEqual({ exitCode: 0, stdout, said: [] });
   });
 
-  test.runIf(problem === undefined)("is what managers take", async () => {
+  test("is what managers take", async () => {
     await makeExternal(parse((await run("config")).stdout) as Compose); // As it is printed.
     stub.requests.length = 0;
     const { exitCode, said } = await run("deploy", "-d", "--resolve-image", "never", "test");

@@ -44,11 +44,11 @@ test.each([
 });
 
 test("credentials are looked up by the registry's host", () => {
-  expect(["nginx", "team/app", "host:5000/app", "ghcr.io/a/b", "localhost/x"].map(registryOf)).toEqual([
+  expect(["nginx", "team/app", "host:5000/app", "registry.example/a/b", "localhost/x"].map(registryOf)).toEqual([
     "https://index.docker.io/v1/",
     "https://index.docker.io/v1/",
     "host:5000",
-    "ghcr.io",
+    "registry.example",
     "localhost",
   ]);
 });

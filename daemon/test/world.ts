@@ -1,12 +1,11 @@
-import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { request } from "node:http";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { realChance, realClock } from "../../base/io/real.ts";
 import { wait } from "../../base/io/wait.ts";
 import { type Api, createApi } from "../../manager/api/api.ts";
+import { freePort } from "../../raft/test/free-port.ts";
 import { noDataplane } from "../../worker/dataplane.ts";
 import { MemoryEngine } from "../../worker/engine/memory.ts";
 import { createLogger } from "../log.ts";
@@ -14,6 +13,8 @@ import { memoryFolder } from "../memory-folder.ts";
 import { SwarmNode } from "../node.ts";
 import { containerKeeper, describe, workerStarter } from "../start-worker.ts";
 import type { StartWorker } from "../worker-part.ts";
+
+export { freePort };
 
 export interface Machine {
   readonly name: string;
@@ -140,9 +141,9 @@ function listening(start: StartWorker, told: string[]): StartWorker {
   };
 }
 
-/** Repeats a request until it has an answer. Throws with `what` after 15 seconds. */
+/** Repeats a request until it has an answer. Throws with `what` after 45 seconds. */
 export async function until<Value>(what: string, look: () => Promise<Value | undefined | false>): Promise<Value> {
-  const deadline = AbortSignal.timeout(15_000);
+  const deadline = AbortSignal.timeout(45_000);
   const pauseMs = 20;
   for (;;) {
     const value = await look();
@@ -151,16 +152,6 @@ export async function until<Value>(what: string, look: () => Promise<Value | und
       throw new Error(`waited in vain for ${what}`);
     });
   }
-}
-
-export async function freePort(): Promise<number> {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const address = server.address();
-  server.close();
-  await once(server, "close");
-  if (address === null || typeof address === "string") throw new Error("a TCP server has a port");
-  return address.port;
 }
 
 function ask(socketPath: string, method: string, path: string, body: unknown): Promise<Reply> {

@@ -5,13 +5,13 @@ import { expect, test, vi } from "vitest";
 import { debianMirror, newerEngine } from "./newer-engine.ts";
 
 test.each([
-  [["http://deb.debian.org/debian-security/", "http://deb.debian.org/debian/"], "http://deb.debian.org/debian/"],
+  [["http://debian.example/debian-security/", "http://debian.example/debian/"], "http://debian.example/debian/"],
   [["https://example.com/mirror/debian"], "https://example.com/mirror/debian"],
   [
     ["mirror+file:/etc/apt/mirrors/debian-security.list", "mirror+file:/etc/apt/mirrors/debian.list"],
     "mirror+file:/etc/apt/mirrors/debian.list",
   ],
-  [["http://archive.ubuntu.com/ubuntu/", ""], undefined],
+  [["http://ubuntu.example/ubuntu/", ""], undefined],
 ])("of %j, Debian's mirror is %s", (addresses, mirror) => {
   expect(debianMirror(addresses)).toBe(mirror);
 });
@@ -20,7 +20,7 @@ test("packages that cannot be fetched are an error with apt's own words, and lea
   const folder = mkdtempSync(join(tmpdir(), "skein-apt-"));
   const cache = mkdtempSync(join(tmpdir(), "skein-cache-"));
   const script = `#!/bin/sh
-case "$*" in indextargets*) echo http://deb.debian.org/debian/ ;; *) echo "E: no network" >&2; exit 100 ;; esac
+case "$*" in indextargets*) echo http://debian.example/debian/ ;; *) echo "E: no network" >&2; exit 100 ;; esac
 `;
   writeFileSync(join(folder, "apt-get"), script);
   chmodSync(join(folder, "apt-get"), 0o755);

@@ -5,6 +5,7 @@ import { realChance } from "../../base/io/real.ts";
 import { defaultSwarmSpec } from "../../model/parse/swarm-spec.ts";
 import { taskStates } from "../../model/task.ts";
 import { Random } from "../../raft/test/random.ts";
+import { soakSize } from "../../raft/test/soak.ts";
 import { networkSpec, serviceSpec } from "../plan/scenario/spec.ts";
 import { joining } from "../plan/scenario/world.ts";
 import { Leader } from "./leader.ts";
@@ -16,7 +17,7 @@ import { Store } from "./store.ts";
  */
 
 const seed = Number(process.env["SEED"] ?? 1);
-const messages = Number(process.env["MESSAGES"] ?? 20_000);
+const messages = Number(process.env["MESSAGES"] ?? soakSize({ sample: 4_000, full: 20_000 }));
 const honest = ["m1", "w1", "w2"];
 const { signal } = new AbortController();
 

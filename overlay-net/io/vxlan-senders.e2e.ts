@@ -26,7 +26,7 @@ const base: Plan = {
   tasks: [near, web],
 };
 
-const lab = new Lab("ovlnet");
+const lab = new Lab("ovlsenders");
 let world: World;
 
 beforeAll(async () => {

@@ -231,6 +231,7 @@ test("compaction removes whole files and keeps the hard state", async () => {
 });
 
 test("a save after sending lets the event loop go round first, is not overtaken, and is not forgotten by close", async () => {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] }); // On a busy host the idle timer would start the write.
   const write = vi.fn(realFiles.write);
   const { log } = await open({ files: { write } });
   // Small writes go to the log. Large ones go to the next file, which is being prepared.
@@ -243,6 +244,7 @@ test("a save after sending lets the event loop go round first, is not overtaken,
   };
   setImmediate(() => order.push(`round, ${writes() - before} writes`));
   save(1, "after-sending");
+  await new Promise(setImmediate); // `waitFor` advances the fake timers.
   await vi.waitFor(() => expect(order).toEqual(["round, 0 writes", "saved 1"]));
   save(2, "after-sending");
   save(3, "now");

@@ -143,7 +143,7 @@ export class TestCluster {
   }
 
   /** Waits until a majority of the members follows one leader, and returns it. */
-  async leader(deadlineMs = 10_000): Promise<TestMember> {
+  async leader(deadlineMs = 30_000): Promise<TestMember> {
     const find = (): TestMember | undefined => {
       const running = this.members.filter((member) => member.node !== undefined);
       return running.find((member) => {

@@ -1,13 +1,35 @@
+import { randomInt } from "node:crypto";
+import { createSocket } from "node:dgram";
+import { once } from "node:events";
 import { createServer } from "node:net";
 
-/** A port on loopback that nobody listens on right now. */
-export function freePort(): Promise<number> {
-  return new Promise((resolve, reject) => {
-    const server = createServer();
-    server.on("error", reject);
-    server.listen(0, "127.0.0.1", () => {
-      const address = server.address();
-      server.close(() => resolve(typeof address === "object" && address !== null ? address.port : 0));
-    });
-  });
+/** Below the ephemeral ports, which the kernel assigns to outgoing connections and to `listen(0)` at any time. */
+const ports = { first: 20_000, end: 30_000 };
+const attemptsMax = 100;
+
+/**
+ * Returns a free TCP port on loopback and reserves it until this process exits, so that a test can stop and restart a
+ * server on it while other tests run in parallel. The reservation is a UDP socket with the same port number.
+ */
+export async function freePort(): Promise<number> {
+  for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
+    const port = randomInt(ports.first, ports.end);
+    if (await reserve(port)) return port;
+  }
+  throw new Error(`failed to reserve a port from ${ports.first}: ${attemptsMax} random ports were in use`);
+}
+
+async function reserve(port: number): Promise<boolean> {
+  const reservation = createSocket("udp4").unref();
+  try {
+    await once(reservation.bind(port, "127.0.0.1"), "listening");
+    const server = createServer().listen(port, "127.0.0.1");
+    await once(server, "listening");
+    await once(server.close(), "close");
+    return true;
+  } catch (error) {
+    reservation.close();
+    if (error instanceof Error && "code" in error && error.code === "EADDRINUSE") return false;
+    throw error;
+  }
 }

@@ -36,6 +36,7 @@ beforeAll(async () => {
   }
   await writeFile(join(project, "package.json"), JSON.stringify({ name: "project", type: "module" }));
   await writeFile(join(project, "counter.ts"), counterExample());
+  await cp(join(import.meta.dirname, "free-port.ts"), join(project, "free-port.ts"));
 }, buildDeadlineMs);
 
 afterAll(async () => {
@@ -44,19 +45,11 @@ afterAll(async () => {
 
 const main = `
 import { existsSync } from "node:fs";
-import { createServer } from "node:net";
 import { RaftCore } from "raft-ts/core";
 import { RaftError, StoppedError } from "raft-ts/errors";
 import { nameOfKey } from "raft-ts/keys";
 import { startCounter } from "./counter.ts";
-
-async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  const address = server.address();
-  await new Promise((resolve) => server.close(resolve));
-  return typeof address === "object" && address !== null ? address.port : 0;
-}
+import { freePort } from "./free-port.ts";
 
 const started: Awaited<ReturnType<typeof startCounter>>[] = [];
 for (const id of [1, 2, 3]) {

@@ -1,14 +1,19 @@
-import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
+import { etcdScenarios } from "./scenario/etcd-scenarios.ts";
 import { rewriteScenario } from "./scenario/parse.ts";
 import { playScenario } from "./scenario/play.ts";
 
 const own = join(import.meta.dirname, "../scenario");
-const shared = join(import.meta.dirname, "../../../shared/raft-scenarios");
+const ofEtcd = etcdScenarios === undefined ? [] : scenariosIn(etcdScenarios);
 
-describe.skipIf(!existsSync(shared))("scenarios of etcd/raft", () => {
-  test.each(scenariosIn(shared))("%s", (_, file) => {
+describe.runIf(etcdScenarios !== undefined)("scenarios of etcd/raft", () => {
+  test("are in the directory that the environment variable ETCD_RAFT_SCENARIOS names", () => {
+    expect(ofEtcd).not.toEqual([]);
+  });
+
+  test.each(ofEtcd)("%s", (_, file) => {
     expect(playScenario(readFileSync(file, "utf8"))).toMatchObject({ differences: [], error: undefined });
   });
 });
@@ -199,7 +204,6 @@ describe("what a command refuses is its output", () => {
 });
 
 function scenariosIn(folder: string): [name: string, file: string][] {
-  if (!existsSync(folder)) return [];
   return readdirSync(folder)
     .filter((name) => name.endsWith(".txt"))
     .map((name) => [name, join(folder, name)]);

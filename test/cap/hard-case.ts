@@ -1,4 +1,5 @@
 import { SkeinError } from "../../base/error.ts";
+import { soakSize } from "../../raft/test/soak.ts";
 
 /**
  * A parser, and the length of text that it must bear. It is tried with texts of that length, and of ten times as much.
@@ -19,14 +20,18 @@ export interface HardCase {
 /** The middle is repeated until the text is long enough. */
 type Shape = readonly [start: string, middle: string, end: string];
 
+const middles = [
+  ...' \t\n01aAé.,:;/\\-_+=%*@#&|"`$<>()[]{}',
+  ...'😀 a. a- a: a/ a= a, 1, 0. :: {{ }} \\\\ \\" [[ {"a": %61'.split(" "),
+];
+/** Space, tab, and every third of the rest. */
+const sample = middles.filter((_, index) => index < 2 || index % 3 === 0);
+
 /**
  * The shapes that every parser is tried with, because somebody will send them. The ends make a pattern that has matched
  * so far backtrack.
  */
-const common: readonly Shape[] = [
-  ...' \t\n01aAé.,:;/\\-_+=%*@#&|"`$<>()[]{}',
-  ...'😀 a. a- a: a/ a= a, 1, 0. :: {{ }} \\\\ \\" [[ {"a": %61'.split(" "),
-].flatMap((middle): readonly Shape[] => [
+const common: readonly Shape[] = soakSize({ sample, full: middles }).flatMap((middle): readonly Shape[] => [
   ["", middle, ""],
   ["a", middle, "!\n"],
 ]);

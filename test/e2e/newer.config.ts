@@ -6,7 +6,7 @@ export default defineConfig({
   test: {
     root: new URL("../../", import.meta.url).pathname,
     include: ["test/e2e/newer-engine/*.e2e.ts"],
-    env: { SKEIN_LAB: "e2enewer" },
+    env: { SKEIN_LAB: process.env["SKEIN_LAB"] ?? "e2enewer" },
     testTimeout: 120_000,
     hookTimeout: 180_000,
     reporters: ["verbose", ...summaryReporters()],

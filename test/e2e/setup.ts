@@ -1,12 +1,18 @@
+import { demoImages } from "../../deploy/images/build.ts";
 import { attach } from "../../deploy/tools/command.ts";
-import { labName, root } from "./world.ts";
+import { lab, labName, root } from "./world.ts";
 
-/** Starts the lab with the very command that a newcomer types, and stops it after the last file. */
+/**
+ * Starts the lab with `npm start`, as a new user does, and stops it after the last file. With SKEIN_E2E_EMPTY=1 the
+ * cluster starts without the demo stack.
+ */
 export async function setup(): Promise<() => Promise<void>> {
   process.env["SKEIN_LAB"] = labName; // So that every command that the tests start uses this lab.
   const keep = process.env["SKEIN_E2E_KEEP"] === "1";
   if (!keep) await must("stop");
-  await must("start");
+  if (process.env["SKEIN_E2E_EMPTY"] === "1") {
+    await lab.up({ managers: 3, workers: 2, agents: true, images: await demoImages(() => undefined) });
+  } else await must("start");
   return async () => {
     if (!keep) await must("stop");
   };

@@ -6,7 +6,7 @@ export default defineConfig({
   test: {
     root: new URL("../../", import.meta.url).pathname,
     include: ["test/e2e/upgrade/*.e2e.ts"],
-    env: { SKEIN_LAB: "e2eupgrade" },
+    env: { SKEIN_LAB: process.env["SKEIN_LAB"] ?? "e2eupgrade" },
     testTimeout: 240_000,
     hookTimeout: 240_000,
     reporters: ["verbose", ...summaryReporters()],

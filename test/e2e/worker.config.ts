@@ -1,11 +1,12 @@
 import { configDefaults, defineConfig } from "vitest/config";
 import { summaryReporters } from "../runner/reporters.ts";
 
-/** Tests of the worker on a real engine, whose socket SKEIN_ENGINE_SOCKET names, and of the npm packages on another. */
+/** Tests of the worker on a real engine. */
 export default defineConfig({
   test: {
     root: new URL("../../", import.meta.url).pathname,
-    include: ["worker/**/*.e2e.ts", "deploy/build/*.e2e.ts"],
+    include: ["worker/**/*.e2e.ts"],
+    globalSetup: ["test/e2e/worker-setup.ts"],
     fileParallelism: false,
     testTimeout: 90_000,
     hookTimeout: 90_000,

@@ -4,6 +4,7 @@ import { fileURLToPath } from "node:url";
 import { realClock } from "../../base/io/real.ts";
 import { Lab } from "../../deploy/lab/lab.ts";
 import { attempt, type Output, run } from "../../deploy/tools/command.ts";
+import { ask } from "../../deploy/tools/unix-http.ts";
 import { until } from "../../deploy/tools/until.ts";
 
 /*
@@ -93,11 +94,23 @@ async function containersOn(host: string): Promise<Container[]> {
   }));
 }
 
+/**
+ * Counts running task containers through the Engine API. Polls check this count first, because `runningContainers`
+ * starts ten docker processes, which would keep both cores busy for the whole wait.
+ */
+async function countContainers(service?: string): Promise<number> {
+  const label = `com.docker.swarm.service.name${service === undefined ? "" : `=${service}`}`;
+  const path = `/containers/json?filters=${encodeURIComponent(JSON.stringify({ label: [label] }))}`;
+  const lists = await Promise.all(nodeNames.map((host) => ask(lab.host(host).engineSocket, path, 30_000)));
+  return lists.flatMap((list) => (Array.isArray(list) ? list : [])).length;
+}
+
 /** Waits until exactly `count` containers of the service run, counted on the engines. */
 export async function converged(service: string, count: number, timeoutMs = 90_000): Promise<Container[]> {
   return eventually(
     `${count} containers of ${service}`,
     async () => {
+      if ((await countContainers(service)) !== count) return undefined;
       const found = await runningContainers(service);
       return found.length === count ? found : undefined;
     },
@@ -131,7 +144,10 @@ export async function healthy(): Promise<void> {
 export async function emptied(): Promise<void> {
   const services = linesOf(await docker("m1", "service", "ls", "-q"));
   if (services.length > 0) await docker("m1", "service", "rm", ...services);
-  await eventually("no task containers", async () => (await runningContainers()).length === 0);
+  await eventually(
+    "no task containers",
+    async () => (await countContainers()) === 0 && (await runningContainers()).length === 0,
+  );
 }
 
 /** Fetches a page from the client host; undefined if there is no good answer within three seconds. */

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { soakSize } from "../../raft/test/soak.ts";
 import { tellOf } from "./run.ts";
 
 /*
@@ -7,16 +8,11 @@ import { tellOf } from "./run.ts";
  */
 
 const seed = process.env["SEED"];
-const runs = Number(process.env["RUNS"] ?? 2_000);
+const first = Number(seed ?? 0);
+const runs = seed === undefined ? Number(process.env["RUNS"] ?? soakSize({ sample: 200, full: 2_000 })) : 1;
 const perTest = 25;
-const starts = Array.from({ length: Math.ceil(runs / perTest) }, (_, index) => index * perTest);
+const starts = Array.from({ length: Math.ceil(runs / perTest) }, (_, index) => first + index * perTest);
 
-test.runIf(seed !== undefined)("the life that SEED names", () => {
-  expect(tellOf(Number(seed))).toBe(undefined);
-});
-
-test.runIf(seed === undefined).each(starts)("lives from seed %i", (start) => {
-  for (let offset = 0; offset < Math.min(perTest, runs - start); offset += 1) {
-    expect(tellOf(start + offset)).toBe(undefined);
-  }
+test.each(starts)("lives from seed %i", (start) => {
+  for (let one = start; one < Math.min(start + perTest, first + runs); one += 1) expect(tellOf(one)).toBe(undefined);
 });

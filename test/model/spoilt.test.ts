@@ -6,6 +6,7 @@ import { networkSpec, serviceSpec } from "../../manager/plan/scenario/spec.ts";
 import { nodeStatus } from "../../manager/plan/scenario/world.ts";
 import { isAssigned, isLive, type Task } from "../../model/task.ts";
 import { Random } from "../../raft/test/random.ts";
+import { soakSize } from "../../raft/test/soak.ts";
 import { Leader, rowsOf } from "./leader.ts";
 import { spoil } from "./spoil.ts";
 
@@ -15,9 +16,10 @@ import { spoil } from "./spoil.ts";
  */
 
 const seed = process.env["SEED"];
-const runs = Number(process.env["RUNS"] ?? 200);
+const first = Number(seed ?? 0);
+const runs = seed === undefined ? Number(process.env["RUNS"] ?? soakSize({ sample: 50, full: 200 })) : 1;
 const perTest = 25;
-const starts = seed === undefined ? Array.from({ length: Math.ceil(runs / perTest) }, (_, at) => at * perTest) : [];
+const starts = Array.from({ length: Math.ceil(runs / perTest) }, (_, at) => first + at * perTest);
 
 /** A cluster with something of everything: tasks that run, wait, fail, move and are updated. */
 const script = new Script();
@@ -50,10 +52,8 @@ const calm = script.world.state.serviceByName("calm")?.id ?? asId("");
 const mayBeSpoilt = (change: (typeof rows)[number]): boolean =>
   change.id !== "m1" && change.id !== calm && (change.table !== "task" || change.row?.serviceId !== calm);
 
-test.runIf(seed !== undefined)("the rows that SEED names", () => checkOthers(Number(seed)));
-
-test.runIf(seed === undefined).each(starts)("whatever some rows say, the others are planned: from seed %i", (start) => {
-  for (let offset = 0; offset < Math.min(perTest, runs - start); offset += 1) checkOthers(start + offset);
+test.each(starts)("whatever some rows say, the others are planned: from seed %i", (start) => {
+  for (let one = start; one < Math.min(start + perTest, first + runs); one += 1) checkOthers(one);
 });
 
 function checkOthers(one: number): void {

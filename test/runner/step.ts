@@ -23,6 +23,9 @@ export interface Outcome extends Reports {
 
 export const root = fileURLToPath(new URL("../../", import.meta.url));
 
+/** Tests start hundreds of Node.js processes. Without a cache, each would strip the types of every source it imports. */
+const compileCache = `${root}.cache/compile`;
+
 /**
  * Runs the steps in order, `lanes` of them at a time. With several lanes, each line of output starts with the name of
  * its step.
@@ -39,10 +42,10 @@ export async function runSteps(steps: readonly Step[], lanes = 1): Promise<reado
 }
 
 async function runStep(step: Step, isOutputShared: boolean): Promise<Outcome> {
+  const started = performance.now();
   const reason = await step.skipReason?.();
   if (reason !== undefined) return { step, kind: "not run", seconds: 0, note: reason, failures: [], files: [] };
   console.log(`\n── ${step.name}: ${step.what}`);
-  const started = performance.now();
   const { result: error, ...reports } = await collectReports((env) => runCommand(step, env, isOutputShared));
   const seconds = (performance.now() - started) / 1000;
   return { step, kind: error === undefined ? "passed" : "failed", seconds, note: error ?? "", ...reports };
@@ -53,7 +56,7 @@ function runCommand(step: Step, env: NodeJS.ProcessEnv, isOutputShared: boolean)
   const [program = "", ...args] = step.command;
   const child = spawn(program, args, {
     cwd: root,
-    env: { ...env, ...step.env },
+    env: { NODE_COMPILE_CACHE: compileCache, ...env, ...step.env },
     stdio: isOutputShared ? ["ignore", "pipe", "pipe"] : "inherit",
   });
   for (const input of [child.stdout, child.stderr]) {

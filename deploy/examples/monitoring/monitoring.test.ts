@@ -112,8 +112,10 @@ test.each(["local", "remote"] as const)("managers and tasks are found, and nothi
     { job: "skeind", instance: "m1" },
     { job: "tasks", instance: `127.0.0.1:${port}`, node: "m1", service: "db" },
   ]);
-  const { activeAlertmanagers } = (await prometheus[access].ask("alertmanagers")) as Record<string, unknown>; // Its API's form.
-  expect(activeAlertmanagers).toEqual([{ url: `http://127.0.0.1:${port}/api/v2/alerts` }]);
+  // Prometheus discovers Alertmanagers independently of targets.
+  await expect
+    .poll(() => prometheus[access].ask("alertmanagers"))
+    .toMatchObject({ activeAlertmanagers: [{ url: `http://127.0.0.1:${port}/api/v2/alerts` }] });
 });
 
 test("the relay answers with metrics, whatever it is asked for", async () => {

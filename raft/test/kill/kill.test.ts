@@ -1,12 +1,17 @@
 import { expect, test } from "vitest";
+import { soakSize } from "../soak.ts";
 import { campaign } from "./campaign.ts";
 
 const seed = Number(process.env["SEED"] ?? 1);
+const campaigns = soakSize({
+  sample: [{ members: 3, kills: 6, leases: true }],
+  full: [
+    { members: 3, kills: 12, leases: true },
+    { members: 5, kills: 6, leases: false },
+  ],
+});
 
-test.each([
-  { members: 3, kills: 12, leases: true },
-  { members: 5, kills: 6, leases: false },
-])(
+test.each(campaigns)(
   "$members real processes lose nothing and stay linearizable through $kills kills",
   { timeout: 240_000 },
   async ({ members, kills, leases }) => {

@@ -1,5 +1,6 @@
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { etcdScenarios } from "../scenario/etcd-scenarios.ts";
 import { playScenario } from "../scenario/play.ts";
 import { simulate } from "../sim/simulation.ts";
 import { diskChecks } from "./disk-checks.ts";
@@ -49,9 +50,9 @@ export const checks: Record<CheckName, (limits: Limits) => Promise<Finding | und
 function scenarioFiles(): readonly string[] {
   const folders = [
     join(import.meta.dirname, "../../scenario"),
-    join(import.meta.dirname, "../../../../shared/raft-scenarios"),
+    ...(etcdScenarios === undefined ? [] : [etcdScenarios]),
   ];
-  return folders.filter(existsSync).flatMap((folder) =>
+  return folders.flatMap((folder) =>
     readdirSync(folder)
       .filter((name) => name.endsWith(".txt"))
       .sort()

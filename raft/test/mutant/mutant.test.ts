@@ -1,12 +1,17 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { soakSize } from "../soak.ts";
 import { checksFor, examineAll, type Order } from "./examine.ts";
 import { planted } from "./mutant.ts";
 import { mutants } from "./mutants.ts";
 
 /** Scenarios, disk checks and this many seeds find every planted bug; `npm run raft:mutants` tries more seeds. */
 const seedsMax = 60;
+
+const examined = soakSize({ sample: mutants.filter((_, index) => index % 15 === 0), full: mutants });
+/** The sources without a bug never end the search early. */
+const seedsWithoutBug = soakSize({ sample: 3, full: seedsMax });
 
 const byName = mutants.map((mutant) => [mutant.name, mutant] as const);
 
@@ -30,8 +35,8 @@ test("a text that is gone, or not the only one, is noticed", () => {
 });
 
 test("nothing is found where nothing is planted, and every planted bug is", { timeout: 600_000 }, async () => {
-  const orders = [undefined, ...mutants].map((mutant): Order => {
-    const limits = { seeds: seedsMax };
+  const orders = [undefined, ...examined].map((mutant): Order => {
+    const limits = { seeds: mutant === undefined ? seedsWithoutBug : seedsMax };
     return { mutant: mutant?.name, checks: checksFor(mutant), limits, untilFound: true };
   });
   const examinations = await examineAll(orders, { atOnce: 2, onExamined: () => undefined });

@@ -1,14 +1,21 @@
 import { createHash } from "node:crypto";
 import { afterAll, describe, expect, test } from "vitest";
+import { soakSize } from "../soak.ts";
 import type { Counts } from "./counts.ts";
 import { simulate } from "./simulation.ts";
 import { Summary } from "./summary.ts";
 
 const seedsPerTest = 50;
-const chunks = Array.from({ length: 10 }, (_, at) => ({ from: at * seedsPerTest + 1, to: (at + 1) * seedsPerTest }));
+const seeds = soakSize({ sample: 50, full: 500 });
+/** The share of the counts in `least` that the seeds must reach. A sample varies more, so it needs half its share. */
+const share = soakSize({ sample: 0.05, full: 1 });
+const chunks = Array.from({ length: seeds / seedsPerTest }, (_, at) => ({
+  from: at * seedsPerTest + 1,
+  to: (at + 1) * seedsPerTest,
+}));
 
 /**
- * The least number of times that each thing must have happened in all seeds together: a simulation in which nothing
+ * The least number of times that each thing must have happened in 500 seeds together: a simulation in which nothing
  * happens proves nothing.
  */
 const least: Omit<Record<keyof Counts, number>, "simulatedMs" | "recoveryMs"> = {
@@ -53,7 +60,7 @@ const least: Omit<Record<keyof Counts, number>, "simulatedMs" | "recoveryMs"> = 
   traps: 500,
 };
 
-describe("500 seeds", () => {
+describe(`${seeds} seeds`, () => {
   const summary = new Summary();
 
   test.each(chunks)(
@@ -66,7 +73,9 @@ describe("500 seeds", () => {
   );
 
   test("enough of everything has happened", () => {
-    const scarce = Object.entries(least).filter(([name, count]) => summary.counts[name as keyof Counts] < count);
+    const scarce = Object.entries(least).filter(
+      ([name, count]) => summary.counts[name as keyof Counts] < count * share,
+    );
     expect(scarce).toEqual([]);
     expect([...summary.sizes.keys()].sort()).toEqual([1, 2, 3, 4, 5, 6, 7]);
   });

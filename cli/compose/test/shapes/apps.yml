@@ -6,13 +6,13 @@ a photo library:
     name: immich
     services:
       server:
-        image: ghcr.io/immich-app/immich-server:${IMMICH_VERSION:-release}
+        image: registry.example/immich-app/immich-server:${IMMICH_VERSION:-release}
         volumes: ["${UPLOAD_LOCATION}:/data", "/etc/localtime:/etc/localtime:ro"]
         env_file: [.env]
         ports: ["2283:2283"]
         depends_on: [redis, database]
         restart: always
-      redis: { image: "docker.io/valkey/valkey:8-bookworm", healthcheck: { test: redis-cli ping || exit 1 } }
+      redis: { image: "registry.example/valkey/valkey:8-bookworm", healthcheck: { test: redis-cli ping || exit 1 } }
       database:
         image: postgres:14
         environment: { POSTGRES_PASSWORD: "${DB_PASSWORD}", POSTGRES_INITDB_ARGS: "--data-checksums" }
@@ -23,7 +23,7 @@ a photo library:
     name: immich
     services:
       server:
-        image: ghcr.io/immich-app/immich-server:release
+        image: registry.example/immich-app/immich-server:release
         volumes: [{ source: /stack/library, target: /data }, { source: /etc/localtime, read_only: true }]
         environment: { DB_PASSWORD: postgres }
       database:
@@ -62,7 +62,7 @@ a forge with ssh:
   compose: |
     services:
       server:
-        image: docker.gitea.com/gitea:1.24
+        image: registry.example/gitea:1.24
         environment:
           - USER_UID=1000
           - GITEA__database__HOST=db:5432
@@ -166,7 +166,7 @@ home automation on the network of its node:
     services:
       homeassistant:
         container_name: homeassistant
-        image: "ghcr.io/home-assistant/home-assistant:stable"
+        image: "registry.example/home-assistant/home-assistant:stable"
         volumes: [/srv/config:/config, /run/dbus:/run/dbus:ro]
         devices: [/dev/ttyUSB0:/dev/ttyUSB0]
         restart: unless-stopped
@@ -239,7 +239,7 @@ a single sign-on with a long command:
   compose: |
     services:
       keycloak:
-        image: quay.io/keycloak/keycloak:26.0
+        image: registry.example/keycloak/keycloak:26.0
         command:
           [
             "start",

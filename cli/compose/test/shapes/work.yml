@@ -128,7 +128,7 @@ monitoring:
         environment: { GF_SECURITY_ADMIN_PASSWORD__FILE: /run/secrets/admin, GF_USERS_ALLOW_SIGN_UP: "false" }
         user: 472:0
       cadvisor:
-        image: gcr.io/cadvisor/cadvisor
+        image: registry.example/cadvisor/cadvisor
         privileged: true
         devices: [/dev/kmsg]
         volumes: ["/sys:/sys:ro", "/var/lib/docker/:/var/lib/docker:ro"]

@@ -1,0 +1,28 @@
+import { globSync, readFileSync } from "node:fs";
+import { root } from "./step.ts";
+
+/**
+ * The vitest project of a `*.test.ts` file:
+ * - `sync` files leave no timer, socket or stub behind, so they share a process and load each module once.
+ * - `component` files are asynchronous, and test one part against fakes.
+ * - `integration` files start clusters, processes or a browser, or use the kernel.
+ * - `mocked` files replace modules, which needs Vite's module runner.
+ */
+type Project = "sync" | "component" | "integration" | "mocked";
+
+const integration = /^(daemon|deploy|raft|test|web)\/|(^|\/)io\/|docker-/;
+
+/** Returns the unit test files by project. The project follows from a file's path and source, so new files need no entry. */
+export function unitFiles(): Record<Project, string[]> {
+  const files: Record<Project, string[]> = { sync: [], component: [], integration: [], mocked: [] };
+  for (const file of globSync("**/*.test.ts", { cwd: root, exclude: ["**/node_modules", "**/dist"] })) {
+    files[projectOf(file, readFileSync(`${root}${file}`, "utf8"))].push(file);
+  }
+  return files;
+}
+
+function projectOf(file: string, source: string): Project {
+  if (/\bvi\.(mock|doMock|resetModules)\(/.test(source)) return "mocked";
+  if (!/\b(async|await|resolves|rejects)\b|\bvi\.|Contract\(/.test(source)) return "sync";
+  return integration.test(file) ? "integration" : "component";
+}
