@@ -1,4 +1,4 @@
-import { type DecodedPacket, decode, encode } from "dns-packet";
+import { type DecodedPacket, decode, encode, type OptAnswer } from "dns-packet";
 import { describe, expect, test } from "vitest";
 import { present } from "../base/assert.ts";
 import { asId } from "../base/id.ts";
@@ -38,7 +38,7 @@ describe("answers", () => {
   });
 
   test("of IPv6 take more room, and have reverse names of their own", () => {
-    expect(say("some", "AAAA")).toMatchObject({ flag_tc: true, answers: [] });
+    expect(say("some", "AAAA")).toMatchObject({ flag_tc: true, answers: { length: 17 } });
     const { answers = [] } = say("some.app", "AAAA", { protocol: "tcp", turn: 0 });
     expect([answers.length, answers[0]]).toMatchObject([18, { type: "AAAA", data: "fd00::1" }]);
     expect(say(`A.1.${"0.".repeat(28)}d.f.ip6.arpa`, "PTR").answers).toMatchObject([{ data: "web.app" }]);
@@ -51,14 +51,30 @@ describe("answers", () => {
     expect(empty).toMatchObject({ rcode: "NOERROR", flag_aa: true, flag_tc: false });
   });
 
-  test("with more than a datagram holds are asked for by TCP, and there have as much as a message holds", () => {
-    expect(say("some", "A")).toMatchObject({ flag_tc: true, answers: [] });
+  test.each([
+    [undefined, 30],
+    [1_232, 75],
+    [65_535, 254],
+  ])("have the TC flag and the records that fit when the EDNS size is %s", (udpPayloadSize, length) => {
+    const edns = { type: "OPT", name: ".", udpPayloadSize } as OptAnswer;
+    const additionals = udpPayloadSize === undefined ? [] : [edns];
+    const question = present(questionOf(encode({ questions: [{ name: "many", type: "A" }], additionals })), "a query");
+    const answer = present(answerOf(zone, "10.200.1.10", question), "an answer");
+    const message = messageOf(question, answer, { protocol: "udp", turn: 0 });
+    expect(message.length).toBeLessThanOrEqual(udpPayloadSize ?? 512);
+    expect(decode(Buffer.from(message))).toMatchObject({ flag_tc: true, answers: { length } });
+  });
+
+  test.each([1, 2])("have different subsets when a client sends every %d. query", (stride) => {
+    const answers = Array.from({ length: 50 }, (_, at) => say("many", "A", { protocol: "udp", turn: at * stride }));
+    expect(new Set(answers.flatMap(({ answers = [] }) => answers.map((one) => JSON.stringify(one)))).size).toBe(1_500);
+  });
+
+  test("have as many records as a message holds over TCP", () => {
     const sizes = (["some", "many"] as const).map(
       (name) => say(name, "A", { protocol: "tcp", turn: 0 }).answers?.length,
     );
     expect(sizes).toEqual([31, 4_094]);
-    const last = say("many", "A", { protocol: "tcp", turn: 9_999 }).answers?.slice(0, 2);
-    expect(last).toMatchObject([{ data: "10.1.39.15" }, { data: "10.1.0.0" }]);
   });
 });
 

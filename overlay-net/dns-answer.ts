@@ -60,8 +60,8 @@ export function refusalOf(zone: Zone, client: string, hasWayOut: (client: string
 }
 
 /**
- * Encodes the answer. If the addresses do not fit into a UDP datagram, the answer is empty and marked as truncated, so that the client asks
- * again over TCP. There it gets as many addresses as fit.
+ * Encodes the response with as many addresses as fit. An incomplete UDP response has the TC flag, so that clients that can do so repeat the
+ * query over TCP.
  */
 export function messageOf(
   { head, datagramMax }: Question,
@@ -73,8 +73,9 @@ export function messageOf(
   const addressRecordBytes = recordHeadBytes + bytes;
   const fitting = Math.floor(((protocol === "udp" ? datagramMax : messageBytesMax) - head.length) / addressRecordBytes);
   const isCut = protocol === "udp" && addresses.length > fitting;
-  const count = isCut ? 0 : Math.min(addresses.length, fitting);
-  const chosen = Array.from({ length: count }, (_, index) => addresses[(turn + index) % addresses.length] ?? "");
+  const count = Math.min(addresses.length, fitting);
+  const first = count < addresses.length ? scatter(turn, addresses.length) : turn;
+  const chosen = Array.from({ length: count }, (_, index) => addresses[(first + index) % addresses.length] ?? "");
   const records = [
     ...chosen.map((address) => record(type, addressBytes(address))),
     ...(pointer === undefined ? [] : [record(recordTypes.PTR, labelsOf(pointer))]),
@@ -88,6 +89,11 @@ export function messageOf(
     end += one.length;
   }
   return message;
+}
+
+/** A position below `length`, far from the positions of nearby turns (Fibonacci hashing), so that successive subsets overlap little. */
+function scatter(turn: number, length: number): number {
+  return Math.floor(((Math.imul(turn, 0x9e3779b1) >>> 0) / 2 ** 32) * length);
 }
 
 /** The "format error" for a message that is no valid question; undefined if the sender expects no answer. */

@@ -6,7 +6,7 @@ import { withTimeout } from "../../base/io/with-timeout.ts";
 import { limits } from "../../base/limit.ts";
 import { type Answer, formatErrorOf, messageOf } from "../dns-answer.ts";
 import { FrameReader, framed } from "../dns-frames.ts";
-import { type Question, questionOf } from "../dns-message.ts";
+import { type Question, questionOf, viewOf } from "../dns-message.ts";
 import { defineTable } from "../rule-text.ts";
 import { joined, type Script, script, word } from "../script.ts";
 import { deleteVipTable6, vipRules } from "../vip-rules.ts";
@@ -109,7 +109,8 @@ export class SandboxResolver {
     const question = questionOf(message);
     if (question === undefined) return formatErrorOf(message);
     // The query's id is random, and so is the address that comes first.
-    const say = (answer: Answer): Uint8Array => messageOf(question, answer, { protocol, turn: message[1] ?? 0 });
+    const say = (answer: Answer): Uint8Array =>
+      messageOf(question, answer, { protocol, turn: viewOf(message).getUint16(0) });
     if (this.#questions >= limits.nameQuestionsPerTaskMax) return say({ code: "refused" });
     this.#questions += 1;
     try {
