@@ -23,6 +23,7 @@ import {
   ruleOf,
 } from "../../netlink/observed.ts";
 import { generationOf, generationRequest } from "../../netlink/rule-generation.ts";
+import { SequenceNumbers } from "../../netlink/sequence-numbers.ts";
 import { concatenated, errorIn, type Message, messagesIn } from "../../netlink/wire.ts";
 import type { ObservedPeers } from "../../peer-table.ts";
 import type { Script } from "../../script.ts";
@@ -74,7 +75,7 @@ export class NetworkStack {
   #route: number | undefined;
   #rules: number | undefined;
   #nft: NftContext | undefined;
-  #sequence = 0;
+  readonly #sequences = new SequenceNumbers();
   #port: number | undefined;
   #ownRuleChanges = 0;
   /** The index that each interface had when it was last looked up. */
@@ -144,8 +145,7 @@ export class NetworkStack {
   async ruleChanges(): Promise<{ readonly all: number; readonly foreign: number }> {
     const socket = this.#rulesSocket();
     return ruleQueue.run(async () => {
-      this.#sequence += 1;
-      const [body = new Uint8Array()] = askAtOnce(socket, generationRequest(this.#sequence));
+      const [body = new Uint8Array()] = askAtOnce(socket, generationRequest(this.#sequences.take()));
       const all = generationOf(body);
       return { all, foreign: all - this.#ownRuleChanges };
     });
@@ -215,9 +215,8 @@ export class NetworkStack {
       },
     };
     try {
-      const from = this.#sequence + 1;
+      const from = this.#sequences.take(changes.length);
       const messages = changes.map((change, at) => encodeChange(change, from + at, numbers));
-      this.#sequence += changes.length;
       const socket = this.#routeSocket();
       await send(socket, concatenated(messages));
       // Each change is acknowledged.
@@ -269,8 +268,7 @@ export class NetworkStack {
     request: (sequence: number) => Uint8Array,
     { what = "netlink", isList = false }: { readonly what?: string; readonly isList?: boolean } = {},
   ): Promise<readonly Uint8Array[]> {
-    this.#sequence += 1;
-    const sequence = this.#sequence;
+    const sequence = this.#sequences.take();
     await send(socket, request(sequence));
     const bodies: Uint8Array[] = [];
     for (;;) {
