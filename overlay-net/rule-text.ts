@@ -42,10 +42,15 @@ export function balance(backends: readonly Backend[], isSticky = false): Script 
   if (first !== undefined && second === undefined) return script`dnat to ${soleTarget(first)}`;
   const targets = backends.map(targetOf);
   if (!isSticky) return script`dnat to numgen random mod ${word.number(targets.length)} map { ${numbered(targets)} }`;
-  const shares = assignShares(backends.map(numberOf)).flatMap((index) => targets[index] ?? []);
+  const shares = stickyShares(backends).map(targetOf);
   const { ip } = familyWords[familyOf(first?.address ?? "")];
   // A fixed seed. By default each node, and each change of the rules, would assign clients differently.
   return script`dnat to jhash ${ip} saddr mod ${word.number(shares.length)} seed 0x1 map { ${numbered(shares)} }`;
+}
+
+/** The backend for each value of the hash of a client's address. */
+export function stickyShares(backends: readonly Backend[]): readonly Backend[] {
+  return assignShares(backends.map(numberOf)).flatMap((index) => backends[index] ?? []);
 }
 
 function targetOf({ address, port }: Backend): Script {

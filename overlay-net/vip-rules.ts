@@ -11,6 +11,8 @@ import { servicesOverIpv6 } from "./services6.ts";
  * The nft rules in one container's namespace, which translate virtual IPs to addresses of ready tasks. They are in that namespace and not
  * on the host, so that a task can reach itself through its service, and replies need no special route. A new namespace has no rules to
  * replace, and without a deletion the kernel need not wait until the old ones are out of use.
+ *
+ * This layout has a chain per service and works with every supported nftables. Containers get the layout of vip-table.ts where possible.
  */
 export function vipRules(services: readonly VirtualService[], isNew = false): Script {
   const tables = familiesOf(services).map((family) => {
@@ -37,6 +39,19 @@ function tableOf(family: IpFamily, services: readonly VirtualService[], isNew: b
     script`map services { type ${type} : verdict; }`,
     script`set empty { type ${type}; ${elements(empty.map(({ address }) => anyAddress(address)))} }`,
     ...full.map((service) => script`chain ${chainOf(service)} { ${balance(service.backends, service.isSticky)}; }`),
+    ...baseChains(family),
+  ];
+  const joins = full.map((service) => {
+    const way = script`${anyAddress(service.address)} : goto ${chainOf(service)}`;
+    return script`add element ${table} services { ${way} }`;
+  });
+  return joined([...(isNew ? defineTable(table, body) : [replaceTable(table, body)]), ...joins], "\n");
+}
+
+/** The chains that consult the map `services` and the set `empty`. */
+export function baseChains(family: IpFamily): readonly Script[] {
+  const { ip } = familyWords[family];
+  return [
     script`chain translate { type nat hook output priority -100; ${ip} daddr vmap @services; }`,
     // If no task is ready, connections are refused at once instead of timing out.
     script`chain refuse {`,
@@ -45,11 +60,6 @@ function tableOf(family: IpFamily, services: readonly VirtualService[], isNew: b
     script`  ${ip} daddr @empty reject`,
     script`}`,
   ];
-  const joins = full.map((service) => {
-    const way = script`${anyAddress(service.address)} : goto ${chainOf(service)}`;
-    return script`add element ${table} services { ${way} }`;
-  });
-  return joined([...(isNew ? defineTable(table, body) : [replaceTable(table, body)]), ...joins], "\n");
 }
 
 export interface VirtualService {

@@ -26,6 +26,7 @@ test("while tasks start one after the other, a container's rules follow in risin
     return nft.mock.calls.length;
   };
   const sandboxes = new Sandboxes({ servicesFor: () => services, log: () => undefined });
+  await sandboxes.start();
   expect(await serve(1)).toBe(1);
   for (let count = 2; count <= 50; count += 1) {
     await serve(count);

@@ -2,14 +2,13 @@ import { mkdirSync, watch } from "node:fs";
 import { basename, dirname } from "node:path";
 import { wait } from "../../base/io/wait.ts";
 import { RisingPause } from "../../base/rising-pause.ts";
-import type { Script } from "../script.ts";
 import { isStaleInContainer, losesBackend, onlyGains } from "../udp-flow.ts";
-import { deleteVipTable6, familiesOf, type VirtualService, vipRules, vipTable6 } from "../vip-rules.ts";
+import { deleteVipTable6, familiesOf, type VirtualService, vipTable6 } from "../vip-rules.ts";
 import { NetworkStack } from "./kernel/network-stack.ts";
 import { isNamespace } from "./namespace.ts";
 import { inParallel } from "./parallel.ts";
 import { SerialQueue } from "./serial-queue.ts";
-import { forgetFlows } from "./udp-flows.ts";
+import { detectVipTableSupport, VipScripts } from "./vip-scripts.ts";
 
 /** How many namespaces are changed at the same time. */
 const parallelMax = 4;
@@ -20,10 +19,18 @@ const followMsPerSandbox = 200;
 /** How long the engine may take from the driver's "Join" to the container's namespace. */
 const namespaceMs = 60_000;
 
-/** The services and rules that were last written to a namespace. */
+/** The services that were last written to a namespace. */
 interface Applied {
   readonly services: readonly VirtualService[];
-  readonly rules: string;
+  /** The namespace has no table yet. */
+  readonly isNew?: true;
+}
+
+interface Comparison {
+  readonly before: readonly VirtualService[];
+  readonly after: readonly VirtualService[];
+  readonly onlyGains: boolean;
+  readonly losesBackend: boolean;
 }
 
 export interface SandboxesOptions {
@@ -46,10 +53,16 @@ export class Sandboxes {
   readonly #stopped = new AbortController();
   #following: NodeJS.Timeout | undefined;
   readonly #pause = new RisingPause(followMs);
-  readonly #rules = new WeakMap<readonly VirtualService[], Script>();
+  #compared: Comparison | undefined;
+  #scripts = new VipScripts(false);
 
   constructor(options: SandboxesOptions) {
     this.#options = options;
+  }
+
+  /** Chooses the table's layout. Must resolve before any rules are written. */
+  async start(): Promise<void> {
+    this.#scripts = new VipScripts(await detectVipTableSupport());
   }
 
   /**
@@ -58,7 +71,7 @@ export class Sandboxes {
    */
   async apply(sandboxes: readonly string[]): Promise<void> {
     this.keepOnly(sandboxes);
-    const outdated = sandboxes.filter((sandbox) => !this.#isUpToDate(sandbox));
+    const outdated = sandboxes.filter((sandbox) => !this.#skipIfUnchanged(sandbox));
     const now = outdated.filter((sandbox) => !this.#canWait(sandbox));
     if (now.length < outdated.length) this.#follow();
     await inParallel(now, parallelMax, (sandbox) => this.#refresh(sandbox));
@@ -66,27 +79,37 @@ export class Sandboxes {
 
   /** Lets go of the namespaces of all other containers: they live on for as long as somebody has them open. */
   keepOnly(sandboxes: readonly string[]): void {
-    for (const known of this.#applied.keys()) if (!sandboxes.includes(known)) this.#forget(known);
+    const kept = new Set(sandboxes);
+    for (const known of this.#applied.keys()) if (!kept.has(known)) this.#forget(known);
   }
 
-  #isUpToDate(sandbox: string): boolean {
-    const services = this.#options.servicesFor(sandbox);
-    return services !== undefined && this.#applied.get(sandbox)?.rules === this.#rulesOf(services);
-  }
-
-  /** Most containers have the same services as others, and then this is the same array. */
-  #rulesOf(services: readonly VirtualService[]): Script {
-    const rules = this.#rules.get(services) ?? vipRules(services);
-    this.#rules.set(services, rules);
-    return rules;
+  /** True if the rules need no change. The namespace then shares the current services with the others, and so their next script. */
+  #skipIfUnchanged(sandbox: string): boolean {
+    const [before, services] = [this.#applied.get(sandbox), this.#options.servicesFor(sandbox)];
+    // A running update may be about to change the rules to older services.
+    if (before === undefined || before.isNew || this.#serials.get(sandbox)?.isIdle === false) return false;
+    if (services === undefined || this.#scripts.change(before.services, services) !== "") return false;
+    this.#applied.set(sandbox, { services });
+    return true;
   }
 
   #canWait(sandbox: string): boolean {
     const before = this.#applied.get(sandbox);
     const services = this.#options.servicesFor(sandbox);
-    return (
-      before !== undefined && before.rules !== "" && services !== undefined && onlyGains(before.services, services)
-    );
+    if (before === undefined || before.isNew || this.#serials.get(sandbox)?.isIdle === false) return false;
+    return services !== undefined && this.#compare(before.services, services).onlyGains;
+  }
+
+  /** Containers on the same networks are compared one after the other, so the last result is kept. */
+  #compare(before: readonly VirtualService[], after: readonly VirtualService[]): Comparison {
+    if (this.#compared?.before !== before || this.#compared.after !== after)
+      this.#compared = {
+        before,
+        after,
+        onlyGains: onlyGains(before, after),
+        losesBackend: losesBackend(before, after),
+      };
+    return this.#compared;
   }
 
   #follow(): void {
@@ -111,7 +134,7 @@ export class Sandboxes {
    * process, without telling the driver. The process starts a tenth of a second after that, and the rules take a tenth of that time.
    */
   expect(sandbox: string, mayHaveRules = false): void {
-    if (!mayHaveRules && !this.#applied.has(sandbox)) this.#applied.set(sandbox, { services: [], rules: "" });
+    if (!mayHaveRules && !this.#applied.has(sandbox)) this.#applied.set(sandbox, { services: [], isNew: true });
     const before = this.#starting.get(sandbox) ?? Promise.resolve();
     const born: Promise<void> = before
       .then(() => untilNamespace(sandbox, AbortSignal.any([this.#stopped.signal, AbortSignal.timeout(namespaceMs)])))
@@ -143,15 +166,15 @@ export class Sandboxes {
     return serial.run(async () => {
       const services = this.#options.servicesFor(sandbox);
       if (services === undefined || !isNamespace(sandbox)) return;
-      const rules = this.#rulesOf(services);
       const before = this.#applied.get(sandbox);
-      if (before?.rules === rules) return;
       const stack = this.#stacks.get(sandbox) ?? new NetworkStack(sandbox);
       this.#stacks.set(sandbox, stack);
       try {
-        await stack.nft(before?.rules === "" ? vipRules(services, true) : rules);
-        await removeOutdated(stack, before?.services, services);
-        this.#applied.set(sandbox, { services, rules });
+        await this.#write(stack, before, services);
+        // After a restart the previous services are unknown, so any backend may have been removed.
+        if (before === undefined || this.#compare(before.services, services).losesBackend)
+          await deleteStaleFlows(stack, services);
+        this.#applied.set(sandbox, { services });
       } catch (error) {
         this.#applied.delete(sandbox);
         this.#close(sandbox);
@@ -159,6 +182,19 @@ export class Sandboxes {
         if (isNamespace(sandbox)) throw error;
       }
     });
+  }
+
+  async #write(stack: NetworkStack, before: Applied | undefined, services: readonly VirtualService[]): Promise<void> {
+    const change = before === undefined || before.isNew ? undefined : this.#scripts.change(before.services, services);
+    if (change === "") return;
+    try {
+      if (change !== undefined) return await stack.nft(change);
+    } catch {
+      // A process in the container has changed or flushed the table, so the table is written again.
+    }
+    await stack.nft(this.#scripts.write(services, before?.isNew === true));
+    const hadIpv6 = before === undefined ? await stack.hasTables([vipTable6]) : familiesOf(before.services).includes(6);
+    if (hadIpv6 && !familiesOf(services).includes(6)) await stack.nft(deleteVipTable6);
   }
 
   #forget(sandbox: string): void {
@@ -173,17 +209,11 @@ export class Sandboxes {
   }
 }
 
-/** Removes what new rules leave behind. After a restart the former services are unknown, so anything may have gone. */
-async function removeOutdated(
-  stack: NetworkStack,
-  before: readonly VirtualService[] | undefined,
-  services: readonly VirtualService[],
-): Promise<void> {
-  const families = familiesOf(services);
-  const hadIpv6 = before === undefined ? await stack.hasTables([vipTable6]) : familiesOf(before).includes(6);
-  if (hadIpv6 && !families.includes(6)) await stack.nft(deleteVipTable6);
-  if (before !== undefined && !losesBackend(before, services)) return;
-  for (const family of families) await forgetFlows(stack, isStaleInContainer(services), family);
+async function deleteStaleFlows(stack: NetworkStack, services: readonly VirtualService[]): Promise<void> {
+  for (const family of familiesOf(services)) {
+    const flows = await stack.udpFlows(family);
+    if (flows.length > 0) for (const flow of flows.filter(isStaleInContainer(services))) await stack.forgetFlow(flow);
+  }
 }
 
 /** Resolves when a network namespace is mounted at the path; rejects with the signal's reason. */

@@ -1,0 +1,139 @@
+import { familyOf, type IpFamily } from "../model/ip-address.ts";
+import { anyAddress, familyWords } from "./family-words.ts";
+import { defineTable, deleteTable, stickyShares } from "./rule-text.ts";
+import { joined, type Script, script, word } from "./script.ts";
+import { baseChains, type VirtualService } from "./vip-rules.ts";
+
+/*
+ * The nftables table that balances virtual IPs in a container, laid out so that an update changes only map elements. `backends` maps a
+ * virtual IP and a slot number to a task. `services` sends a virtual IP to the chain that picks a slot, and all services with the same
+ * number of slots share that chain. A chain per service would make every update slower with each service, because libnftables reads all
+ * chains and sets from the kernel before it changes a rule.
+ */
+
+/** The entry of each virtual IP. */
+export type VipTable = ReadonlyMap<string, VipEntry>;
+
+interface VipEntry {
+  /** The backends' addresses as assigned, by which an unchanged service is recognised. */
+  readonly backends: string;
+  readonly isSticky: boolean;
+  /** The backend's address for each slot number. */
+  readonly slots: readonly string[];
+}
+
+/** Whether the nftables that prints this for `nft --version` can key a map by an address and a random number. */
+export function supportsVipTable(version: string): boolean {
+  const [major = 0, minor = 0, patch = 0] = /v(\d+)\.(\d+)\.(\d+)/.exec(version)?.slice(1).map(Number) ?? [];
+  return major * 1e6 + minor * 1e3 + patch >= 1_000_006;
+}
+
+/** Builds the table of these services. Backends keep their slots in `previous` where possible, so that the two tables differ little. */
+export function buildVipTable(services: readonly VirtualService[], previous?: VipTable): VipTable {
+  return new Map(services.map((service) => [service.address, buildEntry(service, previous?.get(service.address))]));
+}
+
+function buildEntry(service: VirtualService, previous: VipEntry | undefined): VipEntry {
+  const addresses = service.backends.map(({ address }) => address);
+  const [backends, isSticky] = [addresses.join(), service.isSticky === true && addresses.length > 1];
+  if (previous?.backends === backends && previous.isSticky === isSticky) return previous;
+  if (isSticky) return { backends, isSticky, slots: stickyShares(service.backends).map(({ address }) => address) };
+  const unplaced = new Set(addresses);
+  const kept = addresses.map((_, slot) => {
+    const address = previous?.slots[slot];
+    return address !== undefined && unplaced.delete(address) ? address : undefined;
+  });
+  const rest = [...unplaced].reverse();
+  return { backends, isSticky, slots: kept.flatMap((address) => address ?? rest.pop() ?? []) };
+}
+
+/** The nft script that writes the whole table. `isNew` is described at vipRules. */
+export function writeVipTable(table: VipTable, isNew: boolean): Script {
+  const lines = familiesIn(table).flatMap((family) => {
+    const { ip, type } = familyWords[family];
+    const body = [
+      script`map services { type ${type} : verdict; }`,
+      script`map backends { typeof ${ip} daddr . numgen random mod 2 : ${ip} daddr; }`,
+      script`set empty { type ${type}; }`,
+      ...baseChains(family),
+    ];
+    const name = script`${ip} skein`;
+    return [...(isNew ? [] : deleteTable(name)), ...defineTable(name, body), ...changeFamily(family, new Map(), table)];
+  });
+  return joined(lines, "\n");
+}
+
+/** The nft script that turns `before` into `after`; empty if they are equal, and undefined if IPv6 is added or removed. */
+export function changeVipTable(before: VipTable, after: VipTable): Script | undefined {
+  const families = familiesIn(after);
+  if (families.length !== familiesIn(before).length) return undefined;
+  return joined(
+    families.flatMap((family) => changeFamily(family, before, after)),
+    "\n",
+  );
+}
+
+function familiesIn(table: VipTable): readonly IpFamily[] {
+  return [...table.keys()].some((address) => familyOf(address) === 6) ? [4, 6] : [4];
+}
+
+function changeFamily(family: IpFamily, before: VipTable, after: VipTable): readonly Script[] {
+  const table = script`${familyWords[family].ip} skein`;
+  const changed = [...new Set([...before.keys(), ...after.keys()])].filter(
+    (address) => before.get(address) !== after.get(address) && familyOf(address) === family,
+  );
+  const elementLines = (verb: Script, from: VipTable, other: VipTable): readonly Script[] => {
+    const elements = changed.flatMap((address) => elementsOnlyIn(address, from.get(address), other.get(address)));
+    return [...Map.groupBy(elements, ({ set }) => set)].map(([set, group]) => {
+      const texts = group.map(({ key, value }) => (verb === "add" && value ? script`${key} : ${value}` : key));
+      return script`${verb} element ${table} ${set} { ${joined(texts, ", ")} }`;
+    });
+  };
+  const [had, needs] = [pickersOf(family, before), pickersOf(family, after)];
+  const added = [...needs].filter(([name]) => !had.has(name)).map(([, entry]) => pickerChain(family, entry));
+  return [
+    ...(added.length > 0 ? defineTable(table, added) : []),
+    ...elementLines(script`delete`, before, after),
+    ...elementLines(script`add`, after, before),
+    ...[...had.keys()].filter((name) => !needs.has(name)).map((name) => script`delete chain ${table} ${name}`),
+  ];
+}
+
+interface Element {
+  readonly set: Script;
+  readonly key: Script;
+  readonly value?: Script;
+}
+
+/** The elements that `entry` needs and `other` does not. */
+function elementsOnlyIn(address: string, entry: VipEntry | undefined, other: VipEntry | undefined): readonly Element[] {
+  if (entry === undefined) return [];
+  const key = anyAddress(address);
+  if (entry.slots.length === 0) return other?.slots.length === 0 ? [] : [{ set: script`empty`, key }];
+  const slots = entry.slots.flatMap((backend, slot) =>
+    other?.slots[slot] === backend
+      ? []
+      : { set: script`backends`, key: script`${key} . ${word.number(slot)}`, value: anyAddress(backend) },
+  );
+  if (other !== undefined && pickerName(other) === pickerName(entry)) return slots;
+  return [...slots, { set: script`services`, key, value: script`goto ${pickerName(entry)}` }];
+}
+
+/** One entry for each chain that the table needs, by the chain's name. */
+function pickersOf(family: IpFamily, table: VipTable): ReadonlyMap<Script, VipEntry> {
+  const served = [...table].filter(([address, { slots }]) => slots.length > 0 && familyOf(address) === family);
+  return new Map(served.map(([, entry]) => [pickerName(entry), entry]));
+}
+
+function pickerName({ isSticky, slots }: VipEntry): Script {
+  return isSticky ? script`sticky` : script`random-${word.number(slots.length)}`;
+}
+
+function pickerChain(family: IpFamily, entry: VipEntry): Script {
+  const { ip } = familyWords[family];
+  const count = word.number(entry.slots.length);
+  const slot = entry.isSticky ? script`jhash ${ip} saddr mod ${count} seed 0x1` : script`numgen random mod ${count}`;
+  const dnat = (pick: Script): Script => script`dnat to ${ip} daddr . ${pick} map @backends;`;
+  // The second rule takes slot 0, for a packet that is between the two lookups while a transaction removes the picked slot.
+  return script`chain ${pickerName(entry)} { ${dnat(slot)} ${dnat(script`numgen random mod 1`)} }`;
+}
