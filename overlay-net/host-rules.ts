@@ -3,6 +3,7 @@ import { isMeshEncrypted } from "../model/encryption.ts";
 import { familyOf, type IpFamily } from "../model/ip-address.ts";
 import type { Desired } from "./desired.ts";
 import { familyWords } from "./family-words.ts";
+import { contains, parseAddress, parseSubnet } from "./ipv4.ts";
 import { gatewayGroup, linkNames, meshMac, replyMac } from "./link-name.ts";
 import { mssClamp } from "./mss-clamp.ts";
 import { replyMark, replyMarkMask, replyMarkRest, replyMarkTag } from "./reply-mark.ts";
@@ -19,11 +20,22 @@ const group = word.number(gatewayGroup);
  * the tables in one transaction. `attached` is described at Tunnels.
  */
 export function hostRules(desired: Desired, attached: Tunnels["attached"] = []): Script {
+  return hostTablesWith(desired, attached, taskSets(desired));
+}
+
+/** The part of `hostRules` that `portRulesChange` and `taskSetsChange` cannot change. */
+export function fixedHostRules(desired: Desired, attached: Tunnels["attached"]): Script {
+  const emptySets = taskSets(desired).map((set) => ({ ...set, members: [] }));
+  return hostTablesWith({ ...desired, ports: [] }, attached, emptySets);
+}
+
+function hostTablesWith(desired: Desired, attached: Tunnels["attached"], ofTasks: readonly TaskSet[]): Script {
   const ports = desired.ports.filter(isServed);
   const published = ports.map((port) => publishedElement(tables.ip, port));
   const body = [
     ...tunnelRules({ ...desired, attached }),
     ...sets(desired),
+    ...ofTasks.map(({ name, type, members }) => script`set ${name} { type ${type}; ${elements(members)} }`),
     ...filterChains(desired),
     ...(isMeshEncrypted(desired.self) ? meshOnly(desired) : []),
     ...mssClamp,
@@ -36,7 +48,7 @@ export function hostRules(desired: Desired, attached: Tunnels["attached"] = []):
 
 /**
  * The nft script that changes `hostRules` from the ports `before` to `next`, which takes far less than replacing the tables. Undefined if a
- * chain would have to go.
+ * port starts or stops being restricted to some addresses.
  */
 export function portRulesChange(before: readonly PortItem[], next: readonly PortItem[]): Script | undefined {
   const left = new Map(before.filter(isServed).map((port) => [chainOf(port), port]));
@@ -48,11 +60,56 @@ export function portRulesChange(before: readonly PortItem[], next: readonly Port
     if (former === undefined) lines.push(...defineTable(tables.ip, chains), publishedElement(tables.ip, port));
     else if ((former.on === undefined) !== (port.on === undefined)) return undefined;
     else if (portChain(former, 4).join() !== chains.join()) {
-      const names = port.on === undefined ? [chainOf(port)] : [chainOf(port), onlyChainOf(port)];
-      lines.push(...names.map((name) => script`flush chain ${tables.ip} ${name}`), ...defineTable(tables.ip, chains));
+      lines.push(
+        ...chainsOf(port).map((name) => script`flush chain ${tables.ip} ${name}`),
+        ...defineTable(tables.ip, chains),
+      );
     }
   }
-  return left.size === 0 ? joined(lines, "\n") : undefined;
+  return joined([...lines, ...[...left.values()].flatMap(portRemoval)], "\n");
+}
+
+function portRemoval(port: PortItem): readonly Script[] {
+  return [
+    script`delete element ${tables.ip} published { ${word.protocol(port.protocol)} . ${word.port(port.publishedPort)} }`,
+    ...chainsOf(port).flatMap((name) => [
+      script`flush chain ${tables.ip} ${name}`,
+      script`delete chain ${tables.ip} ${name}`,
+    ]),
+  ];
+}
+
+function chainsOf(port: PortItem): readonly Script[] {
+  return port.on === undefined ? [chainOf(port)] : [chainOf(port), onlyChainOf(port)];
+}
+
+/** The nft script that updates the sets of local tasks. Both states must have the same `fixedHostRules`. */
+export function taskSetsChange(before: Desired, next: Desired): Script {
+  const lines = (verb: Script, from: Desired, other: Desired): readonly Script[] => {
+    const others = new Map(taskSets(other).map(({ name, members }) => [name, new Set(members)]));
+    return taskSets(from).flatMap(({ name, members }) => {
+      const differing = [...new Set(members)].filter((member) => others.get(name)?.has(member) !== true);
+      return differing.length === 0 ? [] : script`${verb} element ${tables.ip} ${name} { ${joined(differing, ", ")} }`;
+    });
+  };
+  return joined([...lines(script`delete`, before, next), ...lines(script`add`, next, before)], "\n");
+}
+
+interface TaskSet {
+  readonly name: Script;
+  readonly type: Script;
+  readonly members: readonly Script[];
+}
+
+function taskSets(desired: Desired): readonly TaskSet[] {
+  const type = script`ipv4_addr`;
+  const pairs = desired.tasks.map(addressOf).map((address) => script`${address} . ${address}`);
+  return [
+    // nft cannot compare two fields, so a set of pairs finds the packets that a task sends to itself.
+    { name: script`itself`, type: script`${type} . ${type}`, members: pairs },
+    { name: script`confined`, type, members: desired.tasks.filter((task) => task.confined).map(addressOf) },
+    ...neighbourhoods(desired).map(({ name, addresses }) => ({ name, type, members: addresses })),
+  ];
 }
 
 function isServed(port: PortItem): boolean {
@@ -65,6 +122,11 @@ export function meshSubnets({ self, peers }: Pick<Desired, "self" | "peers">): r
   return blocksInUse(self.meshPool, (block) => used.has(block));
 }
 
+/** Whether the IPv4 address is on the routing mesh. The mesh grows beyond its pool from node index 256 on. */
+export function isMeshAddress(address: string, nodes: Pick<Desired, "self" | "peers">): boolean {
+  return meshSubnets(nodes).some((subnet) => contains(parseSubnet(subnet), parseAddress(address)));
+}
+
 /** The families and names of the tables. */
 export const hostTables = ["ip skein", "netdev skein"] as const;
 
@@ -72,23 +134,17 @@ export const hostTables = ["ip skein", "netdev skein"] as const;
 export const deleteHostTables = joined(Object.values(tables).flatMap(deleteTable), "\n");
 
 function sets(desired: Desired): readonly Script[] {
-  const { self, peers, tasks } = desired;
+  const { self, peers } = desired;
   const nodes = isOverIpv6(desired) ? [] : [self, ...peers];
   const own = nodes.map((node) => {
     const slice = word.subnet(sliceSubnet(self.meshPool, node.slice));
     return script`${word.address(node.dataPathAddress)} . ${slice}`;
   });
-  const itself = tasks.map(addressOf).map((address) => script`${address} . ${address}`);
-  const confined = tasks.filter((task) => task.confined).map(addressOf);
   return [
     nodesByMac(desired),
     script`map published { type inet_proto . inet_service : verdict; }`,
     // Each node with the subnet of its own tasks: there, a packet with the node's address as source would seem to come from the mesh.
     script`set own { type ipv4_addr . ipv4_addr; flags interval; ${elements(own)} }`,
-    // nft cannot compare two fields, so a set of pairs finds the packets that a task sends to itself.
-    script`set itself { type ipv4_addr . ipv4_addr; ${elements(itself)} }`,
-    script`set confined { type ipv4_addr; ${elements(confined)} }`,
-    ...neighbourhoods(desired).map((one) => script`set ${one.name} { type ipv4_addr; ${elements(one.addresses)} }`),
   ];
 }
 

@@ -109,6 +109,13 @@ export class AttachmentStore {
     return [...new Set([...this.#endpoints.values()].flatMap(({ sandbox }) => sandbox ?? []))];
   }
 
+  /** The network namespace of the running container that has this mesh address. */
+  sandboxAt(meshAddress: string): string | undefined {
+    for (const { address, mesh = address, sandbox } of this.#endpoints.values())
+      if (mesh === meshAddress && sandbox !== undefined) return sandbox;
+    return undefined;
+  }
+
   endpoint(id: string): EndpointRecord | undefined {
     return this.#endpoints.get(id);
   }

@@ -1,14 +1,18 @@
 import { createSocket } from "node:dgram";
 import { Resolver } from "node:dns/promises";
+import { once } from "node:events";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { request } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { json } from "node:stream/consumers";
 import { decode, encode } from "dns-packet";
-import { afterAll, expect, test } from "vitest";
+import { afterAll, expect, onTestFinished, test, vi } from "vitest";
 import { asId } from "../../base/id.ts";
 import { type AssignmentItem, keyOf, type SelfItem } from "../../model/assignment.ts";
 import { AttachmentStore } from "./attachment-store.ts";
 import { createDataplane } from "./dataplane.ts";
+import { Sandboxes } from "./sandboxes.ts";
 
 const isRoot = process.getuid?.() === 0;
 const folder = mkdtempSync(join(tmpdir(), "skein-dataplane-"));
@@ -115,4 +119,42 @@ test("what cannot be applied is logged once, not at every change", async () => {
   await dataplane.stop();
   const fault = 'peer n2 is left out of the data path: "here" is not an address that a machine can have';
   expect(logged).toEqual([fault, fault]); // The fault was corrected in between, so it is logged again.
+});
+
+test("delays a DNS response until the rules of the starting container are written", async () => {
+  const stateDir = join(folder, "starting");
+  const store = new AttachmentStore(stateDir);
+  await store.setSelf(self);
+  store.setEndpoint("e1", { network: "overlay", address: "10.0.1.10", mesh: "127.0.0.1", sandbox: "/sandbox" });
+  writeFileSync(join(stateDir, "netns"), "");
+  const ready = vi.spyOn(Sandboxes.prototype, "ready");
+  const dataplane = createDataplane({ stateDir, pluginDir: join(stateDir, "plugins"), log: () => {} });
+  await dataplane.start();
+  onTestFinished(() => dataplane.stop());
+  await expect(dataplane.apply(new Map(items.map((item) => [keyOf(item), item])))).rejects.toThrow("ENOTDIR");
+  const resolver = new Resolver({ timeout: 10_000, tries: 1 });
+  resolver.setServers(["127.200.1.1"]);
+  expect(await resolver.resolve4("web")).toEqual(["10.0.1.100"]);
+  expect(ready).toHaveBeenCalledWith("/sandbox");
+});
+
+test.each([
+  [300, "10.201.44.7", 32],
+  [3, "10.200.3.7", 32],
+  [3, "10.201.44.7", 24], // No node is in this block, so a network may have it.
+])("on node %d, gives %s the prefix length %d", async (slice, address, prefix) => {
+  const stateDir = join(folder, `ipam-${slice}-${prefix}`);
+  await new AttachmentStore(stateDir).setSelf({ ...self, slice, meshPool: "10.200.0.0/16" });
+  const dataplane = createDataplane({ stateDir, pluginDir: stateDir, log: () => {} });
+  await dataplane.start();
+  onTestFinished(() => dataplane.stop());
+  const options = {
+    socketPath: join(stateDir, "skein.sock"),
+    method: "POST",
+    path: "/IpamDriver.RequestAddress",
+    agent: false,
+  };
+  const body = JSON.stringify({ PoolID: `skein/${address.replace(/7$/, "0/24")}`, Address: address });
+  const [response] = await once(request(options).end(body), "response");
+  expect(await json(response)).toMatchObject({ Address: `${address}/${prefix}` });
 });

@@ -10,7 +10,7 @@ import type { DoctorStep, ProbeResult } from "../../model/doctor.ts";
 import { containerNetworking, driverName } from "../container-networking.ts";
 import { type Desired, desiredOf, innerMtu } from "../desired.ts";
 import { type Zone, zoneOf } from "../dns-zone.ts";
-import { contains, parseAddress, parseSubnet } from "../ipv4.ts";
+import { isMeshAddress } from "../host-rules.ts";
 import { meshMtuForIpv6 } from "../mesh6.ts";
 import { NameserverMemory } from "../nameserver-order.ts";
 import { dockerFallback } from "../resolv-conf.ts";
@@ -43,6 +43,7 @@ import { Resolver } from "./resolver.ts";
 import { SandboxResolvers } from "./sandbox-resolvers.ts";
 import { Sandboxes } from "./sandboxes.ts";
 import { removeEndpointLinks, removeStaleEndpoints } from "./stale-endpoints.ts";
+import { SubnetRoutes } from "./subnet-routes.ts";
 import { Underlay } from "./underlay.ts";
 
 export interface DataplaneOptions {
@@ -114,6 +115,7 @@ class KernelDataplane implements Dataplane {
   readonly #mesh: Mesh;
   readonly #ipv6: HostIpv6;
   readonly #sandboxes: Sandboxes;
+  readonly #subnetRoutes: SubnetRoutes;
   readonly #resolver: Resolver;
   readonly #sandboxResolvers: SandboxResolvers;
   readonly #prober: Prober;
@@ -183,6 +185,12 @@ class KernelDataplane implements Dataplane {
       reconcile: () => this.#reconciler.request().catch(() => {}),
       removeUnusedOverlays: () => this.#removeUnusedOverlays(),
     });
+    this.#subnetRoutes = new SubnetRoutes({
+      store: this.#store,
+      overlayOf: ({ network }) => this.#overlays.get(network),
+      gatewayOf: (network) => this.#endpoints.gatewayOf(network),
+      log: options.log,
+    });
     this.#resolver = new Resolver({
       resolvConf: options.resolvConf ?? "/etc/resolv.conf",
       fallback: dockerFallback,
@@ -205,6 +213,7 @@ class KernelDataplane implements Dataplane {
       ...networkDriver(this.#store, this.#endpoints),
       ...ipamDriver((address) => this.#isMesh(address)),
     };
+    await this.#sandboxes.start();
     this.#plugin = await listenAsPlugin({ folder: pluginDir, name: driverName, methods, log });
     await this.#resumeAnswering();
     this.#repairing = this.#repair(this.#ended.signal);
@@ -372,6 +381,7 @@ class KernelDataplane implements Dataplane {
     if (this.#desired === undefined) return;
     await this.#recoverEndpoints();
     await this.#endpointMtus.check(this.#desired);
+    await this.#subnetRoutes.apply(this.#desired);
     if (this.encryption.isDue()) await this.#reconciler.request();
     const changes = await watch.changes(this.underlay.link.last);
     this.underlay.check(this.#desired, changes.network);
@@ -417,14 +427,17 @@ class KernelDataplane implements Dataplane {
     return networks.flatMap((network) => (network?.kind === "overlay" ? [network.vni] : []));
   }
 
+  /** `client` is a mesh address. A container resolves a name before it connects, so this is also the time to add its subnet routes. */
   async #rulesReady(client: string): Promise<void> {
-    const endpoint = [...this.#store.endpoints.values()].find(({ address }) => address === client);
-    if (endpoint?.sandbox !== undefined) await this.#sandboxes.ready(endpoint.sandbox);
+    const sandbox = this.#store.sandboxAt(client);
+    if (sandbox === undefined) return;
+    await this.#sandboxes.ready(sandbox);
+    if (this.#desired !== undefined) await this.#subnetRoutes.apply(this.#desired, sandbox);
   }
 
   #isMesh(address: string): boolean {
-    const meshPool = this.#store.self?.meshPool;
-    return meshPool !== undefined && contains(parseSubnet(meshPool), parseAddress(address));
+    const { self } = this.#store;
+    return self !== undefined && isMeshAddress(address, { self, peers: this.#desired?.peers ?? [] });
   }
 
   async #closePlugin(): Promise<void> {

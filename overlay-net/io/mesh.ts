@@ -2,11 +2,19 @@ import { networkInterfaces } from "node:os";
 import { isMeshEncrypted } from "../../model/encryption.ts";
 import { familyOf } from "../../model/ip-address.ts";
 import type { Desired } from "../desired.ts";
-import { deleteHostTables, hostRules, hostTables, portRulesChange } from "../host-rules.ts";
+import {
+  deleteHostTables,
+  fixedHostRules,
+  hostRules,
+  hostTables,
+  portRulesChange,
+  taskSetsChange,
+} from "../host-rules.ts";
 import { linkNames } from "../link-name.ts";
 import { meshLinks, meshPeers, meshRemoval, meshSetup, type ObservedMesh, observedMesh } from "../mesh-links.ts";
 import { routesIpv6 } from "../mesh6.ts";
 import { observedTable, peerChange } from "../peer-table.ts";
+import { joined } from "../script.ts";
 import { earlyTunnelRules, isOverIpv6, type Tunnels } from "../tunnel-rules.ts";
 import { isStaleOnHost } from "../udp-flow.ts";
 import { enableForwarding } from "./ip-forward.ts";
@@ -31,8 +39,8 @@ export class Mesh {
   #opening: string | undefined;
   #links: string | undefined;
   #applied: { readonly desired: Desired; readonly mtu: number } | undefined;
-  /** What the kernel has: the ports, and the rules but for those. */
-  #rules: { readonly ports: Desired["ports"]; readonly others: string } | undefined;
+  /** What the kernel has: the state that the rules were made from, and its `fixedHostRules`. */
+  #rules: { readonly desired: Desired; readonly others: string } | undefined;
   /** What `#rules` was made from. */
   #inputs: string | undefined;
   /** The published UDP ports for which stale conntrack entries were last removed. */
@@ -119,16 +127,16 @@ export class Mesh {
       const inputs = JSON.stringify([self, peers, ports, tasks, vnis, attached]);
       // Most changes are about the services of a network, which the host's rules say nothing of.
       if (this.#rules !== undefined && this.#inputs === inputs) return;
-      const others = hostRules({ ...desired, ports: [] }, attached);
+      const others = fixedHostRules(desired, attached);
       const before = this.#rules;
-      const isChanged = before?.others === others && (await this.#changePorts(before.ports, ports));
+      const isChanged = before?.others === others && (await this.#changeRules(before.desired, desired));
       // Meanwhile forget() may have been called.
       if (!isChanged || this.#rules !== before) {
         this.#rules = undefined;
         await this.#options.host.nft(hostRules(desired, attached));
         this.#opening = earlyTunnelRules({ ...desired, attached });
       }
-      this.#rules = { ports, others };
+      this.#rules = { desired, others };
       this.#inputs = inputs;
     });
     const udpPorts = JSON.stringify(desired.ports.filter((port) => port.protocol === "udp"));
@@ -138,9 +146,13 @@ export class Mesh {
   }
 
   /** False if the tables must be replaced instead, as when another program has just removed them. */
-  async #changePorts(before: Desired["ports"], next: Desired["ports"]): Promise<boolean> {
-    const change = portRulesChange(before, next);
-    if (change === undefined) return false;
+  async #changeRules(before: Desired, next: Desired): Promise<boolean> {
+    const ports = portRulesChange(before.ports, next.ports);
+    if (ports === undefined) return false;
+    const change = joined(
+      [ports, taskSetsChange(before, next)].filter((part) => part !== ""),
+      "\n",
+    );
     try {
       if (change !== "") await this.#options.host.nft(change);
       return true;

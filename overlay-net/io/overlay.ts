@@ -4,12 +4,13 @@ import { type Endpoint, overlayEndpointLinks } from "../endpoint-links.ts";
 import { linkNames } from "../link-name.ts";
 import { overlayLinks, overlayPeers, overlaySetup } from "../overlay-links.ts";
 import { observedTable, type PeerTable, peerChange, tableOf } from "../peer-table.ts";
+import { untrackedRouting } from "../subnet-routes.ts";
 import type { AddressMapping, UplinkNetwork } from "../uplink.ts";
 import { NetworkStack } from "./kernel/network-stack.ts";
 import { ensureNamespace, isNamespace, removeNamespace } from "./namespace.ts";
 import { SerialQueue } from "./serial-queue.ts";
 import { ipv6Settings, setSysctls } from "./sysctl.ts";
-import { Uplink, type UplinkOptions } from "./uplink.ts";
+import { forwardingSettings, Uplink, type UplinkOptions } from "./uplink.ts";
 
 export interface OverlayShape {
   readonly vni: number;
@@ -40,6 +41,8 @@ export class Overlay {
   #table: PeerTable | undefined;
   /** What `#table` was made from. */
   #remotes: string | undefined;
+  /** The gateways for which routing is known to be enabled. */
+  #routed: string | undefined;
 
   constructor(folder: string, name: string, outside: OverlayContext) {
     this.#folder = folder;
@@ -88,6 +91,18 @@ export class Overlay {
       if (!isNamespace(this.path) || (newest[0].length === 0 && this.#uplink === undefined)) return;
       this.#uplink ??= new Uplink({ ...this.#outside, own: this.#open(), namespace: this.path });
       await this.#uplink.set(...newest);
+    });
+  }
+
+  /** Makes the bridge route packets within the network: see subnet-routes.ts. */
+  enableRouting(gateways: readonly string[]): Promise<void> {
+    return this.#serial.run(async () => {
+      if (this.#routed === gateways.join()) return;
+      const stack = this.#open();
+      await stack.nft(untrackedRouting(gateways));
+      await stack.change(gateways.map((address) => ({ do: "addAddress", link: linkNames.bridge, address })));
+      setSysctls(forwardingSettings, this.path);
+      this.#routed = gateways.join();
     });
   }
 
@@ -162,6 +177,7 @@ export class Overlay {
 
   #forget(): void {
     this.#shape = undefined;
+    this.#routed = undefined;
     this.#table = undefined;
   }
 }

@@ -2,7 +2,8 @@ import { execFileSync } from "node:child_process";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import type { PortItem, SelfItem } from "../../model/assignment.ts";
-import { hostRules, portRulesChange } from "../host-rules.ts";
+import type { Desired, DesiredNetwork } from "../desired.ts";
+import { fixedHostRules, hostRules, portRulesChange, taskSetsChange } from "../host-rules.ts";
 import { script } from "../script.ts";
 import { NetworkStack } from "./kernel/network-stack.ts";
 
@@ -31,12 +32,8 @@ test("ports that stay the same need no change", () => {
   expect(portRulesChange([port(80, [2, 3]), port(81, [])], [port(80, [2, 3])])).toBe("");
 });
 
-test.each([
-  ["a port goes", [port(80, [2]), port(81, [3])], [port(80, [2])]],
-  ["a port loses its last task", [port(80, [2])], [port(80, [])]],
-  ["a port opens on all addresses", [port(80, [2], only)], [port(80, [2])]],
-])("the tables are replaced when %s", (_, before, next) => {
-  expect(portRulesChange(before, next)).toBeUndefined();
+test("the tables are replaced when a port opens on all addresses", () => {
+  expect(portRulesChange([port(80, [2], only)], [port(80, [2])])).toBeUndefined();
 });
 
 describe.runIf(process.getuid?.() === 0)("in the kernel", () => {
@@ -52,6 +49,8 @@ describe.runIf(process.getuid?.() === 0)("in the kernel", () => {
 
   test.each([
     ["a first task", [port(80, []), port(81, [4])], [port(80, [2]), port(81, [4])]],
+    ["fewer ports", [port(80, [2]), port(81, [3, 4], only)], [port(80, [2])]],
+    ["no task", [port(80, [2, 3])], [port(80, [])]],
     ["more tasks", [port(80, [2])], [port(80, [2, 3, 4])]],
     ["fewer tasks", [port(80, [2, 3, 4])], [port(80, [3, 4])]],
     ["sticky clients", [port(80, [2, 3])], [port(80, [2, 3], { isSticky: true })]],
@@ -65,6 +64,34 @@ describe.runIf(process.getuid?.() === 0)("in the kernel", () => {
     expect(listed()).not.toEqual(wanted);
     await stack.nft(portRulesChange(before, next) ?? script`no change`);
     expect(listed()).toEqual(wanted);
+  });
+
+  test("changes only set elements when local tasks are replaced", async () => {
+    const network: DesiredNetwork = {
+      id: asId("blue"),
+      name: "blue",
+      vni: 4_097,
+      mtu: 1_450,
+      remotes: [],
+      services: [],
+    };
+    const withTasks = (...hosts: readonly number[]): Desired => {
+      const common = { id: asId<"task">("t"), networks: [network.id], confined: true, hasNameservers: false };
+      const tasks = hosts.map((host) => ({ ...common, gatewayAddress: `10.200.1.${host}` }));
+      return { self, peers: [], networks: new Map([[network.id, network]]), ports: [], tasks };
+    };
+    const [before, next] = [withTasks(2, 3), withTasks(3, 4, 5)];
+    expect(fixedHostRules(before, [])).toBe(fixedHostRules(next, []));
+    const words = (): readonly string[] =>
+      listed()
+        .join()
+        .split(/[\s,]+/)
+        .sort(); // Sets have no order.
+    await stack.nft(hostRules(next));
+    const wanted = words();
+    await stack.nft(hostRules(before));
+    await stack.nft(taskSetsChange(before, next));
+    expect(words()).toEqual(wanted);
   });
 
   test.each([[[]], [[port(80, [2])]]])(

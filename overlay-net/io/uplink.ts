@@ -56,7 +56,7 @@ export class Uplink {
       await host.change(setup.host);
       setSysctls(taskLinkSettings(linkNames.uplink(network.vni), network.ipv6 !== undefined));
       await own.change(setup.namespace);
-      setSysctls(settings, namespace);
+      setSysctls(forwardingSettings, namespace);
       for (const family of familiesOf(network)) await own.nft(translation(mappings, family));
       if (network.ipv6 !== undefined) {
         setSysctls(settings6, namespace);
@@ -120,7 +120,7 @@ export class Uplink {
 }
 
 /** The overlay's namespace forwards packets, also those whose sender it would look for elsewhere. */
-const settings = {
+export const forwardingSettings = {
   "net/ipv4/ip_forward": "1",
   "net/ipv4/conf/all/rp_filter": "0",
   "net/ipv4/conf/all/send_redirects": "0",
