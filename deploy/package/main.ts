@@ -38,6 +38,8 @@ try {
   // Wanted without being enabled, because it matters most where skeind is disabled.
   link("../skeind-stopped.socket", `${units}/sockets.target.wants/skeind-stopped.socket`);
   copy(`${root}/deploy/package/debian/lintian-overrides`, "usr/share/lintian/overrides/skein");
+  // The low number lets the files of administrators and other packages override it.
+  copy(`${root}/deploy/package/debian/sysctl.conf`, "usr/lib/sysctl.d/30-skein.conf");
   for (const [name, summary] of Object.entries(summaries)) {
     link(`../lib/skein/bin/${name}`, `usr/bin/${name}`);
     const { stdout: help } = await run([`${built}/bin/${name}`, "--help"]);
