@@ -33,6 +33,19 @@ export const commands: Readonly<Record<string, Entry | Group>> = {
         "Show or rotate the key that unlocks restarted managers",
         async () => (await import("./swarm/unlock-key.ts")).unlockKey,
       ),
+      backup: entry(
+        "Create an encrypted backup of the cluster state",
+        async () => (await import("./swarm/backup.ts")).backup,
+      ),
+      restore: entry(
+        "Restore a swarm from a backup, with this node as its only manager",
+        async () => (await import("./swarm/restore.ts")).restore,
+      ),
+      reconnect: entry(
+        "Connect this node to its swarm's manager at a new address",
+        async () => (await import("./swarm/reconnect.ts")).reconnect,
+      ),
+      resume: entry("Resume scheduled jobs after a restore", async () => (await import("./swarm/resume.ts")).resume),
       leave: entry("Leave the swarm", async () => (await import("./swarm/leave.ts")).leave),
     },
   },

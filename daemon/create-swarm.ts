@@ -1,3 +1,4 @@
+import { present } from "../base/assert.ts";
 import type { InitRequest } from "../manager/api/port.ts";
 import { tlsOf } from "../manager/ca/io/certificate.ts";
 import { publicHalf } from "../manager/ca/io/key.ts";
@@ -35,7 +36,7 @@ export async function createSwarm(request: InitRequest, addresses: Addresses, op
   return await startMember(member, async () => {
     const manager = await member.startManager({ bootstrap: true });
     const signal = AbortSignal.timeout(seedMs);
-    const secret = { root, raftId: raft.id, unlockKey };
+    const secret = { root, unlockKey };
     await manager.seed(await seedOf({ ...request, spec }, identity, secret, options), signal);
   });
 }
@@ -43,11 +44,10 @@ export async function createSwarm(request: InitRequest, addresses: Addresses, op
 async function seedOf(
   request: InitRequest,
   identity: Identity,
-  secret: { readonly root: SeedCommand["rootCa"]; readonly raftId: number; readonly unlockKey: string | undefined },
-  { chance, clock, describe }: NodeOptions,
+  secret: { readonly root: SeedCommand["rootCa"]; readonly unlockKey: string | undefined },
+  options: NodeOptions,
 ): Promise<SeedCommand> {
-  const token = (): string => joinTokenFor(secret.root.certificate, chance.bytes(secretBytes));
-  const description = await describe();
+  const token = (): string => joinTokenFor(secret.root.certificate, options.chance.bytes(secretBytes));
   const { spec, defaultAddressPool, subnetSize, dataPathPort, availability } = request;
   return {
     kind: "seedCluster",
@@ -59,18 +59,28 @@ async function seedOf(
     defaultAddressPool,
     subnetSize,
     dataPathPort,
-    node: {
-      kind: "joinNode",
-      nodeId: identity.nodeId,
-      role: "manager",
-      availability,
-      dataPathAddress: identity.dataPathAddress,
-      ...(description === undefined ? {} : { description }),
-      issued: {
-        record: { issuedAt: clock.now(), keys: [keyDigest(publicHalf(identity.key))] },
-        tls: tlsOf(identity.root),
-      },
-      manager: { raftId: secret.raftId, address: identity.advertiseAddress },
+    node: await firstManagerOf(identity, availability, options),
+  };
+}
+
+/** The node that starts a new or restored swarm. It has signed its own certificate. */
+export async function firstManagerOf(
+  identity: Identity,
+  availability: InitRequest["availability"],
+  { clock, describe }: NodeOptions,
+): Promise<SeedCommand["node"]> {
+  const description = await describe();
+  return {
+    kind: "joinNode",
+    nodeId: identity.nodeId,
+    role: "manager",
+    availability,
+    dataPathAddress: identity.dataPathAddress,
+    ...(description === undefined ? {} : { description }),
+    issued: {
+      record: { issuedAt: clock.now(), keys: [keyDigest(publicHalf(identity.key))] },
+      tls: tlsOf(identity.root),
     },
+    manager: { raftId: present(identity.raft, "a manager's Raft id").id, address: identity.advertiseAddress },
   };
 }

@@ -79,6 +79,8 @@ export class Member {
   /** Since this process started, the leader has confirmed that this manager is a member of Raft. */
   #hasJoined = false;
   #isChanging = false;
+  /** Cancels the current attempt to join the managers, whose list of addresses has become outdated. */
+  #joinAttempt = new AbortController();
   #roleWork: Promise<void> = Promise.resolve();
   /** Resolves when no certificate is being asked for. */
   #certifying: Promise<void> = Promise.resolve();
@@ -258,6 +260,15 @@ export class Member {
     return [...new Set([...own, ...rows, ...(this.#worker?.managers() ?? []), ...this.#identity.managers])];
   }
 
+  /** Stores the address of a leader that this node did not know, and moves the worker's session to it. */
+  async useLeader(address: string): Promise<void> {
+    this.#ended.signal.throwIfAborted();
+    this.#identity = { ...this.#identity, managers: [...new Set([address, ...this.#identity.managers])] };
+    await this.save();
+    this.#worker?.reconsider(address);
+    this.#joinAttempt.abort(new Error("the leader has a new address"));
+  }
+
   /** Gets addresses and names on the swarm's networks for a container that is started by hand on this node: see NodePort. */
   async attach(request: AttachmentRequest, signal: AbortSignal): Promise<Attachment> {
     await abortable(this.#autolock.idle(), signal); // It may be replacing the worker part.
@@ -413,8 +424,10 @@ export class Member {
     try {
       while (!this.#isSettled) {
         const isJoining = this.#isWhole && this.#wanted === this.#identity.role;
+        this.#joinAttempt = new AbortController();
+        const signal = AbortSignal.any([this.#ended.signal, this.#joinAttempt.signal]);
         try {
-          await (isJoining ? this.joinManagers(this.#ended.signal) : this.#certify(() => this.#changeRole()));
+          await (isJoining ? this.joinManagers(signal) : this.#certify(() => this.#changeRole()));
           continue;
         } catch (error) {
           this.#ended.signal.throwIfAborted();

@@ -11,10 +11,12 @@ import type {
   JoinRequest,
   NodePort,
   PresumedLeader,
+  RestoreRequest,
   SwarmState,
 } from "../manager/api/port.ts";
 import type { Credentials } from "../manager/io/trust.ts";
 import type { AttachedTask, HandContainer } from "../model/attached-task.ts";
+import type { RestoreResult } from "../model/backup.ts";
 import { hostOf } from "../model/host-port.ts";
 import type { View } from "../model/view.ts";
 import type { RaftStatus } from "../raft/io/types.ts";
@@ -23,6 +25,7 @@ import { enrol } from "./enrol.ts";
 import { type Identity, isLocked, type LockedIdentity, readIdentity, removeState } from "./identity.ts";
 import { refuseLeave, refuseLockedLeave } from "./leave.ts";
 import { Member, newRaftIdentity } from "./member.ts";
+import { reconnect } from "./reconnect.ts";
 import { addressFieldsOf, type NodeOptions, startMember } from "./start-member.ts";
 import { explainTakenPort } from "./taken-port.ts";
 import { openIdentity, othersLockedWith } from "./unlock.ts";
@@ -169,6 +172,25 @@ export class SwarmNode implements NodePort {
       const addresses = await this.#addresses(request, { peer: remote });
       return await this.#joined(request, { remote, addresses, ended });
     });
+  }
+
+  async restore(request: RestoreRequest, signal: AbortSignal): Promise<RestoreResult> {
+    await this.#resumed.promise;
+    this.#requireOutside();
+    const { prepareRestore, startRestored } = await import("./restore.ts");
+    const prepared = await prepareRestore(request, await this.#addresses(request, {}), this.#options);
+    this.#requireOutside(); // The upload may have taken long.
+    await this.#change(signal, () => startRestored(prepared, this.#options));
+    await this.access(signal); // The user's next command finds a leader.
+    return prepared.result;
+  }
+
+  async reconnect(address: string, signal: AbortSignal): Promise<void> {
+    await this.#resumed.promise;
+    const membership = this.#membership;
+    if (membership.kind === "locked") throw new SkeinError("LOCKED", {});
+    if (membership.kind !== "member") throw new SkeinError("NOT_IN_SWARM", {});
+    await reconnect(membership.member, withPort(address), signal);
   }
 
   async leave(force: boolean, signal: AbortSignal): Promise<void> {
@@ -401,7 +423,7 @@ export class SwarmNode implements NodePort {
   }
 
   #addresses(
-    { listenAddress, advertiseAddress, dataPathAddress }: InitRequest | JoinRequest,
+    { listenAddress, advertiseAddress, dataPathAddress }: InitRequest | JoinRequest | RestoreRequest,
     known: Partial<Pick<AddressRequest, "peer" | "defaults">>,
   ): Promise<Addresses> {
     const request = { listen: listenAddress, advertise: advertiseAddress, dataPath: dataPathAddress };

@@ -34,6 +34,8 @@ export interface Cluster {
    * with them. Empty when autolock has ended.
    */
   readonly toldUnlockKey?: string;
+  /** Set by a restore, until a user confirms it. No scheduled job starts meanwhile, so that a drill has no side effects. */
+  readonly schedulesSuspendedAt?: Instant;
   /** Removed nodes, whose certificates are refused until they would have expired. */
   readonly removedNodes: readonly { readonly id: NodeId; readonly until: Instant }[];
 }

@@ -118,6 +118,16 @@ type CommandKind =
   /** Only notes that the change was asked for, and why it was refused. */
   | { readonly kind: "noteRefusal"; readonly refused: Command; readonly reason: string }
   | { readonly kind: "noteRefusedRequests"; readonly requests: readonly RefusedRequest[] }
+  /** Records a backup in the audit log, and changes nothing else. */
+  | { readonly kind: "noteBackup"; readonly recipients: readonly string[] }
+  /** Executed on the state from a backup, before the restored manager starts. */
+  | {
+      readonly kind: "restoreBackup";
+      readonly node: JoinCommand;
+      readonly manager: { readonly raftId: number; readonly address: string };
+      readonly backupCreatedAt: string;
+    }
+  | { readonly kind: "resumeSchedules" }
   | JoinCommand
   | SeedCommand
   | {

@@ -7,7 +7,19 @@ import { printedSteps } from "../deploy/tools/steps.ts";
  * `long` adds the requirements of `npm run test:long`.
  */
 const { openssl, chromium, prometheus, socat, dockerPy, cfssl, faketime, wg, wireguard, tcpdump } = requirements;
-const forAll = [openssl, chromium, prometheus, socat, dockerPy, cfssl, faketime, wg, wireguard, tcpdump];
+const forAll = [
+  openssl,
+  chromium,
+  prometheus,
+  socat,
+  dockerPy,
+  cfssl,
+  faketime,
+  wg,
+  wireguard,
+  tcpdump,
+  requirements.age,
+];
 const forLong = process.argv.includes("long") ? [requirements.qemu, requirements.cpio, requirements.kmod] : [];
 await setUp(printedSteps(process.stdout), [...forAll, ...forLong]);
 console.log("everything is there");

@@ -1,5 +1,5 @@
 import type { Agent, ClientRequest, IncomingMessage, RequestOptions } from "node:http";
-import type { Duplex } from "node:stream";
+import type { Duplex, Readable } from "node:stream";
 import { CliFailure } from "../failure.ts";
 import { quoted } from "../text/visible.ts";
 import type { Endpoint } from "./endpoint.ts";
@@ -23,6 +23,8 @@ export class ApiFailure extends CliFailure {
 interface SendOptions {
   readonly query?: Query;
   readonly body?: unknown;
+  /** Sent as it is, instead of a JSON body. Such a request is never repeated. */
+  readonly upload?: Readable;
   readonly headers?: Readonly<Record<string, string>>;
   readonly signal?: AbortSignal;
 }
@@ -103,7 +105,7 @@ export function createApi(endpoint: Endpoint, wantedVersion: string | undefined,
         throw error;
       }
     },
-    post: (path, options) => json("POST", path, options ?? {}),
+    post: (path, options = {}) => (options.upload === undefined ? json : once)("POST", path, options),
     delete: async (path, query) => {
       await json("DELETE", path, { query: query ?? {} });
     },
@@ -115,7 +117,7 @@ export function createApi(endpoint: Endpoint, wantedVersion: string | undefined,
 
 /** False for calls that the asked node serves itself, such as joining a swarm. */
 function isOfManagers(path: string): boolean {
-  return !/^\/(?:swarm\/(?!update)|info|version|distribution|skein\/v1\/status)/.test(path);
+  return !/^\/(?:swarm\/(?!update)|info|version|distribution|skein\/v1\/(?:status|restore|reconnect))/.test(path);
 }
 
 /** Adds a random idempotency key, sent with every repeat of the change. */
@@ -151,6 +153,8 @@ function exchange(endpoint: Endpoint, method: string, path: string, options: Sen
     ...options.headers,
     ...authorizationOf(endpoint),
     ...(body === undefined ? {} : { "content-type": "application/json", "content-length": Buffer.byteLength(body) }),
+    // Otherwise a daemon that rejects the upload early closes the connection, and its error is lost in an EPIPE.
+    ...(options.upload === undefined ? {} : { connection: "keep-alive" }),
   };
   const where = endpoint.kind === "unix" ? {} : { host: endpoint.host, port: endpoint.port };
   return new Promise((resolve, reject) => {
@@ -168,8 +172,18 @@ function exchange(endpoint: Endpoint, method: string, path: string, options: Sen
     call.on("error", (error: NodeJS.ErrnoException) => {
       reject(options.signal?.aborted === true ? error : unreached(endpoint, error));
     });
-    call.end(body);
+    if (options.upload === undefined) call.end(body);
+    else sendUpload(options.upload, call, reject);
   });
+}
+
+function sendUpload(upload: Readable, call: ClientRequest, reject: (failure: CliFailure) => void): void {
+  upload.on("error", (error) => {
+    reject(new CliFailure(`failed to read the file to upload: ${error.message}`));
+    call.destroy();
+  });
+  call.once("response", (response) => response.once("end", () => call.destroy()));
+  upload.pipe(call);
 }
 
 function authorizationOf(endpoint: Endpoint): Record<string, string> {

@@ -43,6 +43,7 @@ export const requirements = {
     "cfssl",
   ]),
   faketime: need("faketime", "the tests of wrong clocks", ["faketime", "libfaketime", "libfaketime", "libfaketime"]),
+  age: need("age", "the tests of backups", ["age", "age", "age", "age"]),
   qemu: need("qemu-system-x86_64", "the power failure test", [
     "qemu-system-x86",
     "qemu-system-x86-core",

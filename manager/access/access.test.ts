@@ -31,7 +31,7 @@ const meant: Readonly<Record<string, Caller>> = {
   "/skein.v1.Authority/FormerKey": "anybody",
   "/skein.v1.Managers/Join": "manager",
   "/skein.v1.Managers/Leave": "manager",
-  "/skein.v1.Managers/Ping": "manager",
+  "/skein.v1.Managers/Ping": "node",
   "/skein.v1.Managers/Forward": "manager",
   "/skein.v1.Managers/ReadPoint": "manager",
   "/skein.v1.Managers/Tunnel": "manager",

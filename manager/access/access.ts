@@ -22,7 +22,7 @@ export const callers: Readonly<Record<string, Caller>> = {
   [authority.formerKey.path]: "anybody", // The handler then requires proof that the caller knows the unlock key.
   [managers.join.path]: "manager",
   [managers.leave.path]: "manager",
-  [managers.ping.path]: "manager",
+  [managers.ping.path]: "node", // Workers check a new manager address with it.
   [managers.forward.path]: "manager",
   [managers.readPoint.path]: "manager",
   [managers.tunnel.path]: "manager",

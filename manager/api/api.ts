@@ -8,6 +8,7 @@ import { withTimeout } from "../../base/io/with-timeout.ts";
 import { times } from "../../base/limit.ts";
 import { requireRole } from "../rights/route-right.ts";
 import type { ApiLog } from "./api-log.ts";
+import { clusterBackupRoutes, localBackupRoutes } from "./backup/routes.ts";
 import type { Answer, Call, ClusterRoute, Here, LocalRoute } from "./call.ts";
 import { hasKey, isRepeatable, underKey } from "./change-key.ts";
 import { withClusterStats } from "./cluster-stats.ts";
@@ -118,6 +119,7 @@ export function localRoutesWith({ clock, log }: Pick<ApiOptions, "clock" | "log"
   return [
     ...localSwarmRoutes(),
     ...localUnlockRoutes(),
+    ...localBackupRoutes(),
     ...localNetworkRoutes(clock),
     ...containerRoutes(),
     ...containerViewRoutes(),
@@ -136,6 +138,7 @@ export function clusterRoutesWith({ clock, chance }: Required<Pick<ApiOptions, "
   return [
     ...clusterSwarmRoutes(),
     ...clusterUnlockRoutes(),
+    ...clusterBackupRoutes(),
     ...nodeRoutes(),
     ...serviceRoutes(chance),
     ...serviceActionRoutes(),

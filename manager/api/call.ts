@@ -15,6 +15,8 @@ export interface Call {
   readonly query: URLSearchParams;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Uint8Array;
+  /** The body as a stream, instead of `body`, if it is a backup. */
+  readonly upload?: AsyncIterable<Uint8Array>;
   /** The requested API version is 1.<minor>. */
   readonly minor: number;
   readonly caller: Caller;

@@ -2,6 +2,7 @@ import type { Duplex } from "node:stream";
 import type { Instant } from "../../base/clock.ts";
 import type { NodeId, ServiceId, TaskId } from "../../base/id.ts";
 import type { AttachedTask, HandContainer } from "../../model/attached-task.ts";
+import type { BackupHeader, RestoreResult } from "../../model/backup.ts";
 import type { CaConfig, SwarmSpec } from "../../model/cluster.ts";
 import type { Command, CommandResult } from "../../model/command.ts";
 import type { ContainerNetworking } from "../../model/dataplane.ts";
@@ -22,6 +23,10 @@ export interface NodePort {
   /** Returns the new node's id. Throws SkeinError: ALREADY_IN_SWARM, BAD_REQUEST. */
   init(request: InitRequest, signal: AbortSignal): Promise<NodeId>;
   join(request: JoinRequest, signal: AbortSignal): Promise<void>;
+  /** Makes this node the only manager of the swarm in a backup. Throws SkeinError: ALREADY_IN_SWARM, BAD_REQUEST. */
+  restore(request: RestoreRequest, signal: AbortSignal): Promise<RestoreResult>;
+  /** Connects this node to a manager of its swarm at a new address. Throws SkeinError. */
+  reconnect(address: string, signal: AbortSignal): Promise<void>;
   leave(force: boolean, signal: AbortSignal): Promise<void>;
   /**
    * Starts a manager that is locked after a restart. Throws SkeinError: NOT_IN_SWARM, CONFLICT if it is not locked,
@@ -171,6 +176,11 @@ export interface JoinRequest {
   readonly availability: Availability;
 }
 
+export interface RestoreRequest extends Omit<JoinRequest, "remoteAddresses" | "token"> {
+  readonly header: BackupHeader;
+  readonly snapshot: AsyncIterable<Uint8Array>;
+}
+
 /** All that an answer needs which follows from rows. Followers have it, too. */
 export interface ReadPort {
   /**
@@ -226,6 +236,8 @@ export interface ManagerPort extends ReadPort {
   watch(signal: AbortSignal): AsyncIterable<CommittedChange>;
   /** The newest events from before, as clients see them, in their order. */
   latestEvents(): readonly SwarmEvent[];
+  /** The whole cluster state at this moment, keys included, in the store's snapshot format. */
+  snapshot(): { readonly index: number; readonly chunks: Iterable<Uint8Array> };
 }
 
 export interface LogsRequest {

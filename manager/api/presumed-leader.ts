@@ -64,5 +64,6 @@ export function submittingBy(manager: ManagerPort, submit: ManagerPort["submit"]
     logs: (request, signal) => manager.logs(request, signal),
     watch: (signal) => manager.watch(signal),
     latestEvents: () => manager.latestEvents(),
+    snapshot: () => manager.snapshot(),
   };
 }

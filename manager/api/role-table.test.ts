@@ -60,6 +60,7 @@ const meant: Readonly<Record<AccessRole, string>> = {
     GET /skein/v1/containers/{}
     GET /skein/v1/access       POST /skein/v1/access         DELETE /skein/v1/access/{}
     GET /skein/v1/alerts       POST /skein/v1/alerts         DELETE /skein/v1/alerts/{}
+    GET /skein/v1/backup       POST /skein/v1/restore        POST /skein/v1/reconnect     POST /skein/v1/resume
     GET /skein/v1/audit        GET /skein/v1/nodes/{}/outage`,
 };
 

@@ -20,6 +20,9 @@ const twoManagers =
 /** `skein node ls` shows all of them. */
 const diskWarningsMax = 20;
 
+const suspendedSchedules =
+  'WARNING: Scheduled jobs are suspended, because the cluster was restored from a backup. Run "skein swarm resume".';
+
 async function clusterInfo(manager: ReadPort): Promise<Answer> {
   const view = manager.view();
   const cluster = view.cluster();
@@ -29,7 +32,11 @@ async function clusterInfo(manager: ReadPort): Promise<Answer> {
     const message = fullDiskMessageOf(node);
     return message === undefined ? [] : [`WARNING: node ${hostnameOf(node)}: ${message}`];
   });
-  const warnings = [...(managers === 2 ? [twoManagers] : []), ...fullDisks.slice(0, diskWarningsMax)];
+  const warnings = [
+    ...(managers === 2 ? [twoManagers] : []),
+    ...(cluster?.schedulesSuspendedAt === undefined ? [] : [suspendedSchedules]),
+    ...fullDisks.slice(0, diskWarningsMax),
+  ];
   const info = answerOf<answer.ClusterInfo>({
     Nodes: nodes.length,
     Managers: managers,

@@ -26,6 +26,9 @@ const asked = {
   updateNode: { table: "node", words: "node update" },
   removeNode: { table: "node", words: "node rm" },
   updateCluster: { table: "cluster", words: "swarm update" },
+  noteBackup: { table: "cluster", words: "swarm backup" },
+  restoreBackup: { table: "node", words: "swarm restore" },
+  resumeSchedules: { table: "cluster", words: "swarm resume" },
   createSecret: { table: "secret", words: "secret create" },
   updateSecret: { table: "secret", words: "secret update" },
   removeSecret: { table: "secret", words: "secret rm" },
@@ -87,7 +90,7 @@ function nameIn(command: AskedCommand): string {
   if ("id" in command) return command.id;
   if (command.kind === "joinNode") return command.description?.hostname ?? command.nodeId;
   if (command.kind === "takeOver") return command.nodeId;
-  return command.spec.Name;
+  return "spec" in command ? command.spec.Name : "";
 }
 
 /**
@@ -108,6 +111,10 @@ export function changeWords(command: AskedCommand, { before, after }: Seen, view
       return nodeWords((before as Rows["node"] | undefined)?.spec, command.spec);
     case "takeOver":
       return [`managers given up: ${command.lost.length}`];
+    case "noteBackup":
+      return command.recipients.map((recipient) => `recipient ${recipient}`);
+    case "restoreBackup":
+      return [`backup of ${command.backupCreatedAt}`];
     case "updateCluster":
       return clusterWords(before as Cluster | undefined, command);
     case "putGrant":

@@ -18,7 +18,7 @@ export function noteChange(
   command: Command,
   { result, context }: { readonly result: CommandResult; readonly context: Context },
 ): void {
-  if (command.by === undefined || !isAsked(command) || draft.empty) return;
+  if (command.by === undefined || !isAsked(command) || (draft.empty && command.kind !== "noteBackup")) return;
   const table = tableOf(command);
   const id = result.id ?? idIn(command) ?? draft.cluster()?.id ?? "";
   const words = wordsOf(draft, command, { before: draft.before(table, id), after: draft.get(table, id) });

@@ -5,6 +5,7 @@ import { addAlert, noteTold, removeAlert } from "./alert.ts";
 import { attach } from "./attachment.ts";
 import { noteChange, noteRefusal, noteRefusedRequests } from "./audit.ts";
 import { autoscaleService } from "./autoscale.ts";
+import { done } from "./check.ts";
 import { seedCluster, updateCluster } from "./cluster.ts";
 import type { Context } from "./context.ts";
 import { putGrant, removeGrant } from "./grant.ts";
@@ -13,6 +14,7 @@ import { createNetwork, removeNetwork } from "./network.ts";
 import { joinNode, removeNode, setManager, setRole, takeOver, updateNode } from "./node.ts";
 import { createPayload, removePayload, updatePayload } from "./payload.ts";
 import { rebalanceService } from "./rebalance.ts";
+import { adoptBackup, resumeSchedules } from "./restore.ts";
 import { rollBackTo } from "./revision.ts";
 import { expectOnRoot, finishRoot } from "./root.ts";
 import { createService, removeService, updateService } from "./service.ts";
@@ -100,6 +102,12 @@ function change(draft: Draft, command: Changing, context: Context): CommandResul
       return setManager(draft, command);
     case "takeOver":
       return takeOver(draft, command);
+    case "noteBackup":
+      return done;
+    case "restoreBackup":
+      return adoptBackup(draft, command, context);
+    case "resumeSchedules":
+      return resumeSchedules(draft);
     case "setRole":
       return setRole(draft, command);
     default:

@@ -25,6 +25,7 @@ import { unlockKeyBytes, unlockKeyFrom } from "../ca/unlock-key.ts";
 import { explainService } from "../plan/explain.ts";
 import { outageOf } from "../plan/outage.ts";
 import { movesNow } from "../plan/reconcile/rebalance.ts";
+import { captureSnapshot } from "../store/snapshot.ts";
 import { Alerts } from "./alerts.ts";
 import { AsyncQueue } from "./async-queue.ts";
 import { FullDiskGuard, isHealthy, logDiskChanges } from "./full-managers.ts";
@@ -293,6 +294,11 @@ export class Leader implements ManagerPort {
 
   latestEvents(): readonly SwarmEvent[] {
     return this.#options.store.latestEvents;
+  }
+
+  snapshot(): ReturnType<ManagerPort["snapshot"]> {
+    const { state } = this.#options.store;
+    return { index: state.index, chunks: captureSnapshot(state) };
   }
 
   #committed(changes: readonly CommittedChange[]): void {

@@ -171,9 +171,9 @@ function reconcile(
     case "global":
       return reconcileGlobal({ ...input, nodes });
     case "replicated-job":
-      return onSchedule(service, now, () => reconcileReplicatedJob({ ...input, ...mode }));
+      return onSchedule(input, () => reconcileReplicatedJob({ ...input, ...mode }));
     case "global-job":
-      return onSchedule(service, now, () => reconcileGlobalJob(input));
+      return onSchedule(input, () => reconcileGlobalJob(input));
     default:
       return unreachable(mode);
   }
@@ -252,10 +252,10 @@ function scopeOf(
  * nodes.
  */
 function concernsEverybody(draft: Draft, change: Change): boolean {
-  return (
-    change.table === "cluster" &&
-    JSON.stringify(change.row?.spec) !== JSON.stringify(draft.before("cluster", change.id)?.spec)
-  );
+  if (change.table !== "cluster") return false;
+  const before = draft.before("cluster", change.id);
+  if (change.row?.schedulesSuspendedAt !== before?.schedulesSuspendedAt) return true;
+  return JSON.stringify(change.row?.spec) !== JSON.stringify(before?.spec);
 }
 
 function everything(draft: Draft): Scope {

@@ -21,6 +21,7 @@ import { failureAnswer, pageNotFound } from "./failure.ts";
 import { createMatcher } from "./match-route.ts";
 import { Strangers } from "./strangers.ts";
 import { type CertificateSource, createTlsServer } from "./tls-server.ts";
+import { acceptUploads, uploadOf } from "./upload.ts";
 import { writeAnswer } from "./write-answer.ts";
 
 interface EdgeOptions {
@@ -230,6 +231,7 @@ function registerRoutes(
   app.addContentTypeParser(["application/json", "*"], { parseAs: "buffer" }, (_request, body, done) =>
     done(null, body),
   );
+  acceptUploads(app);
   const handler = async (request: FastifyRequest, reply: FastifyReply): Promise<void> => {
     const gone = new AbortController();
     const abort = (): void => gone.abort(clientGone);
@@ -276,6 +278,7 @@ async function answerOf({ request, caller, signal }: Asked, serve: EdgeOptions["
     method,
     url,
     body,
+    ...uploadOf(request),
     path: version.path,
     params: {},
     query: new URLSearchParams(query),

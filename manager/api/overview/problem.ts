@@ -31,7 +31,17 @@ export function problemsOfNodes(view: View, now: Instant): readonly Problem[] {
     ...ofManagers(nodes, now),
     ...ofVersions(nodes),
     ...problemsOfCertificates(view, now),
+    ...ofRestore(view),
   ];
+}
+
+/** An unconfirmed restore would otherwise stop nightly jobs, such as database backups, without any sign. */
+function ofRestore(view: View): readonly Problem[] {
+  const since = view.cluster()?.schedulesSuspendedAt;
+  if (since === undefined) return [];
+  const about = { kind: "swarm", id: "", name: "restore" } as const;
+  const [title, cause] = ["Scheduled jobs are suspended", "the cluster was restored from a backup"];
+  return [{ id: "restore", level: "warning", about, title, cause, since, command: "skein swarm resume" }];
 }
 
 function ofNode(node: Node): readonly Problem[] {

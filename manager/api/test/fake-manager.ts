@@ -165,6 +165,10 @@ export class FakeManager implements ManagerPort {
     this.#gone();
   }
 
+  snapshot(): ReturnType<ManagerPort["snapshot"]> {
+    return { index: 1, chunks: [] };
+  }
+
   latestEvents(): readonly SwarmEvent[] {
     return this.events;
   }

@@ -75,6 +75,15 @@ export class FakeNode implements NodePort {
     this.joins.push(request);
   }
 
+  /** Restore and reconnect are tested with real nodes, in daemon/backup.test.ts. */
+  async restore(): Promise<never> {
+    throw new SkeinError("ALREADY_IN_SWARM", {});
+  }
+
+  async reconnect(): Promise<never> {
+    throw new SkeinError("NOT_IN_SWARM", {});
+  }
+
   async leave(force: boolean): Promise<void> {
     this.leaves.push(force);
   }

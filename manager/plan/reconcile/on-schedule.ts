@@ -4,14 +4,21 @@ import { type JobRuns, openRun, withEnd, withRun } from "../../../model/job-run.
 import { passedRuns, type Schedule } from "../../../model/schedule.ts";
 import type { Service } from "../../../model/service.ts";
 import { settingsOf } from "../../../model/service-settings.ts";
+import type { View } from "../../../model/view.ts";
 import { merge, nothing, type Verdict } from "./action.ts";
 import type { JobVerdict } from "./job.ts";
+
+interface ScheduleInput {
+  readonly service: Service;
+  readonly view: Pick<View, "cluster">;
+  readonly now: Instant;
+}
 
 /**
  * One step of a scheduled job: ends a run that is over, and begins or passes over one that is due. `job` reconciles the
  * run that is under way and is not called between runs. A job without a schedule is left to `job` alone.
  */
-export function onSchedule(service: Service, now: Instant, job: () => JobVerdict): Verdict {
+export function onSchedule({ service, view, now }: ScheduleInput, job: () => JobVerdict): Verdict {
   const { runs } = service;
   const { schedule } = settingsOf(service.spec);
   if (runs === undefined || schedule === undefined) return job();
@@ -22,7 +29,7 @@ export function onSchedule(service: Service, now: Instant, job: () => JobVerdict
     const endedAt = Math.max(verdict.ended.endedAt, open?.startedAt ?? 0);
     return become({ ...runs, history: withEnd(runs.history, { ...verdict.ended, endedAt }) });
   }
-  if (schedule.suspend) return verdict;
+  if (schedule.suspend || view.cluster()?.schedulesSuspendedAt !== undefined) return verdict;
   const { queued, ...others } = runs;
   if (queued !== undefined && open === undefined) return begin(service, others, queued, now);
   const { due = never } = runs;

@@ -1,0 +1,75 @@
+import { statSync } from "node:fs";
+import { open, rename, rm, writeFile } from "node:fs/promises";
+import { dirname, resolve } from "node:path";
+import { pipeline } from "node:stream/promises";
+import { generateX25519Identity, identityToRecipient } from "age-encryption";
+import { messageOf } from "../../base/error.ts";
+import { chunksOf } from "../api/client.ts";
+import { command } from "../command.ts";
+import { CliFailure } from "../failure.ts";
+import { list } from "../flag.ts";
+
+export const backup = command({
+  usage: "swarm backup [OPTIONS] FILE",
+  summary: "Create an encrypted backup of the cluster state",
+  about:
+    "Writes a consistent backup of the running cluster to FILE, or to standard output if FILE is -. It contains services, networks, " +
+    "secrets, configs, nodes, access grants and the root CA, but no images and no volume data. The file is encrypted with age. " +
+    "Without --recipient, a new key is generated and printed once.",
+  examples: [
+    ["skein swarm backup swarm.age", "with a new key"],
+    ["skein swarm backup --recipient age1… swarm.age", "with an existing public key, for example from cron"],
+  ],
+  next: "copy the file off the cluster; skein swarm restore restores it on any host",
+  flags: { recipient: list("Encrypt to this age public key (age1…)", { short: "r" }) },
+  arguments: { min: 1, max: 1 },
+  run: async ({ api, terminal, directory, signal }, values, [file = ""]) => {
+    const isStdout = file === "-";
+    if (isStdout && terminal.isInteractive) {
+      throw new CliFailure("a backup is binary data: redirect standard output, or specify a file");
+    }
+    const key = values.recipient.length === 0 ? await generateX25519Identity() : undefined;
+    const recipients = key === undefined ? values.recipient : [await identityToRecipient(key)];
+    if (recipients.some((recipient) => !recipient.startsWith("age1"))) {
+      throw new CliFailure("invalid --recipient: specify an age public key, which starts with age1");
+    }
+    const query = new URLSearchParams(recipients.map((recipient): [string, string] => ["recipient", recipient]));
+    const download = async function* (): AsyncGenerator<Buffer> {
+      yield* chunksOf(await api.stream(`/skein/v1/backup?${query}`, {}, signal));
+    };
+    if (isStdout) await pipeline(download(), process.stdout, { end: false });
+    else await writeAtomically(resolve(directory, file), download());
+    if (!isStdout) terminal.printLine(`Backup written to ${file}.`);
+    if (key !== undefined) (isStdout ? terminal.warn : terminal.print)(newKeyText(key, recipients.join()));
+    return 0;
+  },
+});
+
+/** A previous backup at `path` is replaced only by a complete, durable one. Only the owner can read the file. */
+async function writeAtomically(path: string, content: AsyncIterable<Buffer>): Promise<void> {
+  const temporary = `${path}.${process.pid}.tmp`;
+  try {
+    if (statSync(path, { throwIfNoEntry: false })?.isFile() === false) {
+      throw new CliFailure(`${path} is not a regular file: specify a file name, or - for standard output`);
+    }
+    await writeFile(temporary, content, { flag: "wx", mode: 0o600, flush: true });
+    await rename(temporary, path);
+    const parent = await open(dirname(path));
+    await parent.sync().finally(() => parent.close());
+  } catch (error) {
+    await rm(temporary, { force: true }).catch(() => undefined); // The first error is the one to report.
+    throw error instanceof CliFailure ? error : new CliFailure(`failed to write ${path}: ${messageOf(error)}`);
+  }
+}
+
+function newKeyText(key: string, recipient: string): string {
+  return `
+The backup can be restored only with this key. Store it outside the cluster, for example in a password manager:
+
+    ${key}
+
+To encrypt later backups for the same key, run:
+
+    skein swarm backup --recipient ${recipient} FILE
+`;
+}

@@ -1,0 +1,104 @@
+import { open } from "node:fs/promises";
+import { resolve } from "node:path";
+import type { Readable } from "node:stream";
+import { messageOf } from "../../base/error.ts";
+import type { RestoredNode, RestoreResult } from "../../model/backup.ts";
+import { type Context, command } from "../command.ts";
+import { CliFailure } from "../failure.ts";
+import { text } from "../flag.ts";
+import { readPassword } from "../read-password.ts";
+import { readStdin } from "../read-whole.ts";
+import { visibleLine } from "../text/visible.ts";
+import { readKeyFile, secretKeysIn } from "./backup-key.ts";
+import { availabilityOf, listenAddress } from "./spec-flags.ts";
+
+export const restore = command({
+  usage: "swarm restore [OPTIONS] FILE",
+  summary: "Restore a swarm from a backup, with this node as its only manager",
+  about:
+    "Restores the backup in FILE, or from standard input if FILE is -, on a node that is not part of a swarm. Stop the previous " +
+    "managers first. The key is read from --key-file, from standard input, or from a prompt. Scheduled jobs stay suspended until " +
+    "skein swarm resume.",
+  examples: [
+    ["skein swarm restore --advertise-addr 10.0.0.11 swarm.age", "and enter the key"],
+    ["skein swarm restore --key-file backup.key --availability drain swarm.age", "a drill that starts no tasks"],
+  ],
+  next: "follow the printed steps; skein node ls shows which nodes have reconnected",
+  flags: {
+    "key-file": text("File with the backup's secret key (AGE-SECRET-KEY-…)"),
+    "advertise-addr": text("Advertised address: IP or interface, with an optional :PORT"),
+    "listen-addr": text("Listen address (default 0.0.0.0:2377)"),
+    "data-path-addr": text("Address or interface for traffic between containers"),
+    availability: text('Availability of this node: "active", "pause" or "drain" (default "active")'),
+  },
+  arguments: { min: 1, max: 1 },
+  run: async (context, values, [file = ""]) => {
+    const { api, terminal, directory, signal } = context;
+    const query = {
+      listenAddr: listenAddress(values["listen-addr"]),
+      advertiseAddr: values["advertise-addr"],
+      dataPathAddr: values["data-path-addr"],
+      availability: availabilityOf(values.availability),
+    };
+    const upload = file === "-" ? process.stdin : await openFile(resolve(directory, file));
+    try {
+      const keys = await keysOf(context, { keyFile: values["key-file"], file });
+      const headers = { "content-type": "application/vnd.skein.backup", "skein-backup-key": keys.join(",") };
+      terminal.print(reportOf(await api.post<RestoreResult>("/skein/v1/restore", { query, headers, upload, signal })));
+    } finally {
+      upload.destroy();
+    }
+    return 0;
+  },
+});
+
+async function openFile(path: string): Promise<Readable> {
+  try {
+    const file = await open(path);
+    if (!(await file.stat()).isDirectory()) return file.createReadStream();
+    await file.close();
+    throw new Error("it is a directory");
+  } catch (error) {
+    throw new CliFailure(`failed to read the backup ${path}: ${messageOf(error)}`);
+  }
+}
+
+async function keysOf(
+  { terminal, directory, signal }: Context,
+  { keyFile, file }: { readonly keyFile: string | undefined; readonly file: string },
+): Promise<readonly string[]> {
+  if (keyFile !== undefined) return readKeyFile(keyFile, directory);
+  if (file === "-") throw new CliFailure("--key-file is required when the backup is read from standard input");
+  // A key file that is piped in starts with comments, so its first line is not enough.
+  if (!process.stdin.isTTY) return secretKeysIn((await readStdin()).toString("latin1"), "standard input");
+  return secretKeysIn(await readPassword("Enter backup key: ", terminal, signal), "the input");
+}
+
+function reportOf(result: RestoreResult): string {
+  const { NodeID, Address, BackupCreatedAt, Services, SuspendedJobs, OtherNodes } = result;
+  const replaced = OtherNodes.filter((node) => node.IsReplaced);
+  const others = OtherNodes.filter((node) => !node.IsReplaced);
+  const managers = others.filter((node) => node.WasManager);
+  const reconnect = `    skein swarm reconnect ${Address}`;
+  const paragraphs = [
+    `Restored the backup of ${BackupCreatedAt} (services: ${Services}). This node (${NodeID}) is now the only manager.`,
+    others.length > 0 &&
+      (result.IsKnownAddress
+        ? `The other nodes (${namesOf(others)}) know this address and reconnect automatically. If a node stays down, run on that node:\n\n${reconnect}`
+        : `The other nodes do not know this address. Run this command on each of them (${namesOf(others)}); their containers keep running:\n\n${reconnect}`),
+    managers.length > 0 &&
+      `The previous managers (${namesOf(managers)}) are now workers. Do not start a quorum of them together: they would continue as a separate ` +
+        'cluster. Use "skein node promote" to have three managers again.',
+    replaced.length > 0 &&
+      `This node has inherited the labels of the previous node with its hostname. Remove the previous entry once it is down:\n\n    skein node rm ${replaced.map(({ ID }) => ID).join(" ")}`,
+    SuspendedJobs.length > 0 &&
+      `Scheduled jobs are suspended (${visibleLine(SuspendedJobs.join(", "))}). Unless this is a drill, resume them:\n\n    skein swarm resume`,
+    result.Autolock && 'Autolock is on. Run "skein swarm unlock-key" and store the key before you restart this node.',
+    "Join tokens and access grants are as they were at the time of the backup. Repeat any later rotation or revocation.",
+  ];
+  return `${paragraphs.filter((paragraph) => paragraph !== false).join("\n\n")}\n`;
+}
+
+function namesOf(nodes: readonly RestoredNode[]): string {
+  return visibleLine(nodes.map(({ Hostname, ID }) => Hostname || ID).join(", "));
+}

@@ -1,0 +1,125 @@
+import { present } from "../base/assert.ts";
+import { messageOf, SkeinError } from "../base/error.ts";
+import type { RestoreRequest } from "../manager/api/port.ts";
+import { execute } from "../manager/control/control.ts";
+import { isManager, predecessorOf, scheduledJobsOf } from "../manager/control/restore.ts";
+import { Store } from "../manager/io/store.ts";
+import { draftOf } from "../manager/store/draft.ts";
+import { apply, type State } from "../manager/store/state.ts";
+import type { RestoreResult } from "../model/backup.ts";
+import type { JoinCommand } from "../model/command.ts";
+import { hostnameOf } from "../model/description.ts";
+import { unlockKeysOf } from "../model/unlock-keys.ts";
+import { importSnapshot } from "../raft/io/import-snapshot.ts";
+import type { Addresses } from "./address.ts";
+import { firstManagerOf } from "./create-swarm.ts";
+import { type Identity, statePaths } from "./identity.ts";
+import { Member, newRaftIdentity } from "./member.ts";
+import { ownCertificate } from "./own-certificate.ts";
+import { addressFieldsOf, type NodeOptions, newId, startMember } from "./start-member.ts";
+
+/**
+ * The Raft index continues this far beyond the backup's. Object versions are Raft indexes, and clients and nodes may hold
+ * versions from after the backup: those must never match, or look newer than, a version in the restored cluster.
+ */
+const indexGap = 1_000_000_000;
+
+export interface PreparedRestore {
+  readonly identity: Identity;
+  readonly store: Store;
+  readonly result: RestoreResult;
+}
+
+/** Reads the whole backup and makes this node its only manager, in memory. Throws SkeinError, and changes nothing on disk. */
+export async function prepareRestore(
+  request: RestoreRequest,
+  addresses: Addresses,
+  options: NodeOptions,
+): Promise<PreparedRestore> {
+  const store = await readBackup(request);
+  const { state } = store;
+  const cluster = present(state.cluster(), "the cluster in the backup");
+  const who = { nodeId: newId<"node">(options.chance), clusterId: cluster.id, role: "manager" } as const;
+  const formerIds = [...state.nodes()].flatMap(({ manager }) => manager?.raftId ?? []);
+  const raft = { ...newRaftIdentity(), formerIds };
+  const unlockKeys = unlockKeysOf(cluster);
+  const identity: Identity = {
+    ...who,
+    ...(await ownCertificate(who, cluster, options)),
+    ...addressFieldsOf(addresses),
+    managers: [addresses.advertise],
+    raft,
+    ...(unlockKeys.length > 0 && { lock: { unlockKeys, version: cluster.meta.version } }),
+  };
+  const { manager, ...node } = await firstManagerOf(identity, request.availability, options);
+  const result = resultOf(state, { request, node, address: manager.address });
+  const draft = draftOf(state);
+  const context = {
+    now: options.clock.now(),
+    mint: <Kind extends string>() => newId<Kind>(options.chance),
+    voters: [],
+  };
+  const command = { kind: "restoreBackup", node, manager, backupCreatedAt: request.header.createdAt } as const;
+  execute(draft, { ...command, by: "an admin of that node" }, context);
+  apply(state, { index: state.index + indexGap, nowMs: context.now, changes: draft.changes() });
+  return { identity, store, result };
+}
+
+/** The identity is written last. After a crash before that, the next start removes the Raft directory again. */
+export async function startRestored({ identity, store }: PreparedRestore, options: NodeOptions): Promise<Member> {
+  const { id, key } = present(identity.raft, "a manager's Raft id");
+  await importSnapshot({
+    id,
+    address: identity.advertiseAddress,
+    directory: statePaths(options.stateDir).raft,
+    encryptionKey: Buffer.from(key, "base64"),
+    index: store.state.index,
+    stateMachine: store,
+  });
+  const member = new Member(identity, options);
+  return await startMember(member, async () => {
+    await member.startManager({ bootstrap: false });
+  });
+}
+
+async function readBackup({ header, snapshot }: RestoreRequest): Promise<Store> {
+  const store = new Store();
+  try {
+    await store.restore(snapshot, header.index);
+    if (store.state.cluster()?.id !== header.clusterId) throw new Error("the cluster is missing");
+    return store;
+  } catch (error) {
+    if (error instanceof SkeinError) throw error;
+    const reason = `the backup contains no valid cluster state (${messageOf(error)}): restore another backup`;
+    throw new SkeinError("BAD_REQUEST", { reason }, error);
+  }
+}
+
+function resultOf(
+  backup: State,
+  {
+    request,
+    node,
+    address,
+  }: { readonly request: RestoreRequest; readonly node: JoinCommand; readonly address: string },
+): RestoreResult {
+  const nodes = [...backup.nodes()];
+  const predecessor = predecessorOf(node, nodes);
+  const cluster = present(backup.cluster(), "the cluster in the backup");
+  return {
+    NodeID: node.nodeId,
+    Address: address,
+    BackupCreatedAt: request.header.createdAt,
+    Services: [...backup.services()].filter(({ removedAt, attachedTo }) => (removedAt ?? attachedTo) === undefined)
+      .length,
+    SuspendedJobs: scheduledJobsOf(backup).map(({ spec }) => spec.Name),
+    Autolock: unlockKeysOf(cluster).length > 0,
+    IsKnownAddress: nodes.some(({ manager }) => manager?.address === address),
+    OtherNodes: nodes.map((other) => ({
+      ID: other.id,
+      Hostname: hostnameOf(other),
+      WasManager: isManager(other),
+      IsReplaced: other === predecessor,
+    })),
+  };
+}

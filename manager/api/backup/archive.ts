@@ -1,0 +1,129 @@
+import { pipeline, Readable } from "node:stream";
+import { createGunzip, createGzip } from "node:zlib";
+import { Decrypter, Encrypter } from "age-encryption";
+import { messageOf, SkeinError } from "../../../base/error.ts";
+import type { BackupHeader } from "../../../model/backup.ts";
+
+/*
+ * The backup file: an age-encrypted gzip stream of one line of JSON (BackupHeader), followed by a snapshot of the store.
+ * age authenticates every byte and the end of the file.
+ */
+
+export const backupFormat = 1;
+const headerBytesMax = 4_096;
+const ageMagic = "age-encryption.org/v1\n";
+
+/** Returns a function that encrypts one backup. Throws BAD_REQUEST unless every recipient is an age public key. */
+export function encrypterFor(
+  recipients: readonly string[],
+): (header: BackupHeader, snapshot: Iterable<Uint8Array>) => Promise<AsyncIterable<Uint8Array>> {
+  if (recipients.length === 0) throw badRequest("a backup is always encrypted: specify a recipient (age1…)");
+  const encrypter = new Encrypter();
+  for (const recipient of recipients) {
+    try {
+      encrypter.addRecipient(recipient);
+    } catch {
+      // The value is not repeated, because it may be a secret key that was given by mistake.
+      throw badRequest("invalid recipient: specify an age public key, which starts with age1");
+    }
+  }
+  return async (header, snapshot) => {
+    const plaintext = function* (): Generator<Uint8Array> {
+      yield Buffer.from(`${JSON.stringify(header)}\n`);
+      yield* snapshot;
+    };
+    // zlib works on another thread, so the event loop runs between the snapshot's chunks.
+    const gzip = pipeline(Readable.from(plaintext(), { highWaterMark: 1 }), createGzip({ level: 1 }), ignoreError);
+    return await encrypter.encrypt(ReadableStream.from<Uint8Array>(gzip));
+  };
+}
+
+export interface OpenedBackup {
+  readonly header: BackupHeader;
+  /** Throws BAD_REQUEST if the file is damaged or truncated, which is certain only at its end. */
+  readonly snapshot: AsyncIterable<Uint8Array>;
+}
+
+/** Throws BAD_REQUEST if the file is not a backup that this version can decrypt with one of the keys. */
+export async function openBackup(file: AsyncIterable<Uint8Array>, keys: readonly string[]): Promise<OpenedBackup> {
+  const plaintext = decompressed(await decrypted(file, keys));
+  const start = await readAtLeast(plaintext, headerBytesMax);
+  const end = start.indexOf("\n");
+  return { header: parseHeader(start.subarray(0, end)), snapshot: prepended(start.subarray(end + 1), plaintext) };
+}
+
+async function decrypted(file: AsyncIterable<Uint8Array>, keys: readonly string[]): Promise<AsyncIterable<Uint8Array>> {
+  const decrypter = new Decrypter();
+  for (const key of keys) {
+    try {
+      decrypter.addIdentity(key);
+    } catch {
+      throw badRequest("invalid backup key: specify the secret key, which starts with AGE-SECRET-KEY-");
+    }
+  }
+  const pieces = file[Symbol.asyncIterator]();
+  const start = await readAtLeast(pieces, ageMagic.length);
+  if (start.toString("latin1", 0, ageMagic.length) !== ageMagic) throw notBackup();
+  try {
+    return await decrypter.decrypt(ReadableStream.from(prepended(start, pieces)));
+  } catch (error) {
+    if (!messageOf(error).includes("no identity matched")) throw damaged(error);
+    throw badRequest("failed to decrypt the backup: it was encrypted for another key");
+  }
+}
+
+async function* decompressed(compressed: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  try {
+    yield* pipeline(Readable.from(compressed), createGunzip({ chunkSize: 256 * 1024 }), ignoreError);
+  } catch (error) {
+    throw damaged(error);
+  }
+}
+
+function parseHeader(line: Buffer): BackupHeader {
+  let header: Partial<BackupHeader> | null;
+  try {
+    header = JSON.parse(line.toString("utf8")) as Partial<BackupHeader> | null; // Checked below.
+  } catch {
+    throw notBackup();
+  }
+  const { format, clusterId, index, createdAt, skeinVersion } = header ?? {};
+  if (typeof format !== "number" || typeof skeinVersion !== "string") throw notBackup();
+  if (format !== backupFormat) {
+    throw badRequest(`the backup has format ${format}: upgrade this node to Skein ${skeinVersion} or later`);
+  }
+  if (typeof clusterId !== "string" || typeof createdAt !== "string") throw notBackup();
+  if (index === undefined || !Number.isSafeInteger(index) || index < 1) throw notBackup();
+  return { format, clusterId, index, createdAt, skeinVersion };
+}
+
+/** Returns fewer bytes only at the end of the stream. */
+async function readAtLeast(pieces: AsyncIterator<Uint8Array>, length: number): Promise<Buffer> {
+  let bytes = Buffer.alloc(0);
+  while (bytes.length < length) {
+    const piece = await pieces.next();
+    if (piece.done === true) break;
+    bytes = Buffer.concat([bytes, piece.value]);
+  }
+  return bytes;
+}
+
+async function* prepended(first: Uint8Array, rest: AsyncIterator<Uint8Array>): AsyncGenerator<Uint8Array> {
+  yield first;
+  yield* { [Symbol.asyncIterator]: () => rest };
+}
+
+/** `pipeline` also destroys its last stream with the error, so that stream's reader receives it. */
+function ignoreError(): void {}
+
+function notBackup(): SkeinError {
+  return badRequest('the file is not a Skein backup: specify a file that "skein swarm backup" created');
+}
+
+function damaged(cause: unknown): SkeinError {
+  return badRequest(`the backup is damaged or truncated (${messageOf(cause)}): restore another copy`);
+}
+
+function badRequest(reason: string): SkeinError {
+  return new SkeinError("BAD_REQUEST", { reason });
+}

@@ -1,0 +1,72 @@
+import { present } from "../../../base/assert.ts";
+import { SkeinError } from "../../../base/error.ts";
+import { withTimeout } from "../../../base/io/with-timeout.ts";
+import { times } from "../../../base/limit.ts";
+import { version } from "../../../base/version.ts";
+import { parseAvailability } from "../../../model/parse/node-spec.ts";
+import { readDocument, shape, text } from "../../../model/parse/schema.ts";
+import { type Answer, type Call, type ClusterRoute, empty, type Here, json, type LocalRoute } from "../call.ts";
+import { readJson } from "../http/body.ts";
+import { backupContentType } from "../http/upload.ts";
+import type { ManagerPort } from "../port.ts";
+
+export function clusterBackupRoutes(): readonly ClusterRoute[] {
+  return [
+    { method: "GET", path: "/skein/v1/backup", streams: true, handle: backUp },
+    { method: "POST", path: "/skein/v1/resume", handle: resume },
+  ];
+}
+
+export function localBackupRoutes(): readonly LocalRoute[] {
+  return [
+    { method: "POST", path: "/skein/v1/restore", handle: restore },
+    { method: "POST", path: "/skein/v1/reconnect", handle: reconnect },
+  ];
+}
+
+/** The leader encrypts the backup, so that the cluster's keys never leave it in plaintext. */
+async function backUp(manager: ManagerPort, { query, signal }: Call): Promise<Answer> {
+  // Imported on first use, because the cryptography would add to the memory of every idle node.
+  const { backupFormat, encrypterFor } = await import("./archive.ts");
+  const recipients = query.getAll("recipient");
+  const encrypt = encrypterFor(recipients);
+  // This commit is also the read barrier: the snapshot contains every write that was acknowledged before the request.
+  await withTimeout(times.requestMs, signal, (within) => manager.submit({ kind: "noteBackup", recipients }, within));
+  const { index, chunks } = manager.snapshot();
+  const { id: clusterId } = present(manager.view().cluster(), "the cluster");
+  const createdAt = new Date(manager.now()).toISOString();
+  const body = await encrypt({ format: backupFormat, clusterId, index, createdAt, skeinVersion: version }, chunks);
+  return { status: 200, headers: { "content-type": backupContentType }, body };
+}
+
+async function restore({ node }: Here, { upload, query, headers, signal }: Call): Promise<Answer> {
+  if (upload === undefined) throw badRequest(`send the backup with the Content-Type ${backupContentType}`);
+  const keys = headers["skein-backup-key"]?.split(",").map((key) => key.trim());
+  if (keys === undefined) throw badRequest("send the backup's secret key in the header Skein-Backup-Key");
+  const settings = {
+    listenAddress: query.get("listenAddr") ?? "",
+    advertiseAddress: query.get("advertiseAddr") ?? "",
+    dataPathAddress: query.get("dataPathAddr") ?? "",
+    availability: parseAvailability(query.get("availability") ?? ""),
+  };
+  const { openBackup } = await import("./archive.ts");
+  return json(200, await node.restore({ ...settings, ...(await openBackup(upload, keys)) }, signal));
+}
+
+async function resume(manager: ManagerPort, { signal }: Call): Promise<Answer> {
+  const { warnings } = await manager.submit({ kind: "resumeSchedules" }, signal);
+  return json(200, { Warnings: warnings });
+}
+
+const reconnectBody = shape<{ readonly RemoteAddr: string }>({ RemoteAddr: text }, { defaults: { RemoteAddr: "" } });
+
+async function reconnect({ node }: Here, call: Call): Promise<Answer> {
+  const address = readDocument(reconnectBody, readJson(call)).RemoteAddr.trim();
+  if (address === "") throw badRequest("RemoteAddr is required: specify a manager's address, such as 192.0.2.10:2377");
+  await withTimeout(times.requestMs, call.signal, (signal) => node.reconnect(address, signal));
+  return empty(200);
+}
+
+function badRequest(reason: string): SkeinError {
+  return new SkeinError("BAD_REQUEST", { reason });
+}

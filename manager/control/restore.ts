@@ -1,0 +1,51 @@
+import type { CommandResult, JoinCommand } from "../../model/command.ts";
+import { hostnameOf } from "../../model/description.ts";
+import type { Node } from "../../model/node.ts";
+import type { Service } from "../../model/service.ts";
+import type { View } from "../../model/view.ts";
+import type { Draft } from "../store/draft.ts";
+import { clusterOf, done } from "./check.ts";
+import type { Context } from "./context.ts";
+import { joinNode, takeOver } from "./node.ts";
+
+/**
+ * Makes a new node the only manager of the state from a backup. The node never takes a previous manager's id: tasks and
+ * volumes refer to that id, and their data is not on this host.
+ */
+export function adoptBackup(
+  draft: Draft,
+  { node, manager }: { readonly node: JoinCommand; readonly manager: NonNullable<Node["manager"]> },
+  context: Context,
+): CommandResult {
+  const others = [...draft.nodes()];
+  // A rebuilt server keeps its labels, so that placement constraints still match it.
+  const labels = predecessorOf(node, others)?.spec.Labels ?? {};
+  joinNode(draft, { ...node, labels }, context);
+  const lost = others.filter(isManager).map(({ id }) => id);
+  takeOver(draft, { kind: "takeOver", nodeId: node.nodeId, manager, lost });
+  if (scheduledJobsOf(draft).length > 0)
+    draft.put("cluster", { ...clusterOf(draft), schedulesSuspendedAt: context.now });
+  return { ...done, id: node.nodeId };
+}
+
+export function resumeSchedules(draft: Draft): CommandResult {
+  const { schedulesSuspendedAt, ...cluster } = clusterOf(draft);
+  if (schedulesSuspendedAt === undefined) return { warnings: ["scheduled jobs are not suspended by a restore"] };
+  draft.put("cluster", cluster);
+  return done;
+}
+
+export function scheduledJobsOf(view: View): readonly Service[] {
+  return [...view.services()].filter(({ runs, removedAt }) => runs !== undefined && removedAt === undefined);
+}
+
+export function isManager({ spec, manager }: Node): boolean {
+  return spec.Role === "manager" || manager !== undefined;
+}
+
+/** The node in the backup that this host was before. Hostnames need not be unique, so an ambiguous match is no match. */
+export function predecessorOf({ description, dataPathAddress }: JoinCommand, nodes: readonly Node[]): Node | undefined {
+  const named = nodes.filter((node) => hostnameOf(node) === description?.hostname);
+  const matches = named.length > 1 ? named.filter((node) => node.dataPathAddress === dataPathAddress) : named;
+  return matches.length === 1 ? matches[0] : undefined;
+}

@@ -1,0 +1,37 @@
+import { join } from "node:path";
+import { emptyConfigState } from "../core/config.ts";
+import { OptionInvalidError } from "./errors.ts";
+import { realFiles } from "./files.ts";
+import { KeyRing } from "./keys.ts";
+import { publishSnapshot, writeSnapshot } from "./snapshot-file.ts";
+import { type SnapshotSource, verifySnapshot } from "./snapshot-verification.ts";
+import type { RaftOptions } from "./types.ts";
+
+/** The options of `importSnapshot`. Start the member with the same `id`, `address`, `directory` and key. */
+export interface ImportOptions extends Pick<RaftOptions, "id" | "address" | "directory" | "encryptionKey" | "files"> {
+  /** The state machine's content becomes the state at this index. The log continues after it. */
+  readonly index: number;
+  readonly stateMachine: SnapshotSource;
+}
+
+/**
+ * Prepares an empty directory, so that `startRaft` starts the only member of a new cluster with an existing state, for
+ * example from a backup. Resolves when that state is durable.
+ */
+export async function importSnapshot(options: ImportOptions): Promise<void> {
+  const { id, address, directory, index, stateMachine: source, files = realFiles } = options;
+  if (!Number.isSafeInteger(index) || index < 1) {
+    throw new OptionInvalidError({ option: "index", why: "it must be a positive integer" });
+  }
+  await files.makeDirectory(directory);
+  if ((await files.list(directory)).length > 0) {
+    throw new OptionInvalidError({ option: "directory", why: "a snapshot is imported only into an empty directory" });
+  }
+  const store = { directory: join(directory, "snapshots"), files, keys: new KeyRing(options.encryptionKey) };
+  await files.makeDirectory(store.directory);
+  const header = { index, term: 1, config: { ...emptyConfigState, voters: [id] }, addresses: new Map([[id, address]]) };
+  const written = await writeSnapshot(store, { header, chunks: source.snapshot(), name: "imported" });
+  await verifySnapshot(store, written, { source, signal: new AbortController().signal });
+  await publishSnapshot(store, written);
+  await files.syncDirectory(directory);
+}
