@@ -11,6 +11,7 @@ export const doctorChecks = [
   "virtual-ip",
   "mesh",
   "egress",
+  "neighbour-table",
 ] as const;
 export type DoctorCheck = (typeof doctorChecks)[number];
 
@@ -27,6 +28,8 @@ export interface ProbeStep {
   readonly managers: readonly (Destination & { readonly id: string })[];
   /** Without it, the way outside is tested with the node's own nameservers. */
   readonly egress?: Destination;
+  /** The leader accepts results of the kind `neighbourTable`. Older leaders reject a reply that has one. */
+  readonly neighbourTables?: true;
 }
 
 export interface Destination {
@@ -53,6 +56,7 @@ export const probeKinds = {
   hostEgress: "egress",
   taskEgress: "egress",
   ipv6Egress: "egress",
+  neighbourTable: "neighbour-table",
 } as const satisfies Record<string, DoctorCheck>;
 export type ProbeKind = keyof typeof probeKinds;
 

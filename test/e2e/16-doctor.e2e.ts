@@ -20,7 +20,8 @@ async function report(...words: readonly string[]): Promise<DoctorReport> {
   expect(stderr).toBe("");
   const found = JSON.parse(stdout) as DoctorReport;
   expect(code).toBe(found.Findings.some(({ Severity }) => Severity === "error") ? 2 : 0);
-  return found;
+  // The lab shares the neighbour tables of the host that runs it, whatever their limits are.
+  return { ...found, Findings: found.Findings.filter(({ Check }) => Check !== "neighbour-table") };
 }
 
 async function expectFindings(wanted: readonly (string | RegExp)[], ...words: readonly string[]): Promise<void> {
@@ -43,7 +44,8 @@ async function dropBefore(host: string, match: string): Promise<void> {
 }
 
 const settled = () => vi.waitFor(() => expectFindings([]), { timeout: 60_000, interval: 200 });
-const untested = ({ Checks }: DoctorReport) => Checks.filter(({ Passed }) => Passed === 0).map(({ Check }) => Check);
+const untested = ({ Checks }: DoctorReport) =>
+  Checks.filter(({ Passed, Warnings }) => Passed + Warnings === 0).map(({ Check }) => Check);
 const passed = async (check: string) => (await report()).Checks.find(({ Check }) => Check === check)?.Passed;
 
 /** A nameserver that knows no address, and a TCP server. */

@@ -65,6 +65,14 @@ test("nodes of a former version are a warning; those that are down or talk nonse
   expect(stdout).not.toContain("\u001b");
 });
 
+test("warns about a low neighbour table limit, and names the fix", async () => {
+  addNode("a", { reply: { results: [{ kind: "neighbourTable", subject: "gc_thresh3", failure: "is 1024" }] } });
+  const stdout = expect.stringMatching(
+    /neighbour-table +warning.*warning: a.*: gc_thresh3 is 1024; .*sysctl --system/s,
+  );
+  expect(await doctor()).toMatchObject({ exitCode: 0, stdout });
+});
+
 test("the leader's clock is named if the others agree with each other", async () => {
   addNode("leader");
   for (const name of ["a", "b"]) addNode(name, { aheadMs: 630_000 });

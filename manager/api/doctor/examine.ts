@@ -122,7 +122,13 @@ class Run {
     await onAll((node) => this.#readClock(node).then(() => this.#step(node, { step: "prepare" })));
     const nodes = [...results.keys()].map(({ id }) => id);
     await onAll((node) =>
-      this.#step(node, { step: "probe", nodes, managers: this.#managers, ...(egress && { egress }) }),
+      this.#step(node, {
+        step: "probe",
+        nodes,
+        managers: this.#managers,
+        neighbourTables: true,
+        ...(egress && { egress }),
+      }),
     );
     await onAll((node) => this.#step(node, { step: "finish" }));
     for (const node of results.keys()) this.report.add("node", [node], undefined);

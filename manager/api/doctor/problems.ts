@@ -83,6 +83,11 @@ const wordings: Readonly<Record<ProbeKind, Wording>> = {
     cause: `the node reaches ${target}, but its tasks do not (${failure})`,
     remedy: forwarding,
   }),
+  neighbourTable: (setting, failure) => ({
+    cause: `${setting} ${failure}`,
+    remedy: "set gc_thresh2 to 32768 and gc_thresh3 to 65536 in /etc/sysctl.d/, then run `sysctl --system`",
+    isWarning: true,
+  }),
   ipv6Egress: (target, failure) => ({
     cause: `the node reaches ${target} over IPv6 only (IPv4: ${failure}), which is not tested for tasks`,
     remedy: "put the services that need it on a network with --ipv6",

@@ -15,6 +15,7 @@ import { isNamespace } from "../namespace.ts";
 import { SerialQueue } from "../serial-queue.ts";
 import { configuredNameservers, type UpstreamOptions } from "../upstream.ts";
 import { probeContainers } from "./container-probes.ts";
+import { probeNeighbourTables } from "./neighbour-probes.ts";
 import { probeOutside } from "./outside-probes.ts";
 import { arrivalsFrom, probeMesh, probeWireguard, sendToPorts } from "./peer-probes.ts";
 import { attempt, connectTo, countAddresses } from "./probes.ts";
@@ -85,7 +86,8 @@ export class Doctor {
     this.#run = { endpoint, requireArrival: await watchArrivals(self.dataPathAddress, this.#cleanup), peers: [] };
   }
 
-  async #probe({ nodes, managers, egress }: ProbeStep, desired: Desired, run: Run): Promise<readonly ProbeResult[]> {
+  async #probe(step: ProbeStep, desired: Desired, run: Run): Promise<readonly ProbeResult[]> {
+    const { nodes, managers, egress, neighbourTables } = step;
     const { stateDir, store, isOurs, resolvConf = "/etc/resolv.conf" } = this.#options;
     const [{ self }, { namespace, mtu }] = [desired, run.endpoint];
     const wireguard = [tunnelNamespace(`${stateDir}/wireguard`)].find(isNamespace);
@@ -103,6 +105,7 @@ export class Doctor {
       ]),
       ...probeEndpoint(desired, run.endpoint),
       probeContainers(store, this.#options.desired),
+      neighbourTables === true ? probeNeighbourTables() : [],
       probeOutside(
         configuredNameservers({ resolvConf, isOurs }).servers,
         egress,

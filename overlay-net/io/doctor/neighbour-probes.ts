@@ -1,0 +1,36 @@
+import type { ProbeResult } from "../../../model/doctor.ts";
+import { run } from "../command.ts";
+
+/** The lowest gc_thresh3 that passes. It is enough for a full node whose tasks each talk to 30 others without subnet routes. */
+const limitMin = 8_192;
+const familyNames: Readonly<Record<string, string>> = { inet: "ipv4", inet6: "ipv6" };
+
+/** A row of `ip -json -statistics ntable show`. Only the row for a whole table has these numbers. */
+interface NeighbourTable {
+  readonly family: string;
+  readonly thresh3?: number;
+  readonly table_fulls?: number;
+}
+
+/** Checks the limits of the kernel's neighbour tables. Uses netlink, because /proc/sys shows them only in the initial namespace. */
+export async function probeNeighbourTables(): Promise<readonly ProbeResult[]> {
+  try {
+    return checkNeighbourTables(await run(["ip", "-json", "-statistics", "ntable", "show"]));
+  } catch (error) {
+    return [
+      { kind: "neighbourTable", subject: "gc_thresh3", failure: `cannot be read: ${String(error).slice(0, 200)}` },
+    ];
+  }
+}
+
+export function checkNeighbourTables(json: string): readonly ProbeResult[] {
+  const tables = JSON.parse(json) as readonly NeighbourTable[]; // The output of iproute2.
+  return tables.flatMap(({ family, thresh3, table_fulls: overflows = 0 }): readonly ProbeResult[] => {
+    if (thresh3 === undefined || familyNames[family] === undefined) return [];
+    const result = { kind: "neighbourTable", subject: `net.${familyNames[family]}.neigh.default.gc_thresh3` } as const;
+    if (thresh3 >= limitMin) return [result];
+    const effect =
+      overflows > 0 ? `the table has overflowed ${overflows} times since boot` : "a full table drops packets";
+    return [{ ...result, failure: `is ${thresh3} for all containers together, and ${effect}` }];
+  });
+}
