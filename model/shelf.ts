@@ -20,6 +20,16 @@ export function shelfOf(item: AssignmentItem): string | undefined {
   return part && `${part}/${keyOf(item).at(-1)}`;
 }
 
+/** The name under which a worker reports the item when it reconnects; undefined for an item that the leader always sends. */
+export function bucketOf(item: AssignmentItem): string | undefined {
+  return isOwnBucket(item) ? keyOf(item) : shelfOf(item);
+}
+
+/** Tasks, secrets and configs can be large, so each has a digest of its own. */
+export function isOwnBucket({ kind }: AssignmentItem): boolean {
+  return kind === "task" || kind === "secret" || kind === "config";
+}
+
 function partOf(item: AssignmentItem): string | undefined {
   switch (item.kind) {
     case "peer":

@@ -69,3 +69,19 @@ test("of a complete set the kept shelves stay as they were in the hello, and not
   expect(after).toEqual(setOf(peer("1a"), aTask("b")));
   expect(keys(reader.read(after ?? new Map(), part(true, true)))).toEqual([]);
 });
+
+test("the next session keeps the items of an interrupted set, if its leader confirms them", () => {
+  const current = holding("old");
+  const first = new AssignmentReader(current);
+  first.read(current, part(true, false, { put: [aTask("a"), aTask("b")], drop: [] }));
+  const received = first.received(current);
+  expect(keys(received)).toEqual(["task/old", "task/a", "task/b"]);
+  const rest = { ...part(true, true, { put: [aTask("c")], drop: [] }), kept: ["task/a"] };
+  expect(keys(new AssignmentReader(received).read(current, rest))).toEqual(["task/a", "task/c"]);
+});
+
+test("a later complete set of the same session keeps current items", () => {
+  const reader = new AssignmentReader();
+  reader.read(holding(), part(true, true));
+  expect(keys(reader.read(holding("a", "b"), { ...part(true, true), kept: ["task/b"] }))).toEqual(["task/b"]);
+});

@@ -1,5 +1,5 @@
 import { type AssignmentItem, type Assignments, keyOf } from "../model/assignment.ts";
-import { shelfOf } from "../model/shelf.ts";
+import { bucketOf } from "../model/shelf.ts";
 
 /** One assignment message from the leader, parsed. */
 export interface AssignmentPart {
@@ -7,6 +7,8 @@ export interface AssignmentPart {
   readonly last: boolean;
   /** Names of the shelves that this node already has up to date, so that the leader does not send them. */
   readonly kept: readonly string[];
+  /** Secrets or configs of the assigned tasks follow in later sets. */
+  readonly payloadsFollow?: boolean;
   /** Applied in this order: for the same key a later step wins. */
   readonly steps: readonly AssignmentStep[];
 }
@@ -23,9 +25,10 @@ export interface AssignmentStep {
 export class AssignmentReader {
   /**
    * The assignments that the leader was told of when the session began. The current ones may be newer, because the
-   * session with the previous leader may have gone on meanwhile.
+   * session with the previous leader may have gone on meanwhile. Undefined after the first complete set.
    */
-  #held: Assignments;
+  #held: Assignments | undefined;
+  #isComplete = false;
   #kept = new Set<string>();
   #steps: AssignmentStep[] = [];
 
@@ -37,19 +40,37 @@ export class AssignmentReader {
   read(current: Assignments, part: AssignmentPart): Assignments | undefined {
     for (const name of part.kept) this.#kept.add(name);
     this.#steps.push(...part.steps);
+    this.#isComplete = part.complete;
     if (!part.last) return undefined;
-    const next = new Map(part.complete ? this.#takeKept() : current);
-    for (const { put, drop } of this.#steps) {
-      for (const key of drop) next.delete(key);
-      for (const item of put) next.set(keyOf(item), item);
-    }
+    const next = this.#withSteps(part.complete ? this.#takeKept(current) : current);
     this.#steps = [];
     return next;
   }
 
-  #takeKept(): readonly (readonly [string, AssignmentItem])[] {
-    const [held, kept] = [this.#held, this.#kept];
-    [this.#held, this.#kept] = [new Map(), new Set()];
-    return [...held].filter(([, item]) => kept.has(shelfOf(item) ?? ""));
+  /**
+   * The assignments together with the items of an unfinished set. The next session reports them to the leader, so that an interrupted
+   * transfer resumes. They take effect only if that leader confirms their digests.
+   */
+  received(current: Assignments): Assignments {
+    const before = this.#held ?? current;
+    if (this.#steps.length === 0) return before;
+    // A complete set replaces whole buckets. Older items would spoil the digests of these buckets.
+    const replaced = new Set(this.#isComplete ? this.#steps.flatMap(({ put }) => put.map(bucketOf)) : []);
+    return this.#withSteps([...before].filter(([, item]) => !replaced.has(bucketOf(item))));
+  }
+
+  #withSteps(before: Iterable<readonly [string, AssignmentItem]>): Assignments {
+    const next = new Map(before);
+    for (const { put, drop } of this.#steps) {
+      for (const key of drop) next.delete(key);
+      for (const item of put) next.set(keyOf(item), item);
+    }
+    return next;
+  }
+
+  #takeKept(current: Assignments): readonly (readonly [string, AssignmentItem])[] {
+    const [held, kept] = [this.#held ?? current, this.#kept];
+    [this.#held, this.#kept] = [undefined, new Set()];
+    return [...held].filter(([, item]) => kept.has(bucketOf(item) ?? ""));
   }
 }

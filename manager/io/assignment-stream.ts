@@ -1,6 +1,7 @@
+import { digestOf } from "../../base/io/digest.ts";
 import { limits } from "../../base/limit.ts";
-import type { AssignmentItem, Assignments } from "../../model/assignment.ts";
-import type { Shelf } from "../../model/shelf.ts";
+import type { AssignmentItem, Assignments, PayloadItem } from "../../model/assignment.ts";
+import { isOwnBucket, type Shelf } from "../../model/shelf.ts";
 import type { Wanted } from "../assign/assigner.ts";
 import type { SharedPart } from "../assign/shared-part.ts";
 import { partBytesMax, type SharedGroup, sharedDelta } from "./shared-groups.ts";
@@ -11,6 +12,7 @@ export interface AssignmentPart extends SetContent {
   readonly complete: boolean;
   readonly last: boolean;
   readonly kept: string[];
+  readonly payloadsFollow: boolean;
 }
 
 /** The lists are mutable, because the generated code requires it. */
@@ -29,9 +31,12 @@ interface Delta {
   readonly groups: readonly SharedGroup[];
   /** Keys that are sent to this worker alone: of its own items, and of shared parts that it no longer gets. */
   readonly keys: ReadonlySet<string>;
-  /** Shelves (groups of shared items) that the worker already has in their current state. */
+  /** Buckets (groups of shared items, and single tasks, secrets and configs) that the worker already has in their current state. */
   readonly kept: readonly string[];
 }
+
+/** Bytes of new secrets and configs in one set, unless a single secret or config is larger. */
+const payloadBytesMax = 512 * 1024;
 
 /** Tracks what one worker has been sent, and computes its next messages: first everything that it does not have, then differences. */
 export class AssignmentStream {
@@ -40,18 +45,31 @@ export class AssignmentStream {
   #own: Assignments | undefined;
   /** The shared parts that the worker was sent, and in which version. */
   #shared = new Map<SharedPart, number>();
+  readonly #isIncremental: boolean;
+  #payloadsFollow = false;
 
-  constructor(held: readonly Shelf[] = []) {
+  /** `isIncremental` is the field `incremental` of the worker's hello. */
+  constructor(held: readonly Shelf[] = [], { isIncremental = false }: { readonly isIncremental?: boolean } = {}) {
     this.#held = new Map(held.map(({ name, digest }) => [name, digest]));
+    this.#isIncremental = isIncremental;
   }
 
-  /** The messages that change what the worker has to `wanted`; none if nothing differs. */
-  next(wanted: Wanted): readonly AssignmentPart[] {
+  /** Whether the last set has left out secrets or configs, so that `next` has more to send even if nothing changes. */
+  get payloadsFollow(): boolean {
+    return this.#payloadsFollow;
+  }
+
+  /** The messages that change what the worker has to `all`; none if nothing differs. */
+  next(all: Wanted): readonly AssignmentPart[] {
+    const wanted = { ...all, own: this.#isIncremental ? this.#withinPayloadLimit(all.own) : all.own };
     const { own, shared } = wanted;
+    const payloadsFollow = own !== all.own;
     const difference = this.#own === undefined ? undefined : this.#difference(this.#own, wanted);
+    const { groups, keys, kept } = difference ?? this.#everything(wanted);
+    const isSameState = payloadsFollow === this.#payloadsFollow;
     this.#own = own;
     this.#shared = new Map(shared.map((part) => [part, part.version]));
-    const { groups, keys, kept } = difference ?? this.#everything(wanted);
+    this.#payloadsFollow = payloadsFollow;
     const put: Put[] = [];
     const drop: string[] = [];
     for (const key of keys) {
@@ -59,7 +77,7 @@ export class AssignmentStream {
       if (item === undefined) drop.push(key);
       else put.push({ key, item });
     }
-    const isNothing = difference !== undefined && groups.length + put.length + drop.length === 0;
+    const isNothing = difference !== undefined && isSameState && groups.length + put.length + drop.length === 0;
     if (isNothing) return [];
     const messages = parts(groups, { put, drop });
     const last = messages.length - 1;
@@ -67,8 +85,40 @@ export class AssignmentStream {
       complete: difference === undefined,
       last: at === last,
       kept: at === 0 ? [...kept] : [],
+      payloadsFollow,
       ...message,
     }));
+  }
+
+  /**
+   * Leaves the new secrets and configs that exceed the limit to later sets, the largest last. A set takes effect as a whole, so large
+   * configs on a slow link would otherwise delay every other change of this node.
+   */
+  #withinPayloadLimit(own: Assignments): Assignments {
+    if (own === this.#own) return own;
+    const missing: (readonly [string, PayloadItem])[] = [];
+    for (const [key, item] of own) {
+      if (item.kind !== "secret" && item.kind !== "config") continue;
+      if (!(this.#own?.has(key) ?? this.#isHeld(key, item))) missing.push([key, item]);
+    }
+    let bytes = 0;
+    const later = missing
+      .sort(([, left], [, right]) => left.data.length - right.data.length)
+      .filter(([, { data }], at) => {
+        bytes += data.length;
+        return at > 0 && bytes > payloadBytesMax;
+      });
+    if (later.length === 0) return own;
+    const now = new Map(own);
+    for (const [key] of later) now.delete(key);
+    return now;
+  }
+
+  /** Whether the worker has this task, secret or config: from an earlier session, or from an earlier set of this session. */
+  #isHeld(key: string, item: AssignmentItem): boolean {
+    if (!isOwnBucket(item)) return false;
+    if (this.#own !== undefined) return this.#isIncremental && !differs(this.#own.get(key), item);
+    return this.#held.has(key) && this.#held.get(key) === itemDigest(item);
   }
 
   #everything({ own, shared }: Wanted): Delta {
@@ -78,8 +128,13 @@ export class AssignmentStream {
       if (this.#held.get(shelf.name) === shelf.digest) kept.push(shelf.name);
       else groups.push(...shelf.groups);
     }
+    const keys = new Set<string>();
+    for (const [key, item] of own) {
+      if (this.#isHeld(key, item)) kept.push(key);
+      else keys.add(key);
+    }
     this.#held = new Map();
-    return { groups, kept, keys: new Set(own.keys()) };
+    return { groups, kept, keys };
   }
 
   /** Undefined if a version that the worker has is too old to compute the difference. */
@@ -107,6 +162,15 @@ export class AssignmentStream {
     for (const key of before.keys()) if (!own.has(key)) keys.add(key);
     return { groups, keys, kept: [] };
   }
+}
+
+/** Cached, because many workers have the same config, and all reconnect after a leader change. */
+const itemDigests = new WeakMap<AssignmentItem, string>();
+
+function itemDigest(item: AssignmentItem): string {
+  const digest = itemDigests.get(item) ?? digestOf([JSON.stringify(item)]);
+  itemDigests.set(item, digest);
+  return digest;
 }
 
 function differs(before: AssignmentItem | undefined, after: AssignmentItem): boolean {
@@ -142,7 +206,7 @@ function parts(
   /** The message that has room for this much more. */
   const roomFor = (more: { readonly count: number; readonly bytes: number }): SetContent => {
     const isFull = count + more.count > limits.assignmentsPerMessageMax || bytes + more.bytes > partBytesMax;
-    if (isFull && count > 0) {
+    if (isFull && bytes > 0) {
       last = empty();
       all.push(last);
       [count, bytes] = [0, 0];
@@ -151,7 +215,7 @@ function parts(
     return last;
   };
   for (const group of groups) roomFor({ count: group.count, bytes: group.bytes.length }).shared.push(group.bytes);
-  if (drop.length > 0) roomFor({ count: 0, bytes: 0 }).drop.push(...drop);
+  for (const key of drop) roomFor({ count: 0, bytes: key.length }).drop.push(key);
   for (const one of put) roomFor({ count: 1, bytes: one.item.length }).put.push(one);
   return all;
 }

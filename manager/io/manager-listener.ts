@@ -1,6 +1,7 @@
 import tls, { type TLSSocket } from "node:tls";
 import * as grpc from "@grpc/grpc-js";
 import { SkeinError } from "../../base/error.ts";
+import { enableWindowScaling } from "../../base/io/http2-window.ts";
 import { limits } from "../../base/limit.ts";
 import type { Role } from "../../model/node.ts";
 import { identityOf } from "../ca/identity.ts";
@@ -43,6 +44,7 @@ export class ManagerListener {
     trust: Trust,
     serverFor: (kind: CallerKind) => grpc.Server,
   ): Promise<ManagerListener> {
+    enableWindowScaling();
     const servers = { manager: serverFor("manager"), worker: serverFor("worker"), anonymous: serverFor("anonymous") };
     const listener = new ManagerListener(trust, servers);
     const { promise, resolve, reject } = Promise.withResolvers<void>();

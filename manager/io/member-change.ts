@@ -8,7 +8,7 @@ import { managers } from "../../proto/rpc.ts";
 import type { RaftNode } from "../../raft/io/types.ts";
 import { requireIdentity } from "../access/access.ts";
 import type { Leader } from "./leader.ts";
-import { callOnce } from "./rpc.ts";
+import { callOnce, InProgressError } from "./rpc.ts";
 
 export interface MemberChangePort {
   /** Throws NotLeadingError. */
@@ -20,6 +20,8 @@ export interface MemberChangePort {
 
 type Authenticated = Pick<grpc.ServerUnaryCall<unknown, unknown>, "getAuthContext">;
 const dialBackMs = 5_000;
+/** How long one call waits for a new manager to catch up; well below the timeout of the caller. */
+const catchUpMs = 5_000;
 
 /** Makes a node with a manager's certificate a member of Raft, after the leader could connect to its address. */
 export async function join(
@@ -50,7 +52,8 @@ export async function join(
   const isNamed = row.manager?.raftId === raftId && row.manager.address === address;
   // Every manager sends this request after its start, including the leader itself.
   if (nodeId === port.self || (isNamed && member?.learner === false && member.address === address)) return {};
-  await dialBack(port, { nodeId, address }, signal);
+  // A learner's address was checked by an earlier call, and its link may be busy with the cluster state now.
+  if (!(member?.learner === true && member.address === address)) await dialBack(port, { nodeId, address }, signal);
   leading.joining.add(raftId);
   try {
     const before = row.manager;
@@ -58,11 +61,32 @@ export async function join(
     if (before !== undefined && before.raftId !== raftId) await raft.removeMember(before.raftId, { signal });
     if (member !== undefined && member.address !== address)
       await raft.updateMember({ id: raftId, address }, { signal });
-    await raft.addMember({ id: raftId, address }, { signal });
+    await addVoter(raft, { id: raftId, address }, signal);
     await leading.submit({ kind: "setManager", nodeId, manager: { raftId, address } }, signal);
     return {};
   } finally {
     leading.joining.delete(raftId);
+  }
+}
+
+/**
+ * Throws InProgressError if the new member is reachable but has not caught up yet: a large cluster state takes minutes on a slow link. The
+ * member stays a learner, and the transfer continues between calls.
+ */
+async function addVoter(
+  raft: RaftNode,
+  member: { readonly id: number; readonly address: string },
+  signal: AbortSignal,
+): Promise<void> {
+  const timeout = AbortSignal.timeout(catchUpMs);
+  try {
+    await raft.addMember(member, { signal: AbortSignal.any([signal, timeout]) });
+  } catch (error) {
+    if (error !== timeout.reason) throw error;
+    const isReachable = raft.status().members.some(({ id, reachable }) => id === member.id && reachable === true);
+    if (isReachable) throw new InProgressError(`the manager at ${member.address} is still receiving the cluster state`);
+    const reason = `failed to add the manager at ${member.address}: it does not respond to Raft messages`;
+    throw new SkeinError("UNAVAILABLE", { reason }, error);
   }
 }
 

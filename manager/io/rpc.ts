@@ -3,7 +3,13 @@ import { SkeinError } from "../../base/error.ts";
 import { realClock } from "../../base/io/real.ts";
 import { wait } from "../../base/io/wait.ts";
 import { limits, times } from "../../base/limit.ts";
-import { fromServiceError, isCertificateError, redirectOf, toServiceError } from "../../proto/grpc-error.ts";
+import {
+  fromServiceError,
+  isCertificateError,
+  isServiceError,
+  redirectOf,
+  toServiceError,
+} from "../../proto/grpc-error.ts";
 import { channelNames } from "./trust.ts";
 
 /** Options of all gRPC clients and servers between nodes. */
@@ -99,13 +105,21 @@ export interface LeaderCallSettings {
   readonly patienceMs: number;
 }
 
-/** Makes one unary call to the leader, which it finds by asking managers until `patienceMs` is over. Throws SkeinError. */
+/** A handler throws this error when its work advances but takes longer than a call may. `callLeader` then repeats the call. */
+export class InProgressError extends Error {}
+
+const inProgressKey = "skein-in-progress";
+
+/**
+ * Makes one unary call to the leader, which it finds by asking managers until `patienceMs` is over. That time starts again whenever the
+ * leader reports progress. Throws SkeinError.
+ */
 export async function callLeader<Request, Response>(
   method: Method<Request, Response>,
   request: Request,
   { addresses, credentials, signal, patienceMs }: LeaderCallSettings,
 ): Promise<Response> {
-  const giveUpAt = performance.now() + patienceMs;
+  let giveUpAt = performance.now() + patienceMs;
   let next: string | undefined;
   let last: unknown = new SkeinError("NO_LEADER", {});
   for (let attempt = 0; ; attempt += 1) {
@@ -120,6 +134,11 @@ export async function callLeader<Request, Response>(
         timeoutMs: Math.max(left, 1_000),
       });
     } catch (error) {
+      if (isServiceError(error) && error.metadata.get(inProgressKey).length > 0) {
+        giveUpAt = performance.now() + patienceMs;
+        next = address;
+        continue;
+      }
       const redirect = redirectOf(error);
       last = redirect === undefined ? fromServiceError(error) : new SkeinError("NO_LEADER", {});
       // The only known address leads to another swarm, and a retry would not change that.
@@ -145,7 +164,15 @@ export function unary<Request, Response>(
     const handled = async (): Promise<Response> => await handle(call.request, call, cancelled.signal);
     handled().then(
       (response) => reply(null, response),
-      (error: unknown) => reply(toServiceError(error), null),
+      (error: unknown) =>
+        reply(error instanceof InProgressError ? inProgressStatus(error) : toServiceError(error), null),
     );
   };
+}
+
+/** Callers of older versions repeat the call, too, until their timeout. */
+function inProgressStatus({ message: reason }: InProgressError): grpc.ServerErrorResponse {
+  const status = toServiceError(new SkeinError("UNAVAILABLE", { reason }));
+  status.metadata?.set(inProgressKey, "1");
+  return status;
 }

@@ -4,8 +4,10 @@ import type { NodeId } from "../../base/id.ts";
 import { limits, times } from "../../base/limit.ts";
 import type { Observation } from "../../model/observation.ts";
 import { parseDataPathAddress, parseDescription, parseReport, reportedText } from "../../model/parse/node-message.ts";
+import { FragmentReceiver, FragmentSender } from "../../proto/fragments.ts";
+import type { skein } from "../../proto/gen/skein.js";
 import { toServiceError } from "../../proto/grpc-error.ts";
-import type { dispatcher } from "../../proto/rpc.ts";
+import { dispatcher } from "../../proto/rpc.ts";
 import type { Wanted } from "../assign/assigner.ts";
 import { AssignmentStream } from "./assignment-stream.ts";
 import type { ManagerAddresses } from "./manager-addresses.ts";
@@ -44,7 +46,13 @@ export class Session {
   readonly questions = new Questions((question) => this.send({ question }));
   readonly #call: SessionCall;
   readonly #port: SessionPort;
-  #stream = new AssignmentStream();
+  /** Undefined until the worker has reported which assignments it has. */
+  #stream: AssignmentStream | undefined;
+  readonly #fragments = new FragmentReceiver(limits.workerMessageBytesMax);
+  /** Undefined for a worker of an older version. */
+  #sender: FragmentSender | undefined;
+  /** The worker needs another update when the assignments that are in transit have been sent. */
+  #isBehind = false;
   /** The heartbeat period that the worker was last told. */
   #periodMs: number;
   /** Resolves when the worker's last message is committed. */
@@ -85,19 +93,28 @@ export class Session {
 
   /** Sends the worker what has changed in the committed rows. Called after every entry that may concern it. */
   update(): void {
-    if (!this.#welcomed || this.#full || this.#ended || !this.#port.isCaughtUp()) return;
+    const stream = this.#stream;
+    if (stream === undefined || !this.#welcomed || this.#full || this.#ended || !this.#port.isCaughtUp()) return;
+    this.#isBehind = this.#sender?.isIdle === false;
+    if (this.#isBehind) return;
     const wanted = this.#port.wantedOf(this.node);
     if (wanted === undefined) {
       this.end(new SkeinError("FORBIDDEN", { reason: `node ${this.node} is not part of this swarm` }));
       return;
     }
     this.#sendManagers();
-    for (const assignments of this.#stream.next(wanted)) this.send({ assignments });
+    const parts = stream.next(wanted);
+    this.#isBehind = stream.payloadsFollow;
+    for (const assignments of parts) {
+      if (this.#sender === undefined) this.send({ assignments });
+      else this.#sender.send(dispatcher.session.responseSerialize({ assignments }));
+    }
   }
 
-  send(message: ManagerMessage): void {
+  /** Sends a small message, ahead of the assignments that are in transit. */
+  send(message: ManagerMessage, done?: (error?: Error | null) => void): void {
     // Written even if the buffer is full, because the message is not computed again. Further updates wait until the buffer is empty.
-    if (!this.#ended && !this.#call.write(message)) this.#full = true;
+    if (!this.#ended && !this.#call.write(message, done)) this.#full = true;
   }
 
   /** Ends the stream with this error as its status, so that the worker connects to another manager or leaves the swarm. */
@@ -109,7 +126,13 @@ export class Session {
 
   #receive(message: WorkerMessage): void {
     if (this.#ended) return;
-    const { hello, heartbeat, describe, reports, unable, restarting, reply } = message;
+    const bytes = message.fragment == null ? undefined : this.#fragments.add(message.fragment);
+    if (bytes !== undefined) this.#dispatch(dispatcher.session.requestDeserialize(bytes));
+    else this.#dispatch(message);
+  }
+
+  #dispatch(message: skein.v1.WorkerMessage.$Properties): void {
+    const { hello, heartbeat, describe, reports, unable, restarting, reply, inventory, fragment } = message;
     const isAnswered = hello != null || heartbeat != null;
     if (isAnswered) this.#periodMs = this.#port.heartbeatMs();
     // The period that the worker was told, or is about to be told. Reports are not answered with a period, so they do not change it.
@@ -121,21 +144,35 @@ export class Session {
     else if (reply != null) this.questions.take(reply);
     else if (unable != null) this.#observe(this.#without("down", reportedText(unable.reason ?? "")));
     else if (restarting != null) this.#observe(this.#without("unknown", "skeind restarts"));
-    else this.send({ heartbeat: { heartbeatMs: this.#periodMs, spreadMs: this.#port.spreadMs() } });
+    else if (inventory != null) this.#startAssignments(inventory.shelves ?? []);
+    else if (fragment == null)
+      this.send({ heartbeat: { heartbeatMs: this.#periodMs, spreadMs: this.#port.spreadMs() } });
   }
 
   #hello(hello: NonNullable<WorkerMessage["hello"]>): void {
     this.#welcomed = !hello.unable; // A worker that disconnects at once gets no assignments.
-    this.#stream = new AssignmentStream(
-      (hello.shelves ?? []).map(({ name, digest }) => ({ name: name ?? "", digest: digest ?? "" })),
-    );
+    this.#stream = undefined;
+    if (hello.incremental) {
+      this.#sender ??= new FragmentSender({
+        write: (fragment, done) => this.send({ fragment }, done),
+        onIdle: () => {
+          if (this.#isBehind) this.update();
+        },
+      });
+    }
     const dataPathAddress = parseDataPathAddress(hello.dataPathAddress ?? "");
     const description = hello.description ?? undefined;
     const address = addressOf(this.#call.getPeer());
     this.#observe(this.#nodeStatus({ description, dataPathAddress, address, unable: hello.unable ?? "" }));
     const spreadMs = this.#port.spreadMs();
-    this.send({ welcome: { nodeId: this.node, heartbeatMs: this.#periodMs, spreadMs } });
+    this.send({ welcome: { nodeId: this.node, heartbeatMs: this.#periodMs, spreadMs, acceptsFragments: true } });
     this.questions.open(hello.topics ?? []);
+    if (!hello.inventoryFollows) this.#startAssignments(hello.shelves ?? []);
+  }
+
+  #startAssignments(inventory: readonly skein.v1.Shelf.$Properties[]): void {
+    const held = inventory.map(({ name, digest }) => ({ name: name ?? "", digest: digest ?? "" }));
+    this.#stream = new AssignmentStream(held, { isIncremental: this.#sender !== undefined });
     this.update();
   }
 

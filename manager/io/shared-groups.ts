@@ -22,8 +22,8 @@ interface Made {
   readonly news: Map<number, SharedDelta | undefined>;
 }
 
-/** Bytes of one message, well below gRPC's limit, however large the items are. */
-export const partBytesMax = 4 * 1024 * 1024;
+/** Bytes of one message, unless a single item is larger. An interrupted transfer resumes after the last whole message. */
+export const partBytesMax = 256 * 1024;
 
 const made = new WeakMap<SharedPart, Made>();
 

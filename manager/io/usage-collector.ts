@@ -1,6 +1,7 @@
 import { setImmediate, setTimeout } from "node:timers/promises";
 import type { Clock, Instant } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
+import { abortable } from "../../base/io/abortable.ts";
 import { wait } from "../../base/io/wait.ts";
 import { parseCurrentUsage, parsePastUsage } from "../../model/parse/usage-message.ts";
 import type { CurrentUsage, MachineUsage, Span, Usage, UsageChart } from "../../model/usage.ts";
@@ -31,6 +32,7 @@ interface Copy {
 /** Nodes measure at the end of each minute, and are asked so much later. */
 const lagMs = 3_000;
 const replyMs = 5_000;
+const historyMs = 10 * minuteMs;
 /** Questions are sent in groups, so that thousands of replies do not keep the leader from its turns. */
 const group = { nodes: 25, pauseMs: 25 } as const;
 const seriesAtOnce = 100;
@@ -44,6 +46,8 @@ export class UsageCollector implements UsagePort {
   readonly #copies = new Map<NodeId, Copy>();
   /** Each session is asked once a minute, however many read. */
   readonly #asked = new WeakMap<Asked, { readonly minute: number; readonly done: Promise<void> }>();
+  /** Sessions whose history is in transit. A day's history can take minutes on a slow link, and is not requested again meanwhile. */
+  readonly #copying = new WeakSet<Asked>();
 
   constructor(port: CollectorPort) {
     this.#port = port;
@@ -111,7 +115,11 @@ export class UsageCollector implements UsagePort {
     return this.#each(nodes, "usage-history", (node, questions) => {
       const minute = stepAt("hour", this.#port.clock.now() - lagMs);
       const known = this.#asked.get(questions);
-      const done = known?.minute === minute ? known.done : this.#copy(node, questions);
+      if (known !== undefined && (known.minute === minute || this.#copying.has(questions))) return known.done;
+      this.#copying.add(questions);
+      const copy = this.#copy(node, questions).finally(() => this.#copying.delete(questions));
+      // Readers do not wait long, but a late reply is still stored.
+      const done = abortable(copy, AbortSignal.timeout(replyMs));
       this.#asked.set(questions, { minute, done });
       return done;
     });
@@ -119,7 +127,8 @@ export class UsageCollector implements UsagePort {
 
   async #copy(node: NodeId, questions: Asked): Promise<void> {
     const { history = new UsageHistory(), now: since = 0 } = this.#copies.get(node) ?? {};
-    const { now, machine, series } = parsePastUsage(await this.#ask(questions, "usage-history", since));
+    const reply = await questions.ask("usage-history", since, AbortSignal.timeout(historyMs));
+    const { now, machine, series } = parsePastUsage(reply);
     history.merge(now, series);
     this.#copies.set(node, { history, now, machine, aheadMs: now - this.#port.clock.now() });
   }

@@ -1745,8 +1745,14 @@ export namespace skein {
             /** WorkerMessage reply. */
             reply?: (skein.v1.Reply.$Properties|null);
 
+            /** WorkerMessage fragment. */
+            fragment?: (skein.v1.Fragment.$Properties|null);
+
+            /** WorkerMessage inventory. */
+            inventory?: (skein.v1.Inventory.$Properties|null);
+
             /** WorkerMessage kind. */
-            kind?: ("hello"|"heartbeat"|"reports"|"describe"|"unable"|"restarting"|"reply");
+            kind?: ("hello"|"heartbeat"|"reports"|"describe"|"unable"|"restarting"|"reply"|"fragment"|"inventory");
 
             /**
              * Creates a new WorkerMessage instance using the specified properties.
@@ -1808,8 +1814,14 @@ export namespace skein {
                 /** WorkerMessage reply */
                 reply?: (skein.v1.Reply.$Properties|null);
 
+                /** WorkerMessage fragment */
+                fragment?: (skein.v1.Fragment.$Properties|null);
+
+                /** WorkerMessage inventory */
+                inventory?: (skein.v1.Inventory.$Properties|null);
+
                 /** WorkerMessage kind */
-                kind?: ("hello"|"heartbeat"|"reports"|"describe"|"unable"|"restarting"|"reply");
+                kind?: ("hello"|"heartbeat"|"reports"|"describe"|"unable"|"restarting"|"reply"|"fragment"|"inventory");
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -1824,10 +1836,96 @@ export namespace skein {
               unable?: skein.v1.Unable.$Shape|null;
               restarting?: skein.v1.Restarting.$Shape|null;
               reply?: skein.v1.Reply.$Shape|null;
+              fragment?: skein.v1.Fragment.$Shape|null;
+              inventory?: skein.v1.Inventory.$Shape|null;
               $unknowns?: Uint8Array[];
             } & (
-              ({ kind?: undefined; hello?: null; heartbeat?: null; reports?: null; describe?: null; unable?: null; restarting?: null; reply?: null }|{ kind?: "hello"; hello: skein.v1.Hello.$Shape; heartbeat?: null; reports?: null; describe?: null; unable?: null; restarting?: null; reply?: null }|{ kind?: "heartbeat"; hello?: null; heartbeat: skein.v1.Heartbeat.$Shape; reports?: null; describe?: null; unable?: null; restarting?: null; reply?: null }|{ kind?: "reports"; hello?: null; heartbeat?: null; reports: skein.v1.Reports.$Shape; describe?: null; unable?: null; restarting?: null; reply?: null }|{ kind?: "describe"; hello?: null; heartbeat?: null; reports?: null; describe: skein.v1.Describe.$Shape; unable?: null; restarting?: null; reply?: null }|{ kind?: "unable"; hello?: null; heartbeat?: null; reports?: null; describe?: null; unable: skein.v1.Unable.$Shape; restarting?: null; reply?: null }|{ kind?: "restarting"; hello?: null; heartbeat?: null; reports?: null; describe?: null; unable?: null; restarting: skein.v1.Restarting.$Shape; reply?: null }|{ kind?: "reply"; hello?: null; heartbeat?: null; reports?: null; describe?: null; unable?: null; restarting?: null; reply: skein.v1.Reply.$Shape })
+              ({ kind?: undefined; hello?: null; heartbeat?: null; reports?: null; describe?: null; unable?: null; restarting?: null; reply?: null; fragment?: null; inventory?: null }|{ kind?: "hello"; hello: skein.v1.Hello.$Shape; heartbeat?: null; reports?: null; describe?: null; unable?: null; restarting?: null; reply?: null; fragment?: null; inventory?: null }|{ kind?: "heartbeat"; hello?: null; heartbeat: skein.v1.Heartbeat.$Shape; reports?: null; describe?: null; unable?: null; restarting?: null; reply?: null; fragment?: null; inventory?: null }|{ kind?: "reports"; hello?: null; heartbeat?: null; reports: skein.v1.Reports.$Shape; describe?: null; unable?: null; restarting?: null; reply?: null; fragment?: null; inventory?: null }|{ kind?: "describe"; hello?: null; heartbeat?: null; reports?: null; describe: skein.v1.Describe.$Shape; unable?: null; restarting?: null; reply?: null; fragment?: null; inventory?: null }|{ kind?: "unable"; hello?: null; heartbeat?: null; reports?: null; describe?: null; unable: skein.v1.Unable.$Shape; restarting?: null; reply?: null; fragment?: null; inventory?: null }|{ kind?: "restarting"; hello?: null; heartbeat?: null; reports?: null; describe?: null; unable?: null; restarting: skein.v1.Restarting.$Shape; reply?: null; fragment?: null; inventory?: null }|{ kind?: "reply"; hello?: null; heartbeat?: null; reports?: null; describe?: null; unable?: null; restarting?: null; reply: skein.v1.Reply.$Shape; fragment?: null; inventory?: null }|{ kind?: "fragment"; hello?: null; heartbeat?: null; reports?: null; describe?: null; unable?: null; restarting?: null; reply?: null; fragment: skein.v1.Fragment.$Shape; inventory?: null }|{ kind?: "inventory"; hello?: null; heartbeat?: null; reports?: null; describe?: null; unable?: null; restarting?: null; reply?: null; fragment?: null; inventory: skein.v1.Inventory.$Shape })
             );
+        }
+
+        /**
+         * Properties of a Fragment.
+         * @deprecated Use skein.v1.Fragment.$Properties instead.
+         */
+        interface IFragment extends skein.v1.Fragment.$Properties {
+        }
+
+        /** Represents a Fragment. */
+        class Fragment {
+
+            /**
+             * Constructs a new Fragment.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: skein.v1.Fragment.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** Fragment lane. */
+            lane: number;
+
+            /** Fragment bytes. */
+            bytes: Uint8Array;
+
+            /** Fragment last. */
+            last: boolean;
+
+            /**
+             * Creates a new Fragment instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns Fragment instance
+             */
+            static create(properties: skein.v1.Fragment.$Shape): skein.v1.Fragment & skein.v1.Fragment.$Shape;
+            static create(properties?: skein.v1.Fragment.$Properties): skein.v1.Fragment;
+
+            /**
+             * Encodes the specified Fragment message. Does not implicitly {@link skein.v1.Fragment.verify|verify} messages.
+             * @param message Fragment message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: skein.v1.Fragment.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a Fragment message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {skein.v1.Fragment & skein.v1.Fragment.$Shape} Fragment
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): skein.v1.Fragment & skein.v1.Fragment.$Shape;
+
+            /**
+             * Gets the type url for Fragment
+             * @param [prefix] Custom type url prefix, defaults to `"type.googleapis.com"`
+             * @returns The type url
+             */
+            static getTypeUrl(prefix?: string): string;
+        }
+
+        namespace Fragment {
+
+            /** Properties of a Fragment. */
+            interface $Properties {
+
+                /** Fragment lane */
+                lane?: (number|null);
+
+                /** Fragment bytes */
+                bytes?: (Uint8Array|null);
+
+                /** Fragment last */
+                last?: (boolean|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a Fragment. */
+            type $Shape = skein.v1.Fragment.$Properties;
         }
 
         /**
@@ -1863,6 +1961,12 @@ export namespace skein {
 
             /** Hello topics. */
             topics: string[];
+
+            /** Hello incremental. */
+            incremental: boolean;
+
+            /** Hello inventoryFollows. */
+            inventoryFollows: boolean;
 
             /**
              * Creates a new Hello instance using the specified properties.
@@ -1918,12 +2022,90 @@ export namespace skein {
                 /** Hello topics */
                 topics?: (string[]|null);
 
+                /** Hello incremental */
+                incremental?: (boolean|null);
+
+                /** Hello inventoryFollows */
+                inventoryFollows?: (boolean|null);
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of a Hello. */
             type $Shape = skein.v1.Hello.$Properties;
+        }
+
+        /**
+         * Properties of an Inventory.
+         * @deprecated Use skein.v1.Inventory.$Properties instead.
+         */
+        interface IInventory extends skein.v1.Inventory.$Properties {
+        }
+
+        /** Represents an Inventory. */
+        class Inventory {
+
+            /**
+             * Constructs a new Inventory.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: skein.v1.Inventory.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** Inventory shelves. */
+            shelves: skein.v1.Shelf.$Properties[];
+
+            /**
+             * Creates a new Inventory instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns Inventory instance
+             */
+            static create(properties: skein.v1.Inventory.$Shape): skein.v1.Inventory & skein.v1.Inventory.$Shape;
+            static create(properties?: skein.v1.Inventory.$Properties): skein.v1.Inventory;
+
+            /**
+             * Encodes the specified Inventory message. Does not implicitly {@link skein.v1.Inventory.verify|verify} messages.
+             * @param message Inventory message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: skein.v1.Inventory.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an Inventory message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {skein.v1.Inventory & skein.v1.Inventory.$Shape} Inventory
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): skein.v1.Inventory & skein.v1.Inventory.$Shape;
+
+            /**
+             * Gets the type url for Inventory
+             * @param [prefix] Custom type url prefix, defaults to `"type.googleapis.com"`
+             * @returns The type url
+             */
+            static getTypeUrl(prefix?: string): string;
+        }
+
+        namespace Inventory {
+
+            /** Properties of an Inventory. */
+            interface $Properties {
+
+                /** Inventory shelves */
+                shelves?: (skein.v1.Shelf.$Properties[]|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an Inventory. */
+            type $Shape = skein.v1.Inventory.$Properties;
         }
 
         /**
@@ -2404,8 +2586,11 @@ export namespace skein {
             /** ManagerMessage question. */
             question?: (skein.v1.Question.$Properties|null);
 
+            /** ManagerMessage fragment. */
+            fragment?: (skein.v1.Fragment.$Properties|null);
+
             /** ManagerMessage kind. */
-            kind?: ("welcome"|"heartbeat"|"assignments"|"reportsTaken"|"logRequest"|"logCancel"|"managers"|"tunnelRequest"|"question");
+            kind?: ("welcome"|"heartbeat"|"assignments"|"reportsTaken"|"logRequest"|"logCancel"|"managers"|"tunnelRequest"|"question"|"fragment");
 
             /**
              * Creates a new ManagerMessage instance using the specified properties.
@@ -2473,8 +2658,11 @@ export namespace skein {
                 /** ManagerMessage question */
                 question?: (skein.v1.Question.$Properties|null);
 
+                /** ManagerMessage fragment */
+                fragment?: (skein.v1.Fragment.$Properties|null);
+
                 /** ManagerMessage kind */
-                kind?: ("welcome"|"heartbeat"|"assignments"|"reportsTaken"|"logRequest"|"logCancel"|"managers"|"tunnelRequest"|"question");
+                kind?: ("welcome"|"heartbeat"|"assignments"|"reportsTaken"|"logRequest"|"logCancel"|"managers"|"tunnelRequest"|"question"|"fragment");
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -2491,9 +2679,10 @@ export namespace skein {
               managers?: skein.v1.ManagerList.$Shape|null;
               tunnelRequest?: skein.v1.TunnelRequest.$Shape|null;
               question?: skein.v1.Question.$Shape|null;
+              fragment?: skein.v1.Fragment.$Shape|null;
               $unknowns?: Uint8Array[];
             } & (
-              ({ kind?: undefined; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null }|{ kind?: "welcome"; welcome: skein.v1.Welcome.$Shape; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null }|{ kind?: "heartbeat"; welcome?: null; heartbeat: skein.v1.HeartbeatReply.$Shape; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null }|{ kind?: "assignments"; welcome?: null; heartbeat?: null; assignments: skein.v1.AssignmentSet.$Shape; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null }|{ kind?: "reportsTaken"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken: skein.v1.ReportsTaken.$Shape; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null }|{ kind?: "logRequest"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest: skein.v1.LogRequest.$Shape; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null }|{ kind?: "logCancel"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel: skein.v1.LogCancel.$Shape; managers?: null; tunnelRequest?: null; question?: null }|{ kind?: "managers"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers: skein.v1.ManagerList.$Shape; tunnelRequest?: null; question?: null }|{ kind?: "tunnelRequest"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest: skein.v1.TunnelRequest.$Shape; question?: null }|{ kind?: "question"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question: skein.v1.Question.$Shape })
+              ({ kind?: undefined; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "welcome"; welcome: skein.v1.Welcome.$Shape; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "heartbeat"; welcome?: null; heartbeat: skein.v1.HeartbeatReply.$Shape; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "assignments"; welcome?: null; heartbeat?: null; assignments: skein.v1.AssignmentSet.$Shape; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "reportsTaken"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken: skein.v1.ReportsTaken.$Shape; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "logRequest"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest: skein.v1.LogRequest.$Shape; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "logCancel"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel: skein.v1.LogCancel.$Shape; managers?: null; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "managers"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers: skein.v1.ManagerList.$Shape; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "tunnelRequest"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest: skein.v1.TunnelRequest.$Shape; question?: null; fragment?: null }|{ kind?: "question"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question: skein.v1.Question.$Shape; fragment?: null }|{ kind?: "fragment"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null; fragment: skein.v1.Fragment.$Shape })
             );
         }
 
@@ -2524,6 +2713,9 @@ export namespace skein {
 
             /** Welcome spreadMs. */
             spreadMs: number;
+
+            /** Welcome acceptsFragments. */
+            acceptsFragments: boolean;
 
             /**
              * Creates a new Welcome instance using the specified properties.
@@ -2572,6 +2764,9 @@ export namespace skein {
 
                 /** Welcome spreadMs */
                 spreadMs?: (number|null);
+
+                /** Welcome acceptsFragments */
+                acceptsFragments?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -2696,6 +2891,9 @@ export namespace skein {
             /** AssignmentSet kept. */
             kept: string[];
 
+            /** AssignmentSet payloadsFollow. */
+            payloadsFollow: boolean;
+
             /**
              * Creates a new AssignmentSet instance using the specified properties.
              * @param [properties] Properties to set
@@ -2752,6 +2950,9 @@ export namespace skein {
 
                 /** AssignmentSet kept */
                 kept?: (string[]|null);
+
+                /** AssignmentSet payloadsFollow */
+                payloadsFollow?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -4142,7 +4142,9 @@ export const skein = $root.skein = (() => {
              * @property {skein.v1.Unable.$Properties|null} [unable] WorkerMessage unable
              * @property {skein.v1.Restarting.$Properties|null} [restarting] WorkerMessage restarting
              * @property {skein.v1.Reply.$Properties|null} [reply] WorkerMessage reply
-             * @property {"hello"|"heartbeat"|"reports"|"describe"|"unable"|"restarting"|"reply"} [kind] WorkerMessage kind
+             * @property {skein.v1.Fragment.$Properties|null} [fragment] WorkerMessage fragment
+             * @property {skein.v1.Inventory.$Properties|null} [inventory] WorkerMessage inventory
+             * @property {"hello"|"heartbeat"|"reports"|"describe"|"unable"|"restarting"|"reply"|"fragment"|"inventory"} [kind] WorkerMessage kind
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -4164,9 +4166,11 @@ export const skein = $root.skein = (() => {
              *   unable?: skein.v1.Unable.$Shape|null;
              *   restarting?: skein.v1.Restarting.$Shape|null;
              *   reply?: skein.v1.Reply.$Shape|null;
+             *   fragment?: skein.v1.Fragment.$Shape|null;
+             *   inventory?: skein.v1.Inventory.$Shape|null;
              *   $unknowns?: Array.<Uint8Array>;
              * } & (
-             *   ({ kind?: undefined; hello?: null; heartbeat?: null; reports?: null; describe?: null; unable?: null; restarting?: null; reply?: null }|{ kind?: "hello"; hello: skein.v1.Hello.$Shape; heartbeat?: null; reports?: null; describe?: null; unable?: null; restarting?: null; reply?: null }|{ kind?: "heartbeat"; hello?: null; heartbeat: skein.v1.Heartbeat.$Shape; reports?: null; describe?: null; unable?: null; restarting?: null; reply?: null }|{ kind?: "reports"; hello?: null; heartbeat?: null; reports: skein.v1.Reports.$Shape; describe?: null; unable?: null; restarting?: null; reply?: null }|{ kind?: "describe"; hello?: null; heartbeat?: null; reports?: null; describe: skein.v1.Describe.$Shape; unable?: null; restarting?: null; reply?: null }|{ kind?: "unable"; hello?: null; heartbeat?: null; reports?: null; describe?: null; unable: skein.v1.Unable.$Shape; restarting?: null; reply?: null }|{ kind?: "restarting"; hello?: null; heartbeat?: null; reports?: null; describe?: null; unable?: null; restarting: skein.v1.Restarting.$Shape; reply?: null }|{ kind?: "reply"; hello?: null; heartbeat?: null; reports?: null; describe?: null; unable?: null; restarting?: null; reply: skein.v1.Reply.$Shape })
+             *   ({ kind?: undefined; hello?: null; heartbeat?: null; reports?: null; describe?: null; unable?: null; restarting?: null; reply?: null; fragment?: null; inventory?: null }|{ kind?: "hello"; hello: skein.v1.Hello.$Shape; heartbeat?: null; reports?: null; describe?: null; unable?: null; restarting?: null; reply?: null; fragment?: null; inventory?: null }|{ kind?: "heartbeat"; hello?: null; heartbeat: skein.v1.Heartbeat.$Shape; reports?: null; describe?: null; unable?: null; restarting?: null; reply?: null; fragment?: null; inventory?: null }|{ kind?: "reports"; hello?: null; heartbeat?: null; reports: skein.v1.Reports.$Shape; describe?: null; unable?: null; restarting?: null; reply?: null; fragment?: null; inventory?: null }|{ kind?: "describe"; hello?: null; heartbeat?: null; reports?: null; describe: skein.v1.Describe.$Shape; unable?: null; restarting?: null; reply?: null; fragment?: null; inventory?: null }|{ kind?: "unable"; hello?: null; heartbeat?: null; reports?: null; describe?: null; unable: skein.v1.Unable.$Shape; restarting?: null; reply?: null; fragment?: null; inventory?: null }|{ kind?: "restarting"; hello?: null; heartbeat?: null; reports?: null; describe?: null; unable?: null; restarting: skein.v1.Restarting.$Shape; reply?: null; fragment?: null; inventory?: null }|{ kind?: "reply"; hello?: null; heartbeat?: null; reports?: null; describe?: null; unable?: null; restarting?: null; reply: skein.v1.Reply.$Shape; fragment?: null; inventory?: null }|{ kind?: "fragment"; hello?: null; heartbeat?: null; reports?: null; describe?: null; unable?: null; restarting?: null; reply?: null; fragment: skein.v1.Fragment.$Shape; inventory?: null }|{ kind?: "inventory"; hello?: null; heartbeat?: null; reports?: null; describe?: null; unable?: null; restarting?: null; reply?: null; fragment?: null; inventory: skein.v1.Inventory.$Shape })
              * )} skein.v1.WorkerMessage.$Shape
              */
 
@@ -4241,17 +4245,33 @@ export const skein = $root.skein = (() => {
              */
             WorkerMessage.prototype.reply = null;
 
+            /**
+             * WorkerMessage fragment.
+             * @member {skein.v1.Fragment.$Properties|null|undefined} fragment
+             * @memberof skein.v1.WorkerMessage
+             * @instance
+             */
+            WorkerMessage.prototype.fragment = null;
+
+            /**
+             * WorkerMessage inventory.
+             * @member {skein.v1.Inventory.$Properties|null|undefined} inventory
+             * @memberof skein.v1.WorkerMessage
+             * @instance
+             */
+            WorkerMessage.prototype.inventory = null;
+
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
 
             /**
              * WorkerMessage kind.
-             * @member {"hello"|"heartbeat"|"reports"|"describe"|"unable"|"restarting"|"reply"|undefined} kind
+             * @member {"hello"|"heartbeat"|"reports"|"describe"|"unable"|"restarting"|"reply"|"fragment"|"inventory"|undefined} kind
              * @memberof skein.v1.WorkerMessage
              * @instance
              */
             $Object.defineProperty(WorkerMessage.prototype, "kind", {
-                get: $util.oneOfGetter($oneOfFields = ["hello", "heartbeat", "reports", "describe", "unable", "restarting", "reply"]),
+                get: $util.oneOfGetter($oneOfFields = ["hello", "heartbeat", "reports", "describe", "unable", "restarting", "reply", "fragment", "inventory"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -4301,6 +4321,10 @@ export const skein = $root.skein = (() => {
                     $root.skein.v1.Restarting.encode(message.restarting, writer.uint32(/* id 6, wireType 2 =*/50).fork(), _depth + 1).ldelim();
                 if (message.reply != null && $Object.hasOwnProperty.call(message, "reply"))
                     $root.skein.v1.Reply.encode(message.reply, writer.uint32(/* id 7, wireType 2 =*/58).fork(), _depth + 1).ldelim();
+                if (message.fragment != null && $Object.hasOwnProperty.call(message, "fragment"))
+                    $root.skein.v1.Fragment.encode(message.fragment, writer.uint32(/* id 8, wireType 2 =*/66).fork(), _depth + 1).ldelim();
+                if (message.inventory != null && $Object.hasOwnProperty.call(message, "inventory"))
+                    $root.skein.v1.Inventory.encode(message.inventory, writer.uint32(/* id 9, wireType 2 =*/74).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -4394,6 +4418,20 @@ export const skein = $root.skein = (() => {
                             message.kind = "reply";
                             continue;
                         }
+                    case 8: {
+                            if (wireType !== 2)
+                                break;
+                            message.fragment = $root.skein.v1.Fragment.decode(reader, reader.size(), $undefined, _depth + 1, message.fragment);
+                            message.kind = "fragment";
+                            continue;
+                        }
+                    case 9: {
+                            if (wireType !== 2)
+                                break;
+                            message.inventory = $root.skein.v1.Inventory.decode(reader, reader.size(), $undefined, _depth + 1, message.inventory);
+                            message.kind = "inventory";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -4428,6 +4466,212 @@ export const skein = $root.skein = (() => {
             return WorkerMessage;
         })();
 
+        v1.Fragment = (function() {
+
+            /**
+             * Properties of a Fragment.
+             * @typedef {Object} skein.v1.Fragment.$Properties
+             * @property {number|null} [lane] Fragment lane
+             * @property {Uint8Array|null} [bytes] Fragment bytes
+             * @property {boolean|null} [last] Fragment last
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+
+            /**
+             * Properties of a Fragment.
+             * @memberof skein.v1
+             * @interface IFragment
+             * @augments skein.v1.Fragment.$Properties
+             * @deprecated Use skein.v1.Fragment.$Properties instead.
+             */
+
+            /**
+             * Shape of a Fragment.
+             * @typedef {skein.v1.Fragment.$Properties} skein.v1.Fragment.$Shape
+             */
+
+            /**
+             * Constructs a new Fragment.
+             * @memberof skein.v1
+             * @classdesc Represents a Fragment.
+             * @constructor
+             * @param {skein.v1.Fragment.$Properties=} [properties] Properties to set
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+            const Fragment = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            /**
+             * Fragment lane.
+             * @member {number} lane
+             * @memberof skein.v1.Fragment
+             * @instance
+             */
+            Fragment.prototype.lane = 0;
+
+            /**
+             * Fragment bytes.
+             * @member {Uint8Array} bytes
+             * @memberof skein.v1.Fragment
+             * @instance
+             */
+            Fragment.prototype.bytes = $util.newBuffer([]);
+
+            /**
+             * Fragment last.
+             * @member {boolean} last
+             * @memberof skein.v1.Fragment
+             * @instance
+             */
+            Fragment.prototype.last = false;
+
+            /**
+             * Creates a new Fragment instance using the specified properties.
+             * @function create
+             * @memberof skein.v1.Fragment
+             * @static
+             * @param {skein.v1.Fragment.$Properties=} [properties] Properties to set
+             * @returns {skein.v1.Fragment} Fragment instance
+             * @type {{
+             *   (properties: skein.v1.Fragment.$Shape): skein.v1.Fragment & skein.v1.Fragment.$Shape;
+             *   (properties?: skein.v1.Fragment.$Properties): skein.v1.Fragment;
+             * }}
+             */
+            Fragment.create = function(properties) {
+                return new Fragment(properties);
+            };
+
+            /**
+             * Encodes the specified Fragment message. Does not implicitly {@link skein.v1.Fragment.verify|verify} messages.
+             * @function encode
+             * @memberof skein.v1.Fragment
+             * @static
+             * @param {skein.v1.Fragment.$Properties} message Fragment message or plain object to encode
+             * @param {$protobuf.Writer} [writer] Writer to encode to
+             * @returns {$protobuf.Writer} Writer
+             */
+            Fragment.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.lane != null && $Object.hasOwnProperty.call(message, "lane") && message.lane !== 0)
+                    writer.uint32(/* id 1, wireType 0 =*/8).uint32(message.lane);
+                if (message.bytes != null && $Object.hasOwnProperty.call(message, "bytes") && message.bytes.length)
+                    writer.uint32(/* id 2, wireType 2 =*/18).bytes(message.bytes);
+                if (message.last != null && $Object.hasOwnProperty.call(message, "last") && message.last !== false)
+                    writer.uint32(/* id 3, wireType 0 =*/24).bool(message.last);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            /**
+             * Decodes a Fragment message from the specified reader or buffer.
+             * @function decode
+             * @memberof skein.v1.Fragment
+             * @static
+             * @param {$protobuf.Reader|Uint8Array} reader Reader or buffer to decode from
+             * @param {number} [length] Message length if known beforehand
+             * @returns {skein.v1.Fragment & skein.v1.Fragment.$Shape} Fragment
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            Fragment.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.skein.v1.Fragment();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.lane = value;
+                            else
+                                delete message.lane;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.bytes()).length)
+                                message.bytes = value;
+                            else
+                                delete message.bytes;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.last = value;
+                            else
+                                delete message.last;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            /**
+             * Gets the type url for Fragment
+             * @function getTypeUrl
+             * @memberof skein.v1.Fragment
+             * @static
+             * @param {string} [prefix] Custom type url prefix, defaults to `"type.googleapis.com"`
+             * @returns {string} The type url
+             */
+            Fragment.getTypeUrl = function(prefix) {
+                if (prefix === $undefined)
+                    prefix = "type.googleapis.com";
+                return prefix + "/skein.v1.Fragment";
+            };
+
+            return Fragment;
+        })();
+
         v1.Hello = (function() {
 
             /**
@@ -4438,6 +4682,8 @@ export const skein = $root.skein = (() => {
              * @property {Array.<skein.v1.Shelf.$Properties>|null} [shelves] Hello shelves
              * @property {string|null} [unable] Hello unable
              * @property {Array.<string>|null} [topics] Hello topics
+             * @property {boolean|null} [incremental] Hello incremental
+             * @property {boolean|null} [inventoryFollows] Hello inventoryFollows
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -4512,6 +4758,22 @@ export const skein = $root.skein = (() => {
             Hello.prototype.topics = $util.emptyArray;
 
             /**
+             * Hello incremental.
+             * @member {boolean} incremental
+             * @memberof skein.v1.Hello
+             * @instance
+             */
+            Hello.prototype.incremental = false;
+
+            /**
+             * Hello inventoryFollows.
+             * @member {boolean} inventoryFollows
+             * @memberof skein.v1.Hello
+             * @instance
+             */
+            Hello.prototype.inventoryFollows = false;
+
+            /**
              * Creates a new Hello instance using the specified properties.
              * @function create
              * @memberof skein.v1.Hello
@@ -4555,6 +4817,10 @@ export const skein = $root.skein = (() => {
                 if (message.topics != null && message.topics.length)
                     for (let i = 0; i < message.topics.length; ++i)
                         writer.uint32(/* id 5, wireType 2 =*/42).string(message.topics[i]);
+                if (message.incremental != null && $Object.hasOwnProperty.call(message, "incremental") && message.incremental !== false)
+                    writer.uint32(/* id 6, wireType 0 =*/48).bool(message.incremental);
+                if (message.inventoryFollows != null && $Object.hasOwnProperty.call(message, "inventoryFollows") && message.inventoryFollows !== false)
+                    writer.uint32(/* id 7, wireType 0 =*/56).bool(message.inventoryFollows);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -4642,6 +4908,24 @@ export const skein = $root.skein = (() => {
                             message.topics.push(reader.stringVerify());
                             continue;
                         }
+                    case 6: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.incremental = value;
+                            else
+                                delete message.incremental;
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.inventoryFollows = value;
+                            else
+                                delete message.inventoryFollows;
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -4674,6 +4958,173 @@ export const skein = $root.skein = (() => {
             };
 
             return Hello;
+        })();
+
+        v1.Inventory = (function() {
+
+            /**
+             * Properties of an Inventory.
+             * @typedef {Object} skein.v1.Inventory.$Properties
+             * @property {Array.<skein.v1.Shelf.$Properties>|null} [shelves] Inventory shelves
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+
+            /**
+             * Properties of an Inventory.
+             * @memberof skein.v1
+             * @interface IInventory
+             * @augments skein.v1.Inventory.$Properties
+             * @deprecated Use skein.v1.Inventory.$Properties instead.
+             */
+
+            /**
+             * Shape of an Inventory.
+             * @typedef {skein.v1.Inventory.$Properties} skein.v1.Inventory.$Shape
+             */
+
+            /**
+             * Constructs a new Inventory.
+             * @memberof skein.v1
+             * @classdesc Represents an Inventory.
+             * @constructor
+             * @param {skein.v1.Inventory.$Properties=} [properties] Properties to set
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+            const Inventory = function (properties) {
+                this.shelves = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            /**
+             * Inventory shelves.
+             * @member {Array.<skein.v1.Shelf.$Properties>} shelves
+             * @memberof skein.v1.Inventory
+             * @instance
+             */
+            Inventory.prototype.shelves = $util.emptyArray;
+
+            /**
+             * Creates a new Inventory instance using the specified properties.
+             * @function create
+             * @memberof skein.v1.Inventory
+             * @static
+             * @param {skein.v1.Inventory.$Properties=} [properties] Properties to set
+             * @returns {skein.v1.Inventory} Inventory instance
+             * @type {{
+             *   (properties: skein.v1.Inventory.$Shape): skein.v1.Inventory & skein.v1.Inventory.$Shape;
+             *   (properties?: skein.v1.Inventory.$Properties): skein.v1.Inventory;
+             * }}
+             */
+            Inventory.create = function(properties) {
+                return new Inventory(properties);
+            };
+
+            /**
+             * Encodes the specified Inventory message. Does not implicitly {@link skein.v1.Inventory.verify|verify} messages.
+             * @function encode
+             * @memberof skein.v1.Inventory
+             * @static
+             * @param {skein.v1.Inventory.$Properties} message Inventory message or plain object to encode
+             * @param {$protobuf.Writer} [writer] Writer to encode to
+             * @returns {$protobuf.Writer} Writer
+             */
+            Inventory.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.shelves != null && message.shelves.length)
+                    for (let i = 0; i < message.shelves.length; ++i)
+                        $root.skein.v1.Shelf.encode(message.shelves[i], writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            /**
+             * Decodes an Inventory message from the specified reader or buffer.
+             * @function decode
+             * @memberof skein.v1.Inventory
+             * @static
+             * @param {$protobuf.Reader|Uint8Array} reader Reader or buffer to decode from
+             * @param {number} [length] Message length if known beforehand
+             * @returns {skein.v1.Inventory & skein.v1.Inventory.$Shape} Inventory
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            Inventory.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.skein.v1.Inventory();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.shelves && message.shelves.length))
+                                message.shelves = [];
+                            message.shelves.push($root.skein.v1.Shelf.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            /**
+             * Gets the type url for Inventory
+             * @function getTypeUrl
+             * @memberof skein.v1.Inventory
+             * @static
+             * @param {string} [prefix] Custom type url prefix, defaults to `"type.googleapis.com"`
+             * @returns {string} The type url
+             */
+            Inventory.getTypeUrl = function(prefix) {
+                if (prefix === $undefined)
+                    prefix = "type.googleapis.com";
+                return prefix + "/skein.v1.Inventory";
+            };
+
+            return Inventory;
         })();
 
         v1.Shelf = (function() {
@@ -5681,7 +6132,8 @@ export const skein = $root.skein = (() => {
              * @property {skein.v1.ManagerList.$Properties|null} [managers] ManagerMessage managers
              * @property {skein.v1.TunnelRequest.$Properties|null} [tunnelRequest] ManagerMessage tunnelRequest
              * @property {skein.v1.Question.$Properties|null} [question] ManagerMessage question
-             * @property {"welcome"|"heartbeat"|"assignments"|"reportsTaken"|"logRequest"|"logCancel"|"managers"|"tunnelRequest"|"question"} [kind] ManagerMessage kind
+             * @property {skein.v1.Fragment.$Properties|null} [fragment] ManagerMessage fragment
+             * @property {"welcome"|"heartbeat"|"assignments"|"reportsTaken"|"logRequest"|"logCancel"|"managers"|"tunnelRequest"|"question"|"fragment"} [kind] ManagerMessage kind
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -5705,9 +6157,10 @@ export const skein = $root.skein = (() => {
              *   managers?: skein.v1.ManagerList.$Shape|null;
              *   tunnelRequest?: skein.v1.TunnelRequest.$Shape|null;
              *   question?: skein.v1.Question.$Shape|null;
+             *   fragment?: skein.v1.Fragment.$Shape|null;
              *   $unknowns?: Array.<Uint8Array>;
              * } & (
-             *   ({ kind?: undefined; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null }|{ kind?: "welcome"; welcome: skein.v1.Welcome.$Shape; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null }|{ kind?: "heartbeat"; welcome?: null; heartbeat: skein.v1.HeartbeatReply.$Shape; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null }|{ kind?: "assignments"; welcome?: null; heartbeat?: null; assignments: skein.v1.AssignmentSet.$Shape; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null }|{ kind?: "reportsTaken"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken: skein.v1.ReportsTaken.$Shape; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null }|{ kind?: "logRequest"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest: skein.v1.LogRequest.$Shape; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null }|{ kind?: "logCancel"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel: skein.v1.LogCancel.$Shape; managers?: null; tunnelRequest?: null; question?: null }|{ kind?: "managers"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers: skein.v1.ManagerList.$Shape; tunnelRequest?: null; question?: null }|{ kind?: "tunnelRequest"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest: skein.v1.TunnelRequest.$Shape; question?: null }|{ kind?: "question"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question: skein.v1.Question.$Shape })
+             *   ({ kind?: undefined; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "welcome"; welcome: skein.v1.Welcome.$Shape; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "heartbeat"; welcome?: null; heartbeat: skein.v1.HeartbeatReply.$Shape; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "assignments"; welcome?: null; heartbeat?: null; assignments: skein.v1.AssignmentSet.$Shape; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "reportsTaken"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken: skein.v1.ReportsTaken.$Shape; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "logRequest"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest: skein.v1.LogRequest.$Shape; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "logCancel"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel: skein.v1.LogCancel.$Shape; managers?: null; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "managers"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers: skein.v1.ManagerList.$Shape; tunnelRequest?: null; question?: null; fragment?: null }|{ kind?: "tunnelRequest"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest: skein.v1.TunnelRequest.$Shape; question?: null; fragment?: null }|{ kind?: "question"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question: skein.v1.Question.$Shape; fragment?: null }|{ kind?: "fragment"; welcome?: null; heartbeat?: null; assignments?: null; reportsTaken?: null; logRequest?: null; logCancel?: null; managers?: null; tunnelRequest?: null; question?: null; fragment: skein.v1.Fragment.$Shape })
              * )} skein.v1.ManagerMessage.$Shape
              */
 
@@ -5798,17 +6251,25 @@ export const skein = $root.skein = (() => {
              */
             ManagerMessage.prototype.question = null;
 
+            /**
+             * ManagerMessage fragment.
+             * @member {skein.v1.Fragment.$Properties|null|undefined} fragment
+             * @memberof skein.v1.ManagerMessage
+             * @instance
+             */
+            ManagerMessage.prototype.fragment = null;
+
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
 
             /**
              * ManagerMessage kind.
-             * @member {"welcome"|"heartbeat"|"assignments"|"reportsTaken"|"logRequest"|"logCancel"|"managers"|"tunnelRequest"|"question"|undefined} kind
+             * @member {"welcome"|"heartbeat"|"assignments"|"reportsTaken"|"logRequest"|"logCancel"|"managers"|"tunnelRequest"|"question"|"fragment"|undefined} kind
              * @memberof skein.v1.ManagerMessage
              * @instance
              */
             $Object.defineProperty(ManagerMessage.prototype, "kind", {
-                get: $util.oneOfGetter($oneOfFields = ["welcome", "heartbeat", "assignments", "reportsTaken", "logRequest", "logCancel", "managers", "tunnelRequest", "question"]),
+                get: $util.oneOfGetter($oneOfFields = ["welcome", "heartbeat", "assignments", "reportsTaken", "logRequest", "logCancel", "managers", "tunnelRequest", "question", "fragment"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -5862,6 +6323,8 @@ export const skein = $root.skein = (() => {
                     $root.skein.v1.TunnelRequest.encode(message.tunnelRequest, writer.uint32(/* id 8, wireType 2 =*/66).fork(), _depth + 1).ldelim();
                 if (message.question != null && $Object.hasOwnProperty.call(message, "question"))
                     $root.skein.v1.Question.encode(message.question, writer.uint32(/* id 9, wireType 2 =*/74).fork(), _depth + 1).ldelim();
+                if (message.fragment != null && $Object.hasOwnProperty.call(message, "fragment"))
+                    $root.skein.v1.Fragment.encode(message.fragment, writer.uint32(/* id 10, wireType 2 =*/82).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -5969,6 +6432,13 @@ export const skein = $root.skein = (() => {
                             message.kind = "question";
                             continue;
                         }
+                    case 10: {
+                            if (wireType !== 2)
+                                break;
+                            message.fragment = $root.skein.v1.Fragment.decode(reader, reader.size(), $undefined, _depth + 1, message.fragment);
+                            message.kind = "fragment";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -6011,6 +6481,7 @@ export const skein = $root.skein = (() => {
              * @property {string|null} [nodeId] Welcome nodeId
              * @property {number|null} [heartbeatMs] Welcome heartbeatMs
              * @property {number|null} [spreadMs] Welcome spreadMs
+             * @property {boolean|null} [acceptsFragments] Welcome acceptsFragments
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -6067,6 +6538,14 @@ export const skein = $root.skein = (() => {
             Welcome.prototype.spreadMs = 0;
 
             /**
+             * Welcome acceptsFragments.
+             * @member {boolean} acceptsFragments
+             * @memberof skein.v1.Welcome
+             * @instance
+             */
+            Welcome.prototype.acceptsFragments = false;
+
+            /**
              * Creates a new Welcome instance using the specified properties.
              * @function create
              * @memberof skein.v1.Welcome
@@ -6104,6 +6583,8 @@ export const skein = $root.skein = (() => {
                     writer.uint32(/* id 2, wireType 1 =*/17).double(message.heartbeatMs);
                 if (message.spreadMs != null && $Object.hasOwnProperty.call(message, "spreadMs") && !$Object.is(message.spreadMs, 0))
                     writer.uint32(/* id 3, wireType 1 =*/25).double(message.spreadMs);
+                if (message.acceptsFragments != null && $Object.hasOwnProperty.call(message, "acceptsFragments") && message.acceptsFragments !== false)
+                    writer.uint32(/* id 4, wireType 0 =*/32).bool(message.acceptsFragments);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -6173,6 +6654,15 @@ export const skein = $root.skein = (() => {
                                 message.spreadMs = value;
                             else
                                 delete message.spreadMs;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.acceptsFragments = value;
+                            else
+                                delete message.acceptsFragments;
                             continue;
                         }
                     }
@@ -6406,6 +6896,7 @@ export const skein = $root.skein = (() => {
              * @property {Array.<string>|null} [drop] AssignmentSet drop
              * @property {Array.<Uint8Array>|null} [shared] AssignmentSet shared
              * @property {Array.<string>|null} [kept] AssignmentSet kept
+             * @property {boolean|null} [payloadsFollow] AssignmentSet payloadsFollow
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -6490,6 +6981,14 @@ export const skein = $root.skein = (() => {
             AssignmentSet.prototype.kept = $util.emptyArray;
 
             /**
+             * AssignmentSet payloadsFollow.
+             * @member {boolean} payloadsFollow
+             * @memberof skein.v1.AssignmentSet
+             * @instance
+             */
+            AssignmentSet.prototype.payloadsFollow = false;
+
+            /**
              * Creates a new AssignmentSet instance using the specified properties.
              * @function create
              * @memberof skein.v1.AssignmentSet
@@ -6537,6 +7036,8 @@ export const skein = $root.skein = (() => {
                 if (message.kept != null && message.kept.length)
                     for (let i = 0; i < message.kept.length; ++i)
                         writer.uint32(/* id 6, wireType 2 =*/50).string(message.kept[i]);
+                if (message.payloadsFollow != null && $Object.hasOwnProperty.call(message, "payloadsFollow") && message.payloadsFollow !== false)
+                    writer.uint32(/* id 7, wireType 0 =*/56).bool(message.payloadsFollow);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -6629,6 +7130,15 @@ export const skein = $root.skein = (() => {
                             if (!(message.kept && message.kept.length))
                                 message.kept = [];
                             message.kept.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.payloadsFollow = value;
+                            else
+                                delete message.payloadsFollow;
                             continue;
                         }
                     }

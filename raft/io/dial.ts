@@ -38,6 +38,8 @@ function channelOptions({ peerName, slowness }: Peer): grpc.ChannelOptions {
     "grpc.use_local_subchannel_pool": 1,
     "grpc.enable_http_proxy": 0,
     "grpc.enable_retries": 0,
+    // Even without retries, grpc-js confirms writes of up to a megabyte before it sends them, which hides a slow link.
+    "grpc.per_rpc_retry_buffer_size": 16 * 1024,
     // channelz keeps statistics for every message, and nobody reads them.
     "grpc.enable_channelz": 0,
     "grpc.service_config_disable_resolution": 1,

@@ -26,7 +26,10 @@ export interface MembershipPort {
   heardFrom(id: number): boolean;
 }
 
-/** A learner that lacks at most this many entries becomes a voter: it will have the rest before anybody notices. */
+/**
+ * A learner that lacks at most this many entries becomes a voter: it will have the rest before anybody notices. It must also have all
+ * entries from before the wait, because even a few large entries take minutes on a slow link.
+ */
 const promotionGap = 64;
 const catchUpDefaultMs = 60_000;
 const codesWorthWaiting = new Set(["CHANGE_PENDING"]);
@@ -114,10 +117,11 @@ export async function catchUp(port: MembershipPort, id: number, options: Members
   const timeout = AbortSignal.timeout(catchUpMs);
   const either = signal === undefined ? timeout : AbortSignal.any([timeout, signal]);
   const { core } = port;
+  const { lastIndex } = core;
   try {
     await port.until(() => {
       const progress = core.progress.get(id);
-      const near = progress !== undefined && progress.match > 0 && progress.match + promotionGap >= core.lastIndex;
+      const near = progress !== undefined && progress.match >= Math.max(lastIndex, core.lastIndex - promotionGap);
       return near || progress === undefined || core.soft.role !== "leader";
     }, either);
   } catch (error) {

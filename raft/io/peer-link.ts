@@ -4,6 +4,7 @@ import type { Peer } from "./dial.ts";
 import { lookForEnd } from "./gone.ts";
 import { Outbox } from "./outbox.ts";
 import { type Failure, PeerStream } from "./peer-stream.ts";
+import { ProbeFilter } from "./probe-filter.ts";
 import type { Log } from "./types.ts";
 import { notRunningDetails } from "./wire.ts";
 
@@ -31,6 +32,7 @@ const ordinary = new Set([grpc.status.UNAVAILABLE, grpc.status.CANCELLED, grpc.s
 export class PeerLink {
   readonly options: LinkOptions;
   readonly #outbox = new Outbox();
+  readonly #probes = new ProbeFilter();
   readonly #appends: PeerStream;
   readonly #others: PeerStream;
   /** Ends the search for the end of the peer's process, when the peer is connected again or this link is closed. */
@@ -57,8 +59,12 @@ export class PeerLink {
     this.#appends = new PeerStream({
       ...options,
       onOpen: () => this.flush(),
-      onSent: () => this.flush(),
+      onSent: () => {
+        this.flush();
+        if (this.#appends.pendingBytes === 0) this.#probes.markWritten(performance.now());
+      },
       onFailed: (failure) => {
+        this.#probes.reset();
         // Appends that a broken stream still held in its buffers are lost as well.
         if (this.#outbox.clearAppends() || failure.broken) options.onLost();
         if (isRefusal(failure.error)) this.#report(failure);
@@ -73,7 +79,9 @@ export class PeerLink {
 
   /** Queues a message; `flush` sends all that is queued. */
   send(message: Sendable): void {
-    if (!this.#outbox.add(message)) this.options.onLost();
+    if (!this.#probes.admits(message, performance.now()) || this.#outbox.add(message)) return;
+    this.#probes.reset();
+    this.options.onLost();
   }
 
   flush(): void {

@@ -8,7 +8,7 @@ import { type AssignmentItem, type Assignments, keyOf } from "../../model/assign
 import { Random } from "../../raft/test/random.ts";
 import { AssignmentReader } from "../../worker/assignment-set.ts";
 import { partOf } from "../../worker/io/assignment-part.ts";
-import { shelvesOf } from "../../worker/io/shelves.ts";
+import { inventoryOf } from "../../worker/io/shelves.ts";
 import { textOf } from "./worker.ts";
 
 /*
@@ -119,9 +119,11 @@ class Story {
     this.#talk = this.#greet();
   }
 
-  #greet(): Talk {
-    const held = this.#held;
-    return { stream: new AssignmentStream(shelvesOf(held)), reader: new AssignmentReader(held), messages: [] };
+  #greet({ isRestart = false } = {}): Talk {
+    // After a restart the items of an unfinished set are gone.
+    const held = (isRestart ? undefined : this.#talk?.reader.received(this.#held)) ?? this.#held;
+    const stream = new AssignmentStream(inventoryOf(held), { isIncremental: this.#random.chance(0.8) });
+    return { stream, reader: new AssignmentReader(held), messages: [] };
   }
 
   #cut(): void {
@@ -136,7 +138,8 @@ class Story {
         AssignmentItem,
       ][],
     ); // The cast: the items come back as they were.
-    this.#cut();
+    this.#former = undefined;
+    this.#talk = this.#greet({ isRestart: true });
   }
 
   #tell(): void {

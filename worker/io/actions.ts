@@ -32,6 +32,8 @@ export interface ActionsOptions {
   readonly log: Log;
   describe(): Promise<NodeDescription>;
   assignments(): Assignments;
+  /** Resolves when the leader has no more secrets or configs to send for this task. Throws the signal's reason. */
+  awaitPayloads(task: TaskItem, signal: AbortSignal): Promise<void>;
 }
 
 /** The actions on containers. Each can be repeated: the second call finishes what an interrupted first one began. */
@@ -50,6 +52,12 @@ export class Actions {
     this.networks = new Networks(options.engine);
     this.payloads = new Payloads(options.folders);
     this.#volumes = new Volumes(options.engine, options.log);
+  }
+
+  /** Pulls the task's image and waits for its secrets and configs. Both can take minutes on a slow link. */
+  async prepare(task: TaskItem, signal: AbortSignal): Promise<void> {
+    await this.images.ensure(task, signal);
+    await this.#options.awaitPayloads(task, signal);
   }
 
   /**

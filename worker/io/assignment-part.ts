@@ -5,10 +5,16 @@ import type { AssignmentPart, AssignmentStep } from "../assignment-set.ts";
 
 /** Parses an assignment message from the leader. Throws if it is malformed. */
 export function partOf(message: skein.v1.AssignmentSet.$Properties): AssignmentPart {
-  const { complete, last, shared, kept } = message;
+  const { complete, last, shared, kept, payloadsFollow } = message;
   const groups = (shared ?? []).map((bytes) => stepOf(v1.AssignmentGroup.decode(bytes)));
   const steps = [...groups, stepOf(message)];
-  return { complete: complete ?? false, last: last ?? false, kept: kept ?? [], steps };
+  return {
+    complete: complete ?? false,
+    last: last ?? false,
+    kept: kept ?? [],
+    payloadsFollow: payloadsFollow ?? false,
+    steps,
+  };
 }
 
 function stepOf({ put, drop }: skein.v1.AssignmentGroup.$Properties): AssignmentStep {

@@ -6,6 +6,7 @@ import { CoalescedJob } from "../../base/io/coalesced-job.ts";
 import { replaceFile } from "../../base/io/replace-file.ts";
 import { type AssignmentItem, type Assignments, keyOf, type TaskReport } from "../../model/assignment.ts";
 import { withoutSecret } from "../../model/encryption.ts";
+import { Journal, unlessMissing } from "./journal.ts";
 
 /** What a worker must know after a restart and cannot learn from its engine. */
 export interface Remembered {
@@ -24,33 +25,47 @@ interface FileShape {
   readonly reports: readonly TaskReport[];
   readonly managers: readonly string[];
   readonly images?: Remembered["images"];
+  /** The state is in the journal. Older versions ignore this field, and omit it when they write the file. */
+  readonly hasJournal?: true;
 }
 
+/** The state of a larger journal stays in the journal at a stop: worker.json is read as one string, and strings end at 512 MiB. */
+const fileBytesMax = 256 * 1024 * 1024;
+
 /**
- * The worker's only state file, which is always replaced as a whole. Secrets are left out: they must never be on a
- * disk.
+ * Stores the worker's state. While the worker runs, the state is in worker.journal, where a save appends only the changes. worker.json
+ * then contains only the managers' addresses, so that an older version that starts after a crash waits for the leader's assignments
+ * instead of acting on stale assignments. A stop moves the state back into worker.json, which every version reads. Secrets are left out:
+ * they must never be on a disk.
  */
 export class Disk {
   readonly #path: string;
   readonly #directory: string;
   readonly #nodeId: NodeId;
+  readonly #journal: Journal;
   readonly #writer = new CoalescedJob(() => this.#write());
   #collect: () => Remembered = () => nothing;
+  /** The text of worker.json, once this process has made that file refer to the journal. */
+  #reference: string | undefined;
+  #isClosing = false;
 
   constructor(stateDir: string, nodeId: NodeId) {
     this.#directory = stateDir;
     this.#nodeId = nodeId;
     this.#path = join(stateDir, "worker.json");
+    this.#journal = new Journal(join(stateDir, "worker.journal"));
   }
 
   /** Loads the saved state; empty on a new node. */
   async load(): Promise<Remembered> {
     await mkdir(this.#directory, { recursive: true, mode: 0o700 });
-    const text = await readIfThere(this.#path);
+    const text = await unlessMissing(readFile(this.#path, "utf8"));
     if (text === undefined) return nothing;
     const file = parsed(text);
-    if (file === undefined || file.version !== 1 || file.nodeId !== this.#nodeId) return nothing;
-    return { images: [], ...file, assignments: new Map(file.assignments.map((item) => [keyOf(item), item])) };
+    if (file?.version !== 1 || file.nodeId !== this.#nodeId) return nothing;
+    const { assignments, reports, images = [] } = file.hasJournal ? stateOf(await this.#journal.load()) : file;
+    const byKey = new Map(assignments.map((item) => [keyOf(item), item]));
+    return { assignments: byKey, reports, images, managers: file.managers };
   }
 
   /** Sets the function that returns the state to save. It is called at the time of each write. */
@@ -63,17 +78,63 @@ export class Disk {
     return this.#writer.request();
   }
 
+  /** Saves for the last time, in the format that every version reads. */
+  async close(): Promise<void> {
+    this.#isClosing = true;
+    try {
+      await this.save();
+    } catch (error) {
+      // A nearly full disk may still have space for the last changes.
+      this.#isClosing = false;
+      if (this.#reference !== undefined) await this.save();
+      throw error;
+    }
+  }
+
   async #write(): Promise<void> {
-    const { assignments, ...others } = this.#collect();
-    const kept = [...assignments.values()]
-      .filter((item) => item.kind !== "secret")
-      .map((item) => (item.kind === "self" ? withoutSecret(item) : item));
-    const file: FileShape = { version: 1, nodeId: this.#nodeId, assignments: kept, ...others };
-    await replaceFile(this.#path, JSON.stringify(file));
+    const { assignments, reports, images, managers } = this.#collect();
+    const state = { assignments: [...assignments.values()].flatMap(storedItem), reports, images };
+    const header = { version: 1, nodeId: this.#nodeId, managers } as const;
+    if (this.#isClosing && configBytes(state.assignments) <= fileBytesMax) {
+      await replaceFile(this.#path, JSON.stringify({ ...header, ...state } satisfies FileShape));
+      await this.#journal.remove();
+      return;
+    }
+    // The journal comes first: until worker.json refers to the journal, the state in worker.json applies.
+    await this.#journal.save(entriesOf(state));
+    const reference = JSON.stringify({ ...header, assignments: [], reports: [], hasJournal: true } satisfies FileShape);
+    if (reference !== this.#reference) await replaceFile(this.#path, reference);
+    this.#reference = reference;
   }
 }
 
 const nothing: Remembered = { assignments: new Map(), reports: [], managers: [], images: [] };
+
+type JournalState = Required<Pick<FileShape, "assignments" | "reports" | "images">>;
+
+function storedItem(item: AssignmentItem): readonly AssignmentItem[] {
+  if (item.kind === "secret") return [];
+  return [item.kind === "self" ? withoutSecret(item) : item];
+}
+
+function configBytes(items: readonly AssignmentItem[]): number {
+  return items.reduce((sum, item) => sum + (item.kind === "config" ? item.data.length : 0), 0);
+}
+
+function entriesOf({ assignments, reports, images }: JournalState): ReadonlyMap<string, unknown> {
+  const entries = new Map<string, unknown>();
+  for (const item of assignments) entries.set(`item:${keyOf(item)}`, item);
+  for (const report of reports) entries.set(`report:${report.taskId}`, report);
+  for (const image of images) entries.set(`image:${image[0]}`, image);
+  return entries;
+}
+
+function stateOf(entries: ReadonlyMap<string, unknown>): JournalState {
+  // The cast: entriesOf has stored values of this type under the prefix.
+  const values = <Value>(prefix: string): Value[] =>
+    [...entries].filter(([key]) => key.startsWith(prefix)).map(([, value]) => value as Value);
+  return { assignments: values("item:"), reports: values("report:"), images: values("image:") };
+}
 
 /** Undefined for a damaged file, which is treated like a missing one: the engine and the leader know the rest. */
 function parsed(text: string): FileShape | undefined {
@@ -81,14 +142,5 @@ function parsed(text: string): FileShape | undefined {
     return JSON.parse(text) as FileShape; // This class wrote it, completely or not at all.
   } catch {
     return undefined;
-  }
-}
-
-async function readIfThere(path: string): Promise<string | undefined> {
-  try {
-    return await readFile(path, "utf8");
-  } catch (error) {
-    if (error instanceof Error && "code" in error && error.code === "ENOENT") return undefined;
-    throw error;
   }
 }

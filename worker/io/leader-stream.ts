@@ -1,10 +1,12 @@
 import * as grpc from "@grpc/grpc-js";
 import { messageOf } from "../../base/error.ts";
 import { endDueWaits } from "../../base/io/coalesced-wait.ts";
+import { enableWindowScaling } from "../../base/io/http2-window.ts";
 import { limits } from "../../base/limit.ts";
 import type { TaskReport } from "../../model/assignment.ts";
 import type { NodeDescription } from "../../model/node.ts";
 import type { Shelf } from "../../model/shelf.ts";
+import { FragmentReceiver, FragmentSender, fragmentBytes, type Lane } from "../../proto/fragments.ts";
 import type { skein } from "../../proto/gen/skein.js";
 import { dispatcher } from "../../proto/rpc.ts";
 import type { AssignmentPart } from "../assignment-set.ts";
@@ -51,6 +53,7 @@ type ManagerMessage = skein.v1.ManagerMessage.$Properties;
 
 /** Opens a new connection to a manager, with credentials of its own. */
 export function leaderClient(address: string, credentials: grpc.ChannelCredentials): grpc.Client {
+  enableWindowScaling();
   return new grpc.Client(address, credentials, channelOptions);
 }
 
@@ -60,7 +63,13 @@ export class LeaderStream {
   readonly #client: grpc.Client;
   readonly #call: grpc.ClientDuplexStream<WorkerMessage, ManagerMessage>;
   readonly #listener: LeaderListener;
+  readonly #fragments = new FragmentReceiver(limits.grpcMessageBytesMax);
+  /** Undefined before the welcome, and with a leader of an older version. */
+  #sender: FragmentSender | undefined;
+  /** The digests that were too many for the hello. */
+  #inventory: readonly Shelf[] | undefined;
   #welcomed = false;
+  #periodMs: number | undefined;
   #missed = 0;
   #spreadMs = 0;
   #beat: NodeJS.Timeout;
@@ -99,7 +108,11 @@ export class LeaderStream {
   /** `shelves` describes the assignments that this node already has, so that the leader need not send them. */
   hello(description: NodeDescription, dataPathAddress: string, shelves: readonly Shelf[]): void {
     const topics = Object.keys(this.#listener.topics);
-    this.#send({ hello: { description: bytesOf(description), dataPathAddress, shelves: [...shelves], topics } });
+    const bytes = shelves.reduce((sum, { name, digest }) => sum + name.length + digest.length, 0);
+    const inventoryFollows = bytes > fragmentBytes;
+    if (inventoryFollows) this.#inventory = shelves;
+    const held = inventoryFollows ? { inventoryFollows } : { shelves: [...shelves] };
+    this.#send({ hello: { description: bytesOf(description), dataPathAddress, topics, incremental: true, ...held } });
   }
 
   /** Sent instead of hello, when this node can run no tasks for now. The leader confirms it with its welcome. */
@@ -108,11 +121,11 @@ export class LeaderStream {
   }
 
   describe(description: NodeDescription): void {
-    this.#send({ describe: { description: bytesOf(description) } });
+    this.#queue({ describe: { description: bytesOf(description) } });
   }
 
   report(reports: readonly TaskReport[], sequence: number): void {
-    this.#send({ reports: { reports: reports.map(bytesOf), sequence } });
+    this.#queue({ reports: { reports: reports.map(bytesOf), sequence } });
   }
 
   close(reason: string): void {
@@ -122,6 +135,7 @@ export class LeaderStream {
   /** Ends the session with a last message, by default that this node can run no tasks for now. */
   leave(reason: string, lastWord: WorkerMessage = { unable: { reason } }): void {
     if (this.#closed !== undefined) return;
+    this.#sender?.flush();
     this.#send(lastWord);
     this.#call.end(); // Not cancelled, which could drop the message. The leader then ends the call.
     this.#hush({ kind: "failed", reason });
@@ -141,16 +155,35 @@ export class LeaderStream {
     clearTimeout(this.#beat);
   }
 
-  #send(message: WorkerMessage): void {
+  /** Sends a small message, ahead of the queued messages. */
+  #send(message: WorkerMessage, done?: (error?: Error | null) => void): void {
     // Messages after the end are dropped, because the next session sends the current state anyway.
-    if (this.#call.writable) this.#call.write(message);
+    if (this.#call.writable) this.#call.write(message, done);
+  }
+
+  /** Sends a message that may be large. */
+  #queue(message: WorkerMessage, lane: Lane = "main"): void {
+    if (this.#sender === undefined) this.#send(message);
+    else this.#sender.send(dispatcher.session.requestSerialize(message), lane);
+  }
+
+  /** Task reports overtake replies, which can take minutes on a slow link. */
+  #reply(reply: skein.v1.Reply.$Properties): void {
+    const isBusy = (this.#sender?.queuedBytes("background") ?? 0) > limits.workerMessageBytesMax;
+    const error = "failed to reply: earlier replies are still waiting for the node's network link";
+    if (isBusy) this.#send({ reply: { id: reply.id ?? 0, error } });
+    else this.#queue({ reply }, (reply.body?.length ?? 0) > fragmentBytes ? "background" : "main");
   }
 
   #receive(message: ManagerMessage): void {
     if (this.#closed !== undefined) return;
     this.#missed = 0;
     try {
-      this.#dispatch(message);
+      if (message.fragment == null) this.#dispatch(message);
+      else {
+        const bytes = this.#fragments.add(message.fragment);
+        if (bytes !== undefined) this.#dispatch(dispatcher.session.responseDeserialize(bytes));
+      }
     } catch (error) {
       this.close(`a message from the leader cannot be used: ${messageOf(error)}`);
     }
@@ -162,25 +195,34 @@ export class LeaderStream {
       this.#welcomed = true;
       this.#spreadMs = welcome.spreadMs ?? 0;
       this.#beatEvery(welcome.heartbeatMs ?? 0);
+      if (welcome.acceptsFragments) this.#startFragments();
       this.#listener.onWelcome();
     } else if (heartbeat != null) {
       this.#spreadMs = heartbeat.spreadMs ?? 0;
-      this.#beatEvery(heartbeat.heartbeatMs ?? 0);
+      // The timer keeps running, so that a late response does not delay the next heartbeat.
+      if (heartbeat.heartbeatMs !== this.#periodMs) this.#beatEvery(heartbeat.heartbeatMs ?? 0);
     } else if (assignments != null) this.#listener.onAssignments(partOf(assignments));
     else if (reportsTaken != null) this.#listener.onReportsTaken(reportsTaken.sequence ?? 0);
     else if (logRequest != null) this.#listener.onLogRequest(logRequest, this.#client);
     else if (logCancel != null) this.#listener.onLogCancel(logCancel.id ?? "");
     else if (tunnelRequest != null) this.#listener.onTunnelRequest(tunnelRequest.id ?? "", this.#client);
     else if (message.question != null) {
-      void replyTo(message.question, this.#listener.topics).then((reply) => this.#send({ reply }));
+      void replyTo(message.question, this.#listener.topics).then((reply) => this.#reply(reply));
     } else if (managers != null) {
       this.#listener.onManagers((managers.managers ?? []).flatMap(({ address }) => (address ? [address] : [])));
     }
   }
 
+  #startFragments(): void {
+    this.#sender = new FragmentSender({ write: (fragment, done) => this.#send({ fragment }, done) });
+    if (this.#inventory !== undefined) this.#queue({ inventory: { shelves: [...this.#inventory] } });
+    this.#inventory = undefined;
+  }
+
   /** The leader chooses the heartbeat period, and may change it with every answer. */
   #beatEvery(periodMs: number): void {
     if (!this.#welcomed) return;
+    this.#periodMs = periodMs;
     clearTimeout(this.#beat);
     this.#beat = setTimeout(() => this.#tick(periodMs), Math.max(periodMs, periodMsMin));
   }
@@ -211,6 +253,8 @@ const channelOptions: grpc.ChannelOptions = {
   "grpc.max_receive_message_length": limits.grpcMessageBytesMax,
   "grpc.max_send_message_length": limits.grpcMessageBytesMax,
   "grpc.enable_retries": 0,
+  // Even without retries, grpc-js confirms writes of up to a megabyte before it sends them. Heartbeats would wait behind that megabyte.
+  "grpc.per_rpc_retry_buffer_size": fragmentBytes / 2,
   // A proxy in the environment is for the internet, and does not reach the managers.
   "grpc.enable_http_proxy": 0,
   // For log and tunnel streams, which outlive the session if the leader's machine vanishes. The session itself has

@@ -90,6 +90,11 @@ export class Payloads {
   }
 }
 
+/** Whether the assignments contain all secrets and configs that the task's container mounts. */
+export function hasPayloads(task: TaskItem, assignments: Assignments): boolean {
+  return wantedBy(task).every(({ kind, id }) => assignments.has(`${kind}/${id}`));
+}
+
 function wantedBy(task: TaskItem): readonly Wanted[] {
   const { Secrets = [], Configs = [] } = task.spec.ContainerSpec;
   const secrets = Secrets.map(({ File, SecretID, SecretName }) => ({

@@ -78,8 +78,8 @@ test("without any manager, what ran runs on, what died is noticed, and nothing i
   engine.exit("web.2.t2", 9);
   engine.calls.length = 0;
   await world.start();
-  const onDisk = world.memory;
-  await until("the failure is on disk", async () => (await readFile(onDisk, "utf8")).includes("non-zero exit (9)"));
+  const onDisk = (): Promise<string> => readFile(world.journal, "utf8").catch(() => "");
+  await until("the failure is on disk", async () => (await onDisk()).includes("non-zero exit (9)"));
   expect(engine.calls.filter((call) => !call.startsWith("apply"))).toEqual([]);
   expect(engine.containers.get("web.1.t1")?.state).toBe("running");
   // A new leader at the same address receives both reports.

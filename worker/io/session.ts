@@ -28,11 +28,12 @@ export interface SessionOptions {
   describe(): Promise<NodeDescription>;
   /** The current assignments, to which deltas apply. */
   assignments(): Assignments;
-  /** The shelves of these assignments. */
+  /** The digests of these assignments. */
   shelves(assignments: Assignments): readonly Shelf[];
   /** The newest report of every task. */
   currentReports(): readonly TaskReport[];
-  onAssignments(assignments: Assignments, complete: boolean): void;
+  /** `payloadsFollow`: the leader has yet to send secrets or configs of these tasks. */
+  onAssignments(assignments: Assignments, complete: boolean, payloadsFollow: boolean): void;
   onManagers(addresses: readonly string[]): void;
   /** Called when a manager does not know this node by its certificate. */
   onStranger?(): void;
@@ -78,6 +79,8 @@ export class Session {
    */
   readonly #spare = new Map<string, grpc.Client>();
   #current: Attempt | undefined;
+  /** The reader of the current or last session. It holds the items of an unfinished transfer. */
+  #reader: AssignmentReader | undefined;
   #described: { readonly description: NodeDescription; readonly at: number } | undefined;
   /** The description that the leader has, as JSON. */
   #said = "";
@@ -193,7 +196,7 @@ export class Session {
     const { credentials, dataPathAddress, assignments, shelves } = this.#options;
     const client = this.#spare.get(address) ?? leaderClient(address, credentials());
     this.#spare.delete(address);
-    const held = assignments();
+    const held = this.#reader?.received(assignments()) ?? assignments();
     const listener = this.#listener(() => attempt, new AssignmentReader(held));
     const stream = new LeaderStream({ address, client, patienceMs, listener });
     const description = this.#unable === undefined ? this.#described?.description : undefined;
@@ -240,11 +243,11 @@ export class Session {
       ...logs,
       ...tunnels,
       topics,
-      onWelcome: () => this.#welcomed(attempt()),
+      onWelcome: () => this.#welcomed(attempt(), reader),
       onDoubt: () => this.#wake(),
       onAssignments: (part) => {
         const next = reader.read(assignments(), part);
-        if (next !== undefined) onAssignments(next, part.complete);
+        if (next !== undefined) onAssignments(next, part.complete, part.payloadsFollow === true);
       },
       onReportsTaken: (sequence) => this.#outbox.taken(sequence),
       onManagers: (addresses) => {
@@ -254,7 +257,7 @@ export class Session {
     };
   }
 
-  #welcomed(attempt: Attempt): void {
+  #welcomed(attempt: Attempt, reader: AssignmentReader): void {
     const { log, currentReports } = this.#options;
     const { address, description, over } = attempt;
     if (description === undefined) {
@@ -264,6 +267,7 @@ export class Session {
     const others = [...this.#attempts.values()].filter((other) => other !== attempt);
     this.#hangUp(others, `${address} leads`);
     this.#current = attempt;
+    this.#reader = reader;
     this.#candidates.found(performance.now());
     this.#spreadMs = 0;
     log("info", "session with the leader", { manager: address });

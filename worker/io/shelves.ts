@@ -1,6 +1,6 @@
 import { digestOf } from "../../base/io/digest.ts";
-import type { Assignments } from "../../model/assignment.ts";
-import { type Shelf, shelfOf } from "../../model/shelf.ts";
+import type { AssignmentItem, Assignments } from "../../model/assignment.ts";
+import { isOwnBucket, type Shelf, shelfOf } from "../../model/shelf.ts";
 
 /**
  * The shelves of these assignments, with digests. They are computed from the items themselves, not stored: if the disk
@@ -10,6 +10,23 @@ export function shelvesOf(assignments: Assignments): readonly Shelf[] {
   const known = made.get(assignments) ?? reckon(assignments);
   made.set(assignments, known);
   return known;
+}
+
+/** The digests of shared buckets, tasks, secrets and configs. The leader sends again what exceeds `inventoryLengthMax`. */
+export function inventoryOf(assignments: Assignments): readonly Shelf[] {
+  const own = [...assignments].filter(([, item]) => isOwnBucket(item));
+  const buckets = own.map(([name, item]) => ({ name, digest: itemDigest(item) }));
+  return [...buckets, ...shelvesOf(assignments)].slice(0, inventoryLengthMax);
+}
+
+/** Keeps an inventory below the size limit of a worker's message. */
+const inventoryLengthMax = 100_000;
+const itemDigests = new WeakMap<AssignmentItem, string>();
+
+function itemDigest(item: AssignmentItem): string {
+  const digest = itemDigests.get(item) ?? digestOf([JSON.stringify(item)]);
+  itemDigests.set(item, digest);
+  return digest;
 }
 
 /** Cached, because a search for the leader sends the same shelves to one manager after the other. */

@@ -22,10 +22,10 @@ import { ImageCleaner } from "./image-cleaner.ts";
 import type { OpenPorts } from "./listening.ts";
 import type { Log } from "./log.ts";
 import { LogDesk } from "./log-desk.ts";
-import type { PayloadFolders } from "./payloads.ts";
+import { hasPayloads, type PayloadFolders } from "./payloads.ts";
 import { removeContainers } from "./remove-containers.ts";
 import { Session } from "./session.ts";
-import { shelvesOf } from "./shelves.ts";
+import { inventoryOf } from "./shelves.ts";
 import type { TaskRecord } from "./task-record.ts";
 import { TunnelDesk } from "./tunnel-desk.ts";
 import { DiskMonitor } from "./usage/disk-monitor.ts";
@@ -122,9 +122,11 @@ class Running implements Worker {
    * Whether a leader has sent a complete set since this process started. Only then an unknown task is an unwanted one.
    */
   #complete = false;
+  /** The leader has announced secrets or configs that have not arrived yet. */
+  #payloadsFollow = false;
   #described: Promise<NodeDescription> | undefined;
   #saving: NodeJS.Timeout | undefined;
-  /** Resolves with the next report or change of the data path, and is then replaced by a new promise. */
+  /** Resolves with the next report, assignment set or change of the data path, and is then replaced by a new promise. */
   #news = Promise.withResolvers<void>();
   /** Why tidying up failed last. */
   #untidy: string | undefined;
@@ -153,6 +155,7 @@ class Running implements Worker {
       folders: options.folders,
       socket: options.socket,
       describe: () => this.#describeOnce(),
+      awaitPayloads: (task, until) => this.#awaitPayloads(task, until),
       assignments: () => this.#assignments,
     });
     for (const [image, at] of remembered.images) this.#actions.images.pulled.set(image, at);
@@ -202,11 +205,14 @@ class Running implements Worker {
         ...this.#diskMonitor.described,
       }),
       assignments: () => this.#assignments,
-      shelves: shelvesOf,
+      shelves: inventoryOf,
       // A remembered task may have ended while this process was down. If it were reported as running, the leader would
       // stop its replacement elsewhere.
       currentReports: () => (this.#executor.isOpen ? this.#reports() : []),
-      onAssignments: (assignments, complete) => this.#assigned(assignments, complete),
+      onAssignments: (assignments, complete, payloadsFollow) => {
+        this.#payloadsFollow = payloadsFollow;
+        this.#assigned(assignments, complete);
+      },
       onManagers: () => this.#save(),
       onStranger: () => options.onStranger?.(),
       logs: this.#logs,
@@ -302,7 +308,7 @@ class Running implements Worker {
     // the leader soon takes the node for down.
     if (this.#stopped === undefined && !(how.containersStay && this.#watcher.isWaiting)) this.#session.sayGoodbye(how);
     // Only once, because by the second call another worker may own the folder.
-    this.#stopped ??= this.#halt().then(() => this.#saveNow());
+    this.#stopped ??= this.#halt().then(() => this.#logSaveFailure(this.#disk.close()));
     return this.#stopped;
   }
 
@@ -316,10 +322,15 @@ class Running implements Worker {
     const first = complete && !this.#complete;
     if (complete) this.#complete = true;
     this.#take(assignments);
+    this.#announce();
     this.#save();
     this.#options.onAssignments?.(assignments);
     // Now it is known which containers belong to no task, and they can be removed.
     if (first) this.#quietly(this.#watcher.sync());
+  }
+
+  async #awaitPayloads(task: TaskItem, signal: AbortSignal): Promise<void> {
+    while (this.#payloadsFollow && !hasPayloads(task, this.#assignments)) await abortable(this.#news.promise, signal);
   }
 
   /** The only place where assignments change: the data path gets them first, then the tasks. */
@@ -448,14 +459,14 @@ class Running implements Worker {
   #save(): void {
     this.#saving ??= setTimeout(() => {
       this.#saving = undefined;
-      void this.#saveNow();
+      void this.#logSaveFailure(this.#disk.save());
     }, saveMs);
   }
 
-  async #saveNow(): Promise<void> {
-    await this.#disk.save().catch((error: unknown) => {
+  async #logSaveFailure(saving: Promise<void>): Promise<void> {
+    await saving.catch((error: unknown) => {
       // A full disk must prevent neither traffic nor a restart or a leave; the next change tries again.
-      this.#options.log("error", "what this node does could not be remembered", { reason: messageOf(error) });
+      this.#options.log("error", "failed to save worker state", { reason: messageOf(error) });
     });
   }
 

@@ -56,6 +56,11 @@ export class World {
     return join(this.stateDir, "worker.json");
   }
 
+  /** The file that has the state while the worker runs. */
+  get journal(): string {
+    return join(this.stateDir, "worker.journal");
+  }
+
   /** Starts another manager, on that port or on any free one. */
   async another(port = 0): Promise<FakeLeader> {
     const leader = await new FakeLeader().start(port);

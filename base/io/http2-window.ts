@@ -1,0 +1,89 @@
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
+import type { Http2Session, Http2Stream } from "node:http2";
+import { TLSSocket } from "node:tls";
+
+/**
+ * Lets the receive windows of this process's HTTP/2 connections grow with the measured throughput, as gRPC does in Go and C. The default
+ * window of 64 KiB limits a connection with a round-trip time of 100 ms to 5 Mbit/s. A large fixed window would fill the queues of a slow
+ * link, and delay heartbeats and keepalives by many seconds. grpc-js exposes no connections, so they are taken from Node's diagnostics
+ * channels. Further calls have no effect.
+ */
+export function enableWindowScaling(): void {
+  for (const channel of ["http2.client.stream.created", "http2.server.stream.created"]) {
+    unsubscribe(channel, watchStream);
+    subscribe(channel, watchStream);
+  }
+}
+
+const windowBytes = { first: 65_535, most: 2 * 1024 * 1024 } as const;
+/** A window holds the bytes that the link carries in this time. The queueing delay that a connection causes stays below it. */
+const windowMs = 500;
+/** The default window is enough at a round-trip time below `rttMs`. The next measurement follows after `pauseMs`. */
+const lowLatency = { rttMs: 10, pauseMs: 2_000 } as const;
+
+export interface WindowSample {
+  /** The bytes that arrived between a ping and its acknowledgement. */
+  readonly bytes: number;
+  readonly rttMs: number;
+}
+
+/** The receive window after a measurement. A window never shrinks, and at most doubles, because a single sample may be a burst. */
+export function nextWindow(current: number, { bytes, rttMs }: WindowSample): number {
+  if (rttMs < lowLatency.rttMs) return current;
+  const wanted = Math.floor((bytes / rttMs) * windowMs);
+  return wanted < current * 1.25 ? current : Math.min(wanted, current * 2, windowBytes.most);
+}
+
+const windows = new WeakMap<Http2Session, ReceiveWindow>();
+
+function watchStream(message: unknown): void {
+  const { stream } = message as { readonly stream: Http2Stream }; // Both channels publish this.
+  const { session } = stream;
+  if (session === undefined) return;
+  const window = windows.get(session) ?? new ReceiveWindow(session);
+  windows.set(session, window);
+  // Unlike on(), this does not start the flow of a stream that has no reader yet.
+  stream.prependListener("data", (chunk: Buffer) => window.count(chunk.length));
+}
+
+/** Measures one connection with pings while bulk data arrives. An idle connection costs nothing. */
+class ReceiveWindow {
+  readonly #session: Http2Session;
+  #size: number = windowBytes.first;
+  /** Bytes since the last ping was sent or acknowledged. */
+  #bytes = 0;
+  #nextPingAt = 0;
+
+  constructor(session: Http2Session) {
+    this.#session = session;
+  }
+
+  count(bytes: number): void {
+    this.#bytes += bytes;
+    if (this.#bytes < windowBytes.first / 2 || this.#size === windowBytes.most) return;
+    if (performance.now() < this.#nextPingAt || !this.#isOpen) return;
+    this.#nextPingAt = Number.POSITIVE_INFINITY;
+    const { socket } = this.#session;
+    // An unauthenticated peer keeps the small window.
+    if (socket instanceof TLSSocket && !socket.authorized) return;
+    this.#bytes = 0;
+    this.#session.ping((error, rttMs) => {
+      // A ping fails when the connection closes.
+      if (error === null && this.#isOpen) this.#resize({ bytes: this.#bytes, rttMs });
+    });
+  }
+
+  get #isOpen(): boolean {
+    return !this.#session.closed && !this.#session.destroyed;
+  }
+
+  #resize(sample: WindowSample): void {
+    this.#bytes = 0;
+    this.#nextPingAt = sample.rttMs < lowLatency.rttMs ? performance.now() + lowLatency.pauseMs : 0;
+    const size = nextWindow(this.#size, sample);
+    if (size === this.#size) return;
+    this.#size = size;
+    this.#session.setLocalWindowSize(size);
+    this.#session.settings({ initialWindowSize: size });
+  }
+}

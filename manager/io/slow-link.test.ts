@@ -1,0 +1,97 @@
+import { expect, onTestFinished, test, vi } from "vitest";
+import { asId } from "../../base/id.ts";
+import { realChance } from "../../base/io/real.ts";
+import { Tunnel } from "../../base/io/tunnel.ts";
+import type { Assignments } from "../../model/assignment.ts";
+import type { Shelf } from "../../model/shelf.ts";
+import { dispatcher } from "../../proto/rpc.ts";
+import { SlowLink } from "../../raft/test/slow-link.ts";
+import { descriptionOf } from "../../worker/engine/description.ts";
+import { MemoryEngine } from "../../worker/engine/memory.ts";
+import { Session, type SessionOptions } from "../../worker/io/session.ts";
+import { inventoryOf } from "../../worker/io/shelves.ts";
+import { credentialsOf, startManager } from "./test/lone-manager.ts";
+import { Trust } from "./trust.ts";
+
+/* The real leader and a real worker session, with large messages from the worker at 1 Mbit/s. */
+
+vi.setConfig({ testTimeout: 60_000 });
+const nodeId = asId<"node">("w1");
+
+async function connect(more: Partial<SessionOptions>) {
+  const { manager, address, close } = await startManager();
+  const link = await SlowLink.to(address);
+  link.speed = { megabitsPerSecond: 1, rttMs: 100 };
+  const trust = new Trust(credentialsOf(nodeId, "worker"));
+  const stop = new AbortController();
+  const warnings: string[] = [];
+  let assignments: Assignments = new Map();
+  const session = new Session({
+    managers: [link.address],
+    dataPathAddress: "127.0.0.1",
+    chance: realChance,
+    log: (level, text, details) => level === "warn" && warnings.push(`${text}: ${details?.["reason"]}`),
+    signal: stop.signal,
+    credentials: () => trust.channel(),
+    describe: async () => descriptionOf(await new MemoryEngine().info(), "w1"),
+    assignments: () => assignments,
+    shelves: inventoryOf,
+    currentReports: () => [],
+    onAssignments: (next) => {
+      assignments = next;
+    },
+    onManagers: () => undefined,
+    logs: { onLogRequest: () => undefined, onLogCancel: () => undefined },
+    tunnels: { onTunnelRequest: () => undefined },
+    ...more,
+  });
+  const running = session.run();
+  onTestFinished(async () => {
+    stop.abort();
+    await running;
+    link.close();
+    await close();
+  });
+  await vi.waitFor(() => expect(assignments.has("self")).toBe(true), { timeout: 30_000 });
+  return { manager, leader: manager.leading(), link, session, warnings };
+}
+
+test("keeps the session while a large reply is sent, and sends a new description ahead of the reply", async () => {
+  const text = "a".repeat(800_000);
+  const { leader, link, session, warnings } = await connect({ topics: { large: () => Promise.resolve(text) } });
+  const reply = leader.questionsOf(nodeId)?.ask("large", null, AbortSignal.timeout(30_000));
+  await vi.waitFor(() => expect(link.inward.deliveredBytes).toBeGreaterThan(50_000), { timeout: 10_000 });
+  session.amend({ pathMtu: 1_400 });
+  await vi.waitFor(() => expect(leader.view().node(nodeId)?.description?.pathMtu).toBe(1_400), { timeout: 10_000 });
+  expect(link.inward.deliveredBytes).toBeLessThan(text.length);
+  expect((await reply) === text).toBe(true);
+  expect(warnings).toEqual([]);
+});
+
+test("keeps the session while a large inventory is sent", async () => {
+  const shelves: Shelf[] = Array.from({ length: 15_000 }, (_, at) => ({ name: `task/${at}`, digest: "d".repeat(22) }));
+  const { leader, link, warnings } = await connect({ shelves: () => shelves });
+  expect(link.inward.deliveredBytes).toBeGreaterThan(500_000);
+  expect(leader.view().node(nodeId)?.status.state).toBe("ready");
+  expect(warnings).toEqual([]);
+});
+
+test("keeps the session while a tunnel fills the link in both directions", async () => {
+  const bytes = 700_000;
+  const received = { byNode: 0, byManager: 0 };
+  const { leader, warnings, manager } = await connect({
+    tunnels: {
+      onTunnelRequest: (id, client) => {
+        const { path, requestSerialize, responseDeserialize } = dispatcher.tunnel;
+        const call = client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
+        const tunnel = new Tunnel(call, { first: { id } }).on("error", () => undefined);
+        tunnel.on("data", (part: Buffer) => (received.byNode += part.length)).write(Buffer.alloc(bytes));
+      },
+    },
+  });
+  const engine = manager.engineOf(nodeId).on("error", () => undefined);
+  engine.on("data", (part: Buffer) => (received.byManager += part.length)).write(Buffer.alloc(bytes));
+  await vi.waitFor(() => expect(received).toEqual({ byNode: bytes, byManager: bytes }), { timeout: 30_000 });
+  expect(leader.view().node(nodeId)?.status.state).toBe("ready");
+  expect(warnings).toEqual([]);
+});

@@ -1,0 +1,50 @@
+import { randomBytes } from "node:crypto";
+import { expect, test } from "vitest";
+import { FragmentReceiver, FragmentSender, fragmentBytes } from "./fragments.ts";
+
+/** A sender whose fragments reach a receiver when the test calls `drain`. */
+function connected(): { readonly sender: FragmentSender; drain(): readonly Buffer[] } {
+  const receiver = new FragmentReceiver(10 * fragmentBytes);
+  const received: Buffer[] = [];
+  const waiting: (() => void)[] = [];
+  const sender = new FragmentSender({
+    write: (fragment, done) => {
+      const message = receiver.add(fragment);
+      if (message !== undefined) received.push(message);
+      waiting.push(done);
+    },
+  });
+  const drain = (): readonly Buffer[] => {
+    while (waiting.length > 0) waiting.shift()?.();
+    return received;
+  };
+  return { sender, drain };
+}
+
+const texts = (messages: readonly Buffer[]): readonly string[] => messages.map((bytes) => bytes.toString("base64"));
+
+test("messages of any size arrive whole and in order", () => {
+  const { sender, drain } = connected();
+  const sizes = [0, 1, fragmentBytes - 1, fragmentBytes, fragmentBytes + 1, 10 * fragmentBytes];
+  const messages = sizes.map((size) => randomBytes(size));
+  for (const message of messages) sender.send(message);
+  expect(texts(drain())).toEqual(texts(messages));
+  expect(sender.isIdle).toBe(true);
+});
+
+test("the main lane overtakes a background message that has begun", () => {
+  const { sender, drain } = connected();
+  const [reply, report] = [randomBytes(3 * fragmentBytes), randomBytes(2 * fragmentBytes)];
+  sender.send(reply, "background");
+  sender.send(report);
+  expect(texts(drain())).toEqual(texts([report, reply]));
+});
+
+test("rejects an unknown lane, a tiny fragment and a message above the limit", () => {
+  const receiver = new FragmentReceiver(fragmentBytes);
+  const bytes = new Uint8Array(fragmentBytes);
+  expect(() => receiver.add({ lane: 2, bytes })).toThrow("lane 2 does not exist");
+  expect(() => receiver.add({})).toThrow("it has only 0 bytes");
+  receiver.add({ bytes });
+  expect(() => receiver.add({ bytes, last: true })).toThrow(`larger than ${fragmentBytes} bytes`);
+});

@@ -1,0 +1,108 @@
+import { SkeinError } from "../base/error.ts";
+import type { skein } from "./gen/skein.js";
+
+type Fragment = skein.v1.Fragment.$Properties;
+
+/** A fragment takes a quarter of a second at 1 Mbit/s, so that several fragments arrive in each heartbeat period. */
+export const fragmentBytes = 32 * 1024;
+
+/** Messages of one lane keep their order. A background message is sent only while the main lane is empty. */
+const lanes = { main: 0, background: 1 } as const;
+export type Lane = keyof typeof lanes;
+
+export interface FragmentSink {
+  /** Calls `done` when the connection has accepted the fragment. */
+  write(fragment: Fragment, done: (error?: Error | null) => void): void;
+  /** Called when the connection has accepted all fragments. */
+  onIdle?(): void;
+}
+
+/**
+ * Sends encoded session messages in fragments, one fragment at a time. gRPC delivers only whole messages, so a large message would look
+ * like silence to the receiver. Heartbeats are written to the call directly, and wait behind at most one fragment.
+ */
+export class FragmentSender {
+  readonly #sink: FragmentSink;
+  readonly #queues: Readonly<Record<Lane, Uint8Array[]>> = { main: [], background: [] };
+  #isWriting = false;
+
+  constructor(sink: FragmentSink) {
+    this.#sink = sink;
+  }
+
+  get isIdle(): boolean {
+    return !this.#isWriting;
+  }
+
+  queuedBytes(lane: Lane): number {
+    return this.#queues[lane].reduce((sum, message) => sum + message.length, 0);
+  }
+
+  send(message: Uint8Array, lane: Lane = "main"): void {
+    this.#queues[lane].push(message);
+    if (!this.#isWriting) this.#writeNext();
+  }
+
+  /** Writes the rest of the main lane at once, and drops the background lane. To be called before the call ends. */
+  flush(): void {
+    this.#queues.background.length = 0;
+    for (let fragment = this.#take("main"); fragment !== undefined; fragment = this.#take("main")) {
+      this.#sink.write(fragment, () => undefined);
+    }
+  }
+
+  #writeNext(): void {
+    const fragment = this.#take("main") ?? this.#take("background");
+    this.#isWriting = fragment !== undefined;
+    if (fragment === undefined) this.#sink.onIdle?.();
+    else {
+      this.#sink.write(fragment, (error) => {
+        // After an error the call ends, and the next session sends the current state.
+        if (error == null) this.#writeNext();
+      });
+    }
+  }
+
+  #take(lane: Lane): Fragment | undefined {
+    const queue = this.#queues[lane];
+    const [message] = queue;
+    if (message === undefined) return undefined;
+    const last = message.length <= fragmentBytes;
+    if (last) queue.shift();
+    else queue[0] = message.subarray(fragmentBytes);
+    return { lane: lanes[lane], bytes: message.subarray(0, fragmentBytes), last };
+  }
+}
+
+/** Joins fragments to encoded session messages. */
+export class FragmentReceiver {
+  readonly #messageBytesMax: number;
+  readonly #partial = Object.values(lanes).map(() => ({ parts: [] as Uint8Array[], bytes: 0 })); // The cast types the empty list.
+
+  constructor(messageBytesMax: number) {
+    this.#messageBytesMax = messageBytesMax;
+  }
+
+  /** Returns the message that this fragment completes. Throws SkeinError BAD_REQUEST on an invalid fragment or a message that is too large. */
+  add({ lane, bytes, last }: Fragment): Buffer | undefined {
+    const partial = this.#partial[lane ?? 0];
+    if (partial === undefined) throw invalidFragment(`lane ${lane} does not exist`);
+    const part = bytes ?? new Uint8Array();
+    if (last !== true && part.length < partBytesMin) throw invalidFragment(`it has only ${part.length} bytes`);
+    partial.bytes += part.length;
+    if (partial.bytes > this.#messageBytesMax) {
+      throw invalidFragment(`the message is larger than ${this.#messageBytesMax} bytes`);
+    }
+    partial.parts.push(part);
+    if (last !== true) return undefined;
+    partial.bytes = 0;
+    return Buffer.concat(partial.parts.splice(0));
+  }
+}
+
+/** Limits the number of fragments in a message. */
+const partBytesMin = 1024;
+
+function invalidFragment(cause: string): SkeinError {
+  return new SkeinError("BAD_REQUEST", { reason: `invalid fragment of a session message: ${cause}` });
+}

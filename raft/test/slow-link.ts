@@ -1,0 +1,138 @@
+import { once } from "node:events";
+import { connect, createServer, type Socket } from "node:net";
+
+export interface LinkSpeed {
+  readonly megabitsPerSecond: number;
+  readonly rttMs: number;
+}
+
+const unlimited: LinkSpeed = { megabitsPerSecond: Number.POSITIVE_INFINITY, rttMs: 0 };
+
+/**
+ * A TCP proxy that behaves like a slow link with an unlimited queue, which is the worst case for heartbeats. All connections share the
+ * rate of each direction. The bytes are forwarded in pieces of arbitrary sizes.
+ */
+export class SlowLink {
+  speed = unlimited;
+  /** From the callers to the target. */
+  readonly inward = new Direction(() => this.speed);
+  readonly outward = new Direction(() => this.speed);
+  readonly #sockets = new Set<Socket>();
+  readonly #server = createServer({ noDelay: true });
+
+  /** Forwards to that "host:port". */
+  static async to(target: string): Promise<SlowLink> {
+    const link = new SlowLink();
+    const [host = "", port = ""] = target.split(":");
+    link.#server.on("connection", (near) => {
+      const far = connect({ host, port: Number(port), noDelay: true });
+      link.#forward(near, far, link.inward);
+      link.#forward(far, near, link.outward);
+    });
+    await once(link.#server.listen(0, "127.0.0.1"), "listening");
+    return link;
+  }
+
+  get address(): string {
+    const address = this.#server.address();
+    if (address === null || typeof address === "string") throw new Error("a TCP server has a port");
+    return `127.0.0.1:${address.port}`;
+  }
+
+  /** Breaks every connection, and drops the queued bytes. */
+  cut(): void {
+    for (const socket of this.#sockets) socket.destroy();
+    this.inward.clear();
+    this.outward.clear();
+  }
+
+  close(): void {
+    this.cut();
+    this.#server.close();
+  }
+
+  #forward(from: Socket, to: Socket, direction: Direction): void {
+    this.#sockets.add(from);
+    from.on("data", (bytes: Buffer) => direction.send(bytes, to));
+    from.on("error", () => undefined); // "close" follows.
+    from.on("close", () => {
+      this.#sockets.delete(from);
+      direction.end(to);
+    });
+  }
+}
+
+interface Piece {
+  readonly dueAt: number;
+  /** Undefined for the end of the connection. */
+  readonly bytes: Buffer | undefined;
+  readonly to: Socket;
+}
+
+class Direction {
+  deliveredBytes = 0;
+  /** The most bytes that were on the link at the same time. */
+  peakBytes = 0;
+  /** Called after each delivered piece. */
+  onDelivered: () => void = () => undefined;
+  readonly #speed: () => LinkSpeed;
+  #queue: Piece[] = [];
+  #queuedBytes = 0;
+  #freeAt = 0;
+  #pieces = 0;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(speed: () => LinkSpeed) {
+    this.#speed = speed;
+  }
+
+  send(bytes: Buffer, to: Socket): void {
+    for (let from = 0; from < bytes.length; ) {
+      this.#pieces += 1;
+      const size = 1 + ((this.#pieces * 7_919) % 16_001);
+      this.#enqueue(bytes.subarray(from, from + size), to);
+      from += size;
+    }
+  }
+
+  end(to: Socket): void {
+    if (!to.destroyed) this.#enqueue(undefined, to);
+  }
+
+  clear(): void {
+    this.#queue = [];
+    this.#queuedBytes = 0;
+    this.#freeAt = 0;
+  }
+
+  #enqueue(bytes: Buffer | undefined, to: Socket): void {
+    const { megabitsPerSecond, rttMs } = this.#speed();
+    const length = bytes?.length ?? 0;
+    this.#freeAt = Math.max(this.#freeAt, performance.now()) + (length * 8) / (megabitsPerSecond * 1_000);
+    this.#queue.push({ dueAt: this.#freeAt + rttMs / 2, bytes, to });
+    this.#queuedBytes += length;
+    this.peakBytes = Math.max(this.peakBytes, this.#queuedBytes);
+    this.#schedule();
+  }
+
+  #schedule(): void {
+    const [next] = this.#queue;
+    if (next === undefined) return;
+    this.#timer ??= setTimeout(() => this.#deliver(), Math.max(0, next.dueAt - performance.now()));
+  }
+
+  #deliver(): void {
+    this.#timer = undefined;
+    for (let next = this.#queue[0]; next !== undefined && next.dueAt <= performance.now(); next = this.#queue[0]) {
+      this.#queue.shift();
+      if (next.bytes === undefined) next.to.end();
+      else {
+        next.to.write(next.bytes);
+        this.#queuedBytes -= next.bytes.length;
+        this.deliveredBytes += next.bytes.length;
+        this.onDelivered();
+      }
+    }
+    this.#schedule();
+  }
+}
