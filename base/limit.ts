@@ -12,9 +12,27 @@ export const limits = {
   proposalBytesMax: 8 * 1024 * 1024,
   /** Replicas of a service, or completions of a job. Clusters with a million tasks were measured. */
   serviceTasksMax: 100_000,
+  /**
+   * Bytes of a service's spec as JSON. The service's row holds the spec, the previous spec and the ports, and shares an entry with a task
+   * that holds the spec again: all of that must fit into `proposalBytesMax`.
+   */
+  serviceSpecBytesMax: 1024 * 1024,
+  /** Bytes of the spec of a network, a node or the swarm as JSON, and of a service's registry credentials. */
+  specBytesMax: 64 * 1024,
+  /** Bytes of all secrets and configs of a service. A node holds them in memory, and writes them for each task. */
+  servicePayloadBytesMax: 128 * 1024 * 1024,
+  /** Bytes of the rows of all networks of a service. The entry that creates a task rewrites these rows. */
+  serviceNetworkBytesMax: 2 * 1024 * 1024,
+  /** Bytes of a service's ports and network attachments as JSON, multiplied by the number of its tasks. */
+  serviceEndpointBytesMax: 32 * 1024 * 1024,
+  /** Ended tasks of one service that one turn deletes. */
+  taskDropsPerTurnMax: 20_000,
   /** Tasks placed by one turn; the next turn places the rest. */
   placementsPerTurnMax: 5_000,
   requestBytesMax: 16 * 1024 * 1024,
+  /** Rows of a list response, and characters of their JSON, that one event loop iteration serializes: about five milliseconds of work. */
+  listBatchRowsMax: 1_000,
+  listBatchLengthMax: 1024 * 1024,
   secretBytesMax: 512_000,
   configBytesMax: 1_024_000,
   /** Characters of a duration, a size, or a single word. Go writes durations with at most 25. */

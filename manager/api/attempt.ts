@@ -1,6 +1,6 @@
 import { SkeinError } from "../../base/error.ts";
 import { withTimeout } from "../../base/io/with-timeout.ts";
-import { bytesOf, type Call, type Here } from "./call.ts";
+import { type Call, type Here, json, type WholeAnswer, whole } from "./call.ts";
 
 /** The cluster's answer to a call, whether this node, the leader or nobody served it. */
 export interface Attempt {
@@ -18,13 +18,21 @@ const patienceMs = 3_000;
  * Runs the cluster route for a call whose answer is only a part of this node's. So a refusal is returned, not thrown.
  */
 export async function attemptCluster(here: Pick<Here, "cluster" | "node">, call: Call): Promise<Attempt> {
+  const { status, body, refusal } = await attemptClusterUnparsed(here, call);
+  return { status, value: JSON.parse(body.toString("utf8")), ...(refusal !== undefined && { refusal }) };
+}
+
+/** Like `attemptCluster`, for a response that can be too large to parse in one event loop iteration. */
+export async function attemptClusterUnparsed(
+  here: Pick<Here, "cluster" | "node">,
+  call: Call,
+): Promise<WholeAnswer & Pick<Attempt, "refusal">> {
   try {
-    const answer = await withTimeout(patienceMs, call.signal, (signal) => here.cluster({ ...call, signal }));
-    return { status: answer.status, value: JSON.parse((await bytesOf(answer)).toString("utf8")) };
+    return await whole(withTimeout(patienceMs, call.signal, (signal) => here.cluster({ ...call, signal })));
   } catch (cause) {
     const error = isTimeout(cause) && !call.signal.aborted ? silence(here) : cause;
     if (!(error instanceof SkeinError)) throw error;
-    const said = { status: error.http, value: { message: error.clientText } };
+    const said = await whole(Promise.resolve(json(error.http, { message: error.clientText })));
     // Other errors are the cluster's answer to the call, as if a leader on another node had sent them.
     return error.http === 503 ? { ...said, refusal: error } : said;
   }

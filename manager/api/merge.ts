@@ -1,27 +1,35 @@
-interface Step<Item> {
-  readonly from: "main" | "side";
-  readonly step: IteratorResult<Item>;
-}
+type Result<Item> = IteratorResult<Item> | { readonly error: unknown };
 
-/** Merges two streams as their items arrive. Ends with `main`, or when either of them fails. */
+/**
+ * Merges two streams as their items arrive. Ends with `main`, or when either of them fails. Does not use `Promise.race`: the pending
+ * promise of a silent stream would retain every item of the other stream, for as long as a client follows the events.
+ */
 export async function* mergeInto<Item>(main: AsyncIterable<Item>, side: AsyncIterable<Item>): AsyncGenerator<Item> {
-  const mainSteps = main[Symbol.asyncIterator]();
-  const sideSteps = side[Symbol.asyncIterator]();
-  const nextMain = async () => ({ from: "main", step: await mainSteps.next() }) as const;
-  const nextSide = async () => ({ from: "side", step: await sideSteps.next() }) as const;
-  let fromMain = nextMain();
-  let fromSide: ReturnType<typeof nextSide> | undefined = nextSide();
-  try {
-    for (;;) {
-      const { from, step }: Step<Item> = await (fromSide === undefined ? fromMain : Promise.race([fromMain, fromSide]));
-      if (!step.done) yield step.value;
-      else if (from === "main") return;
-      if (from === "main") fromMain = nextMain();
-      else fromSide = step.done ? undefined : nextSide();
+  const mainItems = main[Symbol.asyncIterator]();
+  /** At most one result of each stream. */
+  const arrived: { readonly from: AsyncIterator<Item>; readonly result: Result<Item> }[] = [];
+  let wake = (): void => undefined;
+  const request = async (from: AsyncIterator<Item>): Promise<void> => {
+    const result = await from.next().catch((error: unknown) => ({ error }));
+    arrived.push({ from, result });
+    wake();
+  };
+  void request(mainItems);
+  void request(side[Symbol.asyncIterator]());
+  for (;;) {
+    const next = arrived.shift();
+    if (next === undefined) {
+      await new Promise<void>((resolve) => {
+        wake = resolve;
+      });
+      continue;
     }
-  } finally {
-    // Nobody reads the pending results any more, so a late error must not become an unhandled rejection.
-    Promise.allSettled([fromMain, fromSide]).catch(() => undefined);
+    const { from, result } = next;
+    if ("error" in result) throw result.error;
+    if (result.done && from === mainItems) return;
+    if (result.done) continue;
+    yield result.value;
+    void request(from);
   }
 }
 

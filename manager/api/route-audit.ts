@@ -1,8 +1,9 @@
 import type * as answer from "../../model/answer.ts";
 import type { AuditedChange, AuditedTurn } from "../../model/audit.ts";
-import { type Answer, type Call, type ClusterRoute, json, readRoute } from "./call.ts";
+import { type Answer, type Call, type ClusterRoute, readRoute } from "./call.ts";
 import { rfc3339 } from "./convert-meta.ts";
 import { instantOf } from "./http/query.ts";
+import { jsonList } from "./json-list.ts";
 import type { ReadPort } from "./port.ts";
 
 /** `GET /skein/v1/audit?since=SECONDS&by=NAME`: what users have changed or tried to change, the newest first. */
@@ -16,10 +17,7 @@ async function getAudit(manager: ReadPort, { query }: Call): Promise<Answer> {
   const turns = [...manager.view().auditedTurns()].filter(({ meta }) => meta.updatedAt >= since);
   const newest = turns.sort((left, right) => right.meta.version - left.meta.version);
   const changes = newest.flatMap((turn) => turn.changes.toReversed().map((change) => convertChange(turn, change)));
-  return json(
-    200,
-    changes.filter((change) => by === "" || change.By === by),
-  );
+  return jsonList(changes, (change) => (by === "" || change.By === by ? change : undefined));
 }
 
 function convertChange(

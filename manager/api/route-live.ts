@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import type { Clock } from "../../base/clock.ts";
 import { SkeinError } from "../../base/error.ts";
 import { wait } from "../../base/io/wait.ts";
@@ -8,6 +9,7 @@ import { isVisible, VisibleView } from "../rights/visible-view.ts";
 import { attemptCluster } from "./attempt.ts";
 import type { Answer, Call, Here, LocalRoute } from "./call.ts";
 import { memberOf } from "./json.ts";
+import { serializeInBatches } from "./json-list.ts";
 import { FollowedProblems } from "./overview/followed-problems.ts";
 import { type SummaryTable, summaries } from "./overview/summary.ts";
 import type { CommittedChange } from "./port.ts";
@@ -24,7 +26,6 @@ export function liveRoutes(clock: Clock): readonly LocalRoute[] {
 const collectMs = 250;
 /** How often a line comes even if nothing has changed: readers then know that what they show is up to date. */
 const aliveMs = 10_000;
-const rowsPerLine = 500;
 /** When more rows of a table wait for a slow reader, it is sent everything again. */
 const writtenMax = 20_000;
 
@@ -76,20 +77,30 @@ async function* linesOf(here: Here, call: Call, clock: Clock): AsyncGenerator<Ui
   }
 }
 
-function* everything(view: View, changes: Changes): Generator<Uint8Array> {
+async function* everything(view: View, changes: Changes): AsyncGenerator<Uint8Array> {
   changes.clear();
   yield line({ kind: "reset" });
   for (const table of Object.keys(summaries) as SummaryTable[]) {
-    let part: LiveRow[] = [];
-    for (const summary of summaries[table].all(view)) {
-      part.push(summary);
-      if (part.length < rowsPerLine) continue;
-      yield line({ kind: "rows", table, put: part, drop: [] });
-      part = [];
-    }
-    yield line({ kind: "rows", table, put: part, drop: [] });
+    yield* rowLines(table, summaries[table].all(view), []);
   }
   yield line({ kind: "complete" });
+}
+
+/** Lines of the kind "rows", one per event loop iteration. The last line has `drop`. */
+async function* rowLines(
+  table: SummaryTable,
+  put: Iterable<LiveRow>,
+  drop: readonly string[],
+): AsyncGenerator<Uint8Array> {
+  const batches = serializeInBatches(put, (row) => row);
+  for (;;) {
+    const { done, value } = batches.next();
+    yield Buffer.from(
+      `{"kind":"rows","table":"${table}","put":[${value}],"drop":${JSON.stringify(done ? drop : [])}}\n`,
+    );
+    if (done) return;
+    await setImmediate();
+  }
 }
 
 /** Rows that were written since the last look: only which, so that a slow reader misses nothing and costs little memory. */
@@ -121,7 +132,7 @@ class Changes {
     this.#written.clear();
   }
 
-  *take(view: View): Generator<Uint8Array> {
+  async *take(view: View): AsyncGenerator<Uint8Array> {
     const written = [...this.#written];
     this.#written.clear();
     for (const [table, ids] of written) {
@@ -132,7 +143,7 @@ class Changes {
         if (summary === undefined) drop.push(id);
         else put.push(summary);
       }
-      yield line({ kind: "rows", table, put, drop });
+      yield* rowLines(table, put, drop);
     }
   }
 

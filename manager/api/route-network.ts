@@ -6,7 +6,7 @@ import { parseNetworkSpec, validateNetworkSpec } from "../../model/parse/network
 import { flag, readDocument, shape, text } from "../../model/parse/schema.ts";
 import { isLive } from "../../model/task.ts";
 import type { View } from "../../model/view.ts";
-import { attemptCluster } from "./attempt.ts";
+import { attemptClusterUnparsed } from "./attempt.ts";
 import {
   type Answer,
   bytesOf,
@@ -24,6 +24,7 @@ import { anyOf, booleanFilter, type Filters, filtersOf, hasExactLabels, parseFil
 import { readJson } from "./http/body.ts";
 import { strictFlag } from "./http/query.ts";
 import { listOf, memberOf, objectOf, textOf } from "./json.ts";
+import { jsonList, prependToList } from "./json-list.ts";
 import {
   asInSwarm,
   findNamed,
@@ -80,10 +81,7 @@ async function listNetworks(manager: ReadPort, { query }: Call): Promise<Answer>
       (dangling === undefined || used.has(network.id) !== dangling) &&
       matches(network, filters),
   );
-  return json(
-    200,
-    rows.map((network) => convertNetwork(network)),
-  );
+  return jsonList(rows, (network) => convertNetwork(network));
 }
 
 function matches({ id, spec }: Network, filters: Filters): boolean {
@@ -156,10 +154,9 @@ async function listAll(here: Here, call: Call): Promise<Answer> {
   const all = listOf(JSON.parse((await bytesOf(engine)).toString("utf8")));
   const locals = all.filter((network) => !isPrivateGateway(network) && !isOwn(network));
   if (!wantsSwarm) return json(200, locals);
-  const cluster = await attemptCluster(here, call);
+  const cluster = await attemptClusterUnparsed(here, call);
   if (cluster.refusal !== undefined) return json(200, [...locals, ...all.filter(isOwn).map(asInSwarm)]);
-  if (cluster.status !== 200) return json(cluster.status, cluster.value);
-  return json(200, [...locals, ...listOf(cluster.value)]);
+  return cluster.status === 200 ? prependToList(locals, cluster) : cluster;
 }
 
 interface Destination {

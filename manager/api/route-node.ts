@@ -5,6 +5,7 @@ import { convertNode } from "./convert-node.ts";
 import { anyOf, type Filters, filtersOf, hasLabels, wordsOf } from "./filters.ts";
 import { readJson } from "./http/body.ts";
 import { laxFlag, versionOf } from "./http/query.ts";
+import { jsonList } from "./json-list.ts";
 import type { ManagerPort, ReadPort } from "./port.ts";
 import { findNode, hostnameOf } from "./rows.ts";
 
@@ -27,10 +28,7 @@ async function listNodes(manager: ReadPort, { query }: Call): Promise<Answer> {
   const nodes = [...(isNone ? [] : manager.view().nodes())].filter(
     (node) => (roles.length === 0 || roles.includes(node.spec.Role)) && matches(node, filters),
   );
-  return json(
-    200,
-    nodes.map((node) => convertNode(node, states.get(node.id))),
-  );
+  return jsonList(nodes, (node) => convertNode(node, states.get(node.id)));
 }
 
 function matches(node: Node, filters: Filters): boolean {

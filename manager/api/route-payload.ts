@@ -9,6 +9,7 @@ import { convertConfig, convertSecret } from "./convert-payload.ts";
 import { type Filters, filtersOf, hasLabels } from "./filters.ts";
 import { readJson } from "./http/body.ts";
 import { versionOf } from "./http/query.ts";
+import { jsonList } from "./json-list.ts";
 import type { ReadPort } from "./port.ts";
 import { findConfig, findSecret } from "./rows.ts";
 
@@ -93,10 +94,7 @@ function list<Row extends Secret | Config>(kind: Kind<Row>, manager: ReadPort, {
   const rows = [...kind.rows(manager.view())].filter(
     (row) => isMeant(row, filters) && hasLabels(filters, "label", row.spec.Labels),
   );
-  return json(
-    200,
-    rows.map((row) => kind.convert(row)),
-  );
+  return jsonList(rows, (row) => kind.convert(row));
 }
 
 /**

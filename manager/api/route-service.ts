@@ -13,6 +13,7 @@ import { convertService } from "./convert-service.ts";
 import { anyOf, type Filters, filtersOf, hasLabels } from "./filters.ts";
 import { readJson } from "./http/body.ts";
 import { strictFlag, versionOf } from "./http/query.ts";
+import { jsonList } from "./json-list.ts";
 import type { ManagerPort, ReadPort } from "./port.ts";
 import { randomName } from "./random-name.ts";
 import { findService, servicesOf } from "./rows.ts";
@@ -33,10 +34,9 @@ async function listServices(manager: ReadPort, { query, minor }: Call): Promise<
   const withStatus = minor >= 41 && strictFlag(query, "status");
   const view = manager.view();
   const services = servicesOf(view).filter((service) => matches(service, filters));
-  const rows = services.map((service) =>
+  return jsonList(services, (service) =>
     convertService(service, withStatus ? { tasks: view.tasksOfService(service.id) } : {}),
   );
-  return json(200, rows);
 }
 
 function matches(service: Service, filters: Filters): boolean {

@@ -3,6 +3,7 @@ import { type Task, taskStates } from "../../model/task.ts";
 import { type Answer, type Call, type ClusterRoute, json, readRoute } from "./call.ts";
 import { convertTask, shownDesired } from "./convert-task.ts";
 import { anyOf, booleanFilter, type Filters, filtersOf, hasLabels, wordsOf } from "./filters.ts";
+import { jsonList } from "./json-list.ts";
 import type { ReadPort } from "./port.ts";
 import { findContainer, findNode, findService, findTask } from "./rows.ts";
 
@@ -26,16 +27,13 @@ async function listTasks(manager: ReadPort, { query }: Call): Promise<Answer> {
   const upToDate = booleanFilter(filters, "_up-to-date");
   // Most calls ask for the tasks of named services, and these are indexed.
   const candidates = services.size === 0 ? view.tasks() : [...services].flatMap((id) => [...view.tasksOfService(id)]);
-  const tasks = [...candidates].filter(
-    (task) =>
-      (nodes.size === 0 || (task.nodeId !== undefined && nodes.has(task.nodeId))) &&
-      (states.length === 0 || states.includes(shownDesired(task, now))) &&
-      (upToDate === undefined || manager.isUpToDate(task) === upToDate) &&
-      matches(task, filters),
-  );
-  return json(
-    200,
-    tasks.map((task) => convertTask(task, { networkOf: (id) => view.network(id), now })),
+  const isListed = (task: Task): boolean =>
+    (nodes.size === 0 || (task.nodeId !== undefined && nodes.has(task.nodeId))) &&
+    (states.length === 0 || states.includes(shownDesired(task, now))) &&
+    (upToDate === undefined || manager.isUpToDate(task) === upToDate) &&
+    matches(task, filters);
+  return jsonList([...candidates], (task) =>
+    isListed(task) ? convertTask(task, { networkOf: (id) => view.network(id), now }) : undefined,
   );
 }
 
@@ -59,6 +57,6 @@ function matches(task: Task, filters: Filters): boolean {
     (filters.has("runtime")
       ? anyOf(filters, "runtime", (value) => task.spec.Runtime === value)
       : task.spec.Runtime === "container") &&
-    hasLabels(filters, "label", { ...task.spec.ContainerSpec.Labels, ...task.serviceLabels })
+    (!filters.has("label") || hasLabels(filters, "label", { ...task.spec.ContainerSpec.Labels, ...task.serviceLabels }))
   );
 }

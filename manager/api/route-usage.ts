@@ -3,6 +3,7 @@ import { asId } from "../../base/id.ts";
 import type { NodeUse, TaskUse } from "../../model/usage.ts";
 import type { View } from "../../model/view.ts";
 import { type Answer, type Call, type ClusterRoute, json } from "./call.ts";
+import { jsonList } from "./json-list.ts";
 import type { ManagerPort } from "./port.ts";
 import { findNode, findService, findTask } from "./rows.ts";
 import type { UsageSubject } from "./usage-port.ts";
@@ -34,10 +35,7 @@ function chartRoute(noun: string, find: (view: View, key: string) => UsageSubjec
 
 async function listNodes(manager: ManagerPort): Promise<Answer> {
   const machines = [...(await manager.usage.machines())];
-  return json(
-    200,
-    machines.map(([id, { usage, diskSize }]): NodeUse => ({ id, ...usage, diskSize })),
-  );
+  return jsonList(machines, ([id, { usage, diskSize }]): NodeUse => ({ id, ...usage, diskSize }));
 }
 
 /** The running tasks of the `services` in the query, which commas separate, or of all. */
@@ -58,5 +56,5 @@ async function listTasks(manager: ManagerPort, { query }: Call): Promise<Answer>
       found.push({ id, ...used, memoryLimit });
     }
   }
-  return json(200, found);
+  return jsonList(found, (usage) => usage);
 }

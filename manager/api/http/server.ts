@@ -295,8 +295,12 @@ function write(request: FastifyRequest, reply: FastifyReply, answer: Answer): vo
 }
 
 function inDockersWords(error: unknown, request: FastifyRequest): unknown {
-  const isMediaType = error instanceof Error && "code" in error && error.code === "FST_ERR_CTP_INVALID_MEDIA_TYPE";
-  if (!isMediaType) return error;
+  const code = error instanceof Error && "code" in error ? error.code : undefined;
+  if (code === "FST_ERR_CTP_BODY_TOO_LARGE") {
+    const message = `request body is too large: the limit is ${limits.requestBytesMax} bytes`;
+    return Object.assign(new Error(message), { statusCode: 413 });
+  }
+  if (code !== "FST_ERR_CTP_INVALID_MEDIA_TYPE") return error;
   const type = request.headers["content-type"] ?? "";
   const reason = `unsupported Content-Type header (${type}): must be 'application/json'`;
   return new SkeinError("BAD_REQUEST", { reason });
