@@ -1,5 +1,6 @@
 import * as grpc from "@grpc/grpc-js";
 import { type Details, type ErrorCode, failures, messageOf, SkeinError } from "../base/error.ts";
+import { limits } from "../base/limit.ts";
 
 const codeKey = "skein-code";
 const leaderKey = "leader-address";
@@ -8,10 +9,20 @@ const leaderKey = "leader-address";
 export function toStatus(error: unknown): grpc.StatusObject {
   if (error instanceof NotLeadingError) return notLeaderStatus(error.leaderAddress);
   const metadata = new grpc.Metadata();
-  if (!(error instanceof SkeinError)) return { code: grpc.status.INTERNAL, details: messageOf(error), metadata };
+  if (!(error instanceof SkeinError))
+    return { code: grpc.status.INTERNAL, details: shortened(messageOf(error)), metadata };
   const code: ErrorCode = error.code;
   metadata.set(codeKey, code);
-  return { code: grpcCode(failures[code].grpc), details: error.message, metadata };
+  return { code: grpcCode(failures[code].grpc), details: shortened(error.message), metadata };
+}
+
+/**
+ * A status travels in HTTP/2 headers, with up to nine bytes for a character. Headers above 64 KiB are not delivered, and the encoder throws
+ * for half a surrogate pair.
+ */
+function shortened(message: string): string {
+  const { reportedTextMax: max } = limits;
+  return (message.length > max ? `${message.slice(0, max - 1)}…` : message).toWellFormed();
 }
 
 /** Converts an error to the form that grpc-js handlers return. It is a new object, because several calls may fail with the same error. */

@@ -7,11 +7,14 @@ import type { skein } from "../../proto/gen/skein.js";
 import { dispatcher } from "../../proto/rpc.ts";
 import { type Engine, isEngineError, type LogLine, type LogRequest } from "../engine/engine.ts";
 import { answers } from "./answers.ts";
+import { splitLogLines } from "./log-lines.ts";
 
 /** Returns the id of the task's container; undefined if there is none. */
 export type ContainerOf = (task: TaskId) => string | undefined;
 
 const chunkBytesMax = 256 * 1024;
+/** The timestamp and the field headers of a line. Most of a log of empty lines consists of them. */
+const lineOverheadBytes = 48;
 
 /**
  * Answers one LogRequest with a PublishLog call, which sends the lines as fast as the manager takes them. Never
@@ -36,8 +39,8 @@ export async function publishLog(
     // Somebody has pruned the container, and its log with it. That is no error: the logs of the service's other tasks
     // are still there.
     if (container === undefined) return writer.close();
-    for await (const line of linesOf(engine, container, { request: wanted(request), signal: stop }))
-      await writer.write(line);
+    const lines = linesOf(engine, container, { request: wanted(request), signal: stop });
+    for await (const line of splitLogLines(lines)) await writer.write(line);
     writer.close();
   } catch (error) {
     if (stop.aborted) call.cancel();
@@ -104,7 +107,7 @@ class ChunkWriter {
 
   async write(line: LogLine): Promise<void> {
     this.#lines.push(line);
-    this.#bytes += line.text.length;
+    this.#bytes += line.text.length + lineOverheadBytes;
     if (this.#bytes >= chunkBytesMax) this.#send();
     else this.#flush ??= setImmediate(() => this.#send());
     await this.#drained;

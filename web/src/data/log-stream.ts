@@ -11,6 +11,8 @@ export interface LogLine {
 }
 
 const headerBytes = 8;
+/** An application that draws on a terminal may never end its line. The line is shown in parts, instead of buffered without limit. */
+const lineBytesMax = 64 * 1024;
 let linesRead = 0;
 
 /**
@@ -62,6 +64,14 @@ function framesOf(bytes: Uint8Array): Frames {
 
 function linesOf(bytes: Uint8Array): Frames {
   const used = bytes.lastIndexOf(10) + 1;
+  if (used === 0 && bytes.length > lineBytesMax) {
+    // Cuts before the last character, which may be incomplete.
+    const end = Math.max(
+      bytes.findLastIndex((byte) => byte >> 6 !== 0b10),
+      lineBytesMax - 4,
+    );
+    return { frames: [{ stream: "stdout", text: decoder.decode(bytes.subarray(0, end)) }], used: end };
+  }
   const lines = decoder.decode(bytes.subarray(0, used)).split("\n").slice(0, -1);
   return { frames: lines.map((text) => ({ stream: "stdout", text })), used };
 }
