@@ -29,7 +29,7 @@ export class AssignmentChanges {
   readonly endpoints = new Map<NetworkId, Set<TaskId>>();
   /** Services whose names, addresses, ports or backends have changed, each with the networks whose nodes are told. */
   readonly services = new Map<ServiceId, Set<NetworkId>>();
-  /** Keys of the ingress ports that changed services had before. */
+  /** Keys of the ingress ports that changed services no longer publish. */
   readonly formerPorts = new Set<string>();
   readonly #view: IndexedView;
   readonly #guard: FaultGuard;
@@ -91,9 +91,8 @@ export class AssignmentChanges {
         networksOf(service).map(({ Target }) => asId(Target)),
       );
     }
-    for (const port of before === undefined ? [] : ingressPorts(before)) {
-      this.formerPorts.add(`port/${port.Protocol}/${port.PublishedPort ?? 0}`);
-    }
+    const kept = new Set(ingressKeysOf(row));
+    for (const key of ingressKeysOf(before)) if (!kept.has(key)) this.formerPorts.add(key);
     // Host-mode ports are among the node's own items.
     const areWaysAlike = JSON.stringify(waysTo(row)) === JSON.stringify(waysTo(before));
     if (row === undefined || (row.registryAuth === before?.registryAuth && areWaysAlike)) return;
@@ -153,6 +152,11 @@ function faceOfService(service: Service | undefined): string {
   if (service === undefined || service.removedAt !== undefined) return "";
   const { spec, endpoint } = service;
   return JSON.stringify([spec.Name, networksOf(service), endpoint.virtualIps, ingressPorts(service), waysTo(service)]);
+}
+
+function ingressKeysOf(service: Service | undefined): readonly string[] {
+  const ports = service === undefined ? [] : ingressPorts(service);
+  return ports.map((port) => `port/${port.Protocol}/${port.PublishedPort ?? 0}`);
 }
 
 function serves(task: Task | undefined): boolean {

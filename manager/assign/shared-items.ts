@@ -99,16 +99,18 @@ export function serviceItem(view: View, networkId: NetworkId, service: Service):
 export function ingressItems(view: View, service: Service): readonly PortItem[] {
   const ports = ingressPorts(service);
   if (ports.length === 0) return [];
-  const backends = [...view.tasksOfService(service.id)].filter(isBackend);
+  const tasks = [...view.tasksOfService(service.id)].filter(isBackend);
+  // Computed once, because a service can have thousands of ports.
+  const options = { ...directIpv6(view, service, tasks), ...waysTo(service) };
+  const backends = tasks.flatMap((task) => backendOf(view, task, 0)).sort(byAddress);
   return ports.map((port) => ({
     kind: "port",
     protocol: port.Protocol,
     publishedPort: port.PublishedPort ?? 0,
     mode: "ingress",
     serviceId: service.id,
-    ...directIpv6(view, service, backends),
-    ...waysTo(service),
-    backends: backends.flatMap((task) => backendOf(view, task, port.TargetPort)).sort(byAddress),
+    ...options,
+    backends: backends.map((backend) => ({ ...backend, port: port.TargetPort })),
   }));
 }
 

@@ -21,7 +21,9 @@ export function refuseTakenPorts(view: IndexedView, spec: ServiceSpec, own: Serv
     });
   }
   const published = ports.filter((port) => (port.PublishedPort ?? 0) > 0);
-  const fresh = published.filter((port) => own === undefined || !publishes(own, port));
+  // A port that the service's spec has already is not checked: what listens there may be the service's own process.
+  const held = new Set(own?.spec.EndpointSpec?.Ports?.map(portKey));
+  const fresh = published.filter((port) => !held.has(portKey(port)));
   const nodes = fresh.length === 0 ? [] : [...view.nodes()];
   for (const port of fresh) {
     refuseClusterPort(port, nodes, view.cluster());
@@ -76,15 +78,6 @@ function refuseListeners({ Protocol, PublishMode, PublishedPort = 0 }: PortConfi
     `port '${PublishedPort}' belongs to a process of the host on ${shown}, which would get no connections any more: ` +
       `publish another one, or stop the process (nodes look every 20 seconds), or say label ${takePortsLabel}=true`,
   );
-}
-
-/**
- * Whether the service's spec has the port already. Then nothing is to be checked: what listens there may be the
- * service's own process.
- */
-function publishes(service: Service, port: PortConfig): boolean {
-  const ports = service.spec.EndpointSpec?.Ports ?? [];
-  return ports.some((one) => one.PublishedPort !== undefined && portKey(one) === portKey(port));
 }
 
 /**

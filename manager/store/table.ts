@@ -125,8 +125,16 @@ function rowsOf<Row>(places: ReadonlySet<Place<Row>>): Row[] {
 }
 
 function relink<Row>(found: Found<Row>, then: readonly string[], now: readonly string[], place: Place<Row>): void {
-  for (const key of then) if (!now.includes(key)) unlink(found, key, place);
-  for (const key of now) if (!then.includes(key)) link(found, key, place);
+  const [wasKey, isKey] = [lookupIn(then), lookupIn(now)];
+  for (const key of then) if (!isKey(key)) unlink(found, key, place);
+  for (const key of now) if (!wasKey(key)) link(found, key, place);
+}
+
+/** Most rows have one or two keys. A service with a port range has thousands, too many to compare each with each. */
+function lookupIn(keys: readonly string[]): (key: string) => boolean {
+  if (keys.length <= 8) return (key) => keys.includes(key);
+  const set = new Set(keys);
+  return (key) => set.has(key);
 }
 
 /** A row may have the same key twice: the second time nothing changes. */

@@ -89,9 +89,9 @@ function allocatePorts(draft: Draft, service: Service): readonly PortConfig[] {
   return (service.spec.EndpointSpec?.Ports ?? []).flatMap((port) => {
     // Host-mode ports belong to the tasks: a port that the user left open is chosen when a task gets its node.
     if (port.PublishMode === "host") return [port];
-    const kept = before.find((old) => isSameEntry(old, port) && !chosen.has(portKey(old)));
+    const findKept = () => before.find((old) => isSameEntry(old, port) && !chosen.has(portKey(old)));
     const asked = (port.PublishedPort ?? 0) > 0 ? port.PublishedPort : undefined;
-    const published = asked ?? kept?.PublishedPort ?? freePort(draft, port.Protocol, chosen);
+    const published = asked ?? findKept()?.PublishedPort ?? freePort(draft, port.Protocol, chosen);
     if (published === undefined) return [];
     const allocated = { ...port, PublishedPort: published };
     chosen.add(portKey(allocated));
