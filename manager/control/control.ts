@@ -19,6 +19,7 @@ import { rollBackTo } from "./revision.ts";
 import { expectOnRoot, finishRoot } from "./root.ts";
 import { createService, removeService, updateService } from "./service.ts";
 import { restartService, stopService } from "./service-stop.ts";
+import { enforceSizeLimits } from "./size-limits.ts";
 import { tellUnlockKey } from "./unlock-keys.ts";
 
 /** Writes the result of a command to the draft. If it throws SkeinError, the draft must be discarded, so callers pass a sub-draft. */
@@ -33,6 +34,7 @@ export function execute(draft: Draft, command: Command, context: Context): Comma
 
 function noted(draft: Draft, command: Changing, context: Context): CommandResult {
   const result = change(draft, command, context);
+  enforceSizeLimits(draft, command);
   noteChange(draft, command, { result, context });
   return result;
 }

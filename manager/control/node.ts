@@ -1,14 +1,17 @@
 import type { Instant } from "../../base/clock.ts";
 import { nanosPerMs } from "../../base/clock.ts";
+import { limits } from "../../base/limit.ts";
 import type { Cluster } from "../../model/cluster.ts";
 import type { Command, CommandResult, JoinCommand } from "../../model/command.ts";
 import { familyOf } from "../../model/ip-address.ts";
 import { newMeta } from "../../model/meta.ts";
 import type { Node } from "../../model/node.ts";
+import { orphanedByRemoval } from "../../model/orphaned-task.ts";
 import { compareStates } from "../../model/task.ts";
 import { overlaps, parseSubnet } from "../../overlay-net/ipv4.ts";
 import { allocateSlice, blockOf, blocksInUse, foreignBlocks } from "../../overlay-net/slice.ts";
 import type { Draft } from "../store/draft.ts";
+import { EntrySize } from "../store/entry-size.ts";
 import { clusterOf, done, machineNetworksOf, precondition, requireInSequence, requireRow, subnetsOf } from "./check.ts";
 import type { Context } from "./context.ts";
 import { requireEncryption } from "./encryption.ts";
@@ -171,10 +174,13 @@ function refuseDemotion(draft: Draft, node: Node, { voters }: Context): void {
   }
 }
 
+/** Orphans as many tasks as fit into the entry. The planner orphans the remaining tasks (`reapService`). */
 function orphanTasks(draft: Draft, node: Node, now: Instant): void {
+  const size = new EntrySize();
   for (const task of draft.tasksOfNode(node.id)) {
     if (compareStates(task.status.state, "complete") >= 0) continue;
-    const message = "Task belonged to a node that has been deleted";
-    draft.put("task", { ...task, status: { ...task.status, state: "orphaned", timestamp: now, message } });
+    if (size.bytes >= limits.entryBytesMax) return;
+    size.addTask(task);
+    draft.put("task", orphanedByRemoval(task, now));
   }
 }

@@ -19,6 +19,7 @@ import { votersOf } from "./membership.ts";
 import { Notifier } from "./notifier.ts";
 import { Planning } from "./planning.ts";
 import { RollCall } from "./roll-call.ts";
+import { splitReports } from "./split-reports.ts";
 import type { Store } from "./store.ts";
 import { decideTurn, type Input, type Outcome, type Turn } from "./turn.ts";
 
@@ -106,7 +107,8 @@ export class Loop {
 
   /** Resolves when what follows from the observation is committed. Throws SkeinError. */
   async observe(observation: Observation): Promise<void> {
-    await this.#enqueue({ kind: "observation", observation }, undefined);
+    const parts = splitReports(this.#options.store.state, observation);
+    await Promise.all(parts.map((part) => this.#enqueue({ kind: "observation", observation: part }, undefined)));
   }
 
   /** The node has sent a heartbeat. It was told to send the next one after `periodMs`. */

@@ -1,8 +1,9 @@
 import type { Instant } from "../../base/clock.ts";
-import { SkeinError } from "../../base/error.ts";
+import { invalid, SkeinError } from "../../base/error.ts";
 import { limits } from "../../base/limit.ts";
 import type { Command, CommandResult } from "../../model/command.ts";
 import type { Observation } from "../../model/observation.ts";
+import type { Change } from "../../model/view.ts";
 import { forgetAudited } from "../control/audit.ts";
 import type { Context } from "../control/context.ts";
 import { execute } from "../control/control.ts";
@@ -11,6 +12,7 @@ import { observe } from "../control/observe.ts";
 import { UnplannableError } from "../plan/fault/unplannable.ts";
 import { type Entry, encodeEntry } from "../store/codec.ts";
 import { absorb, type Draft, draftOf } from "../store/draft.ts";
+import { EntrySize } from "../store/entry-size.ts";
 import type { State } from "../store/state.ts";
 
 /** One input of the leader's turn. */
@@ -44,8 +46,8 @@ export interface TurnOptions {
 
 /**
  * Decides one turn: applies each input to a draft of its own, then plans over all of them, and returns one entry. The number of reports is
- * limited to what fits into an entry. If the entry is still too large, half of the inputs are taken instead, down to one, which is proposed
- * whatever its size. The next turn takes the rest, and also continues an unfinished plan.
+ * limited to what fits into an entry. If the entry is still too large, half of the inputs are taken instead, down to one, which may
+ * fill the largest entry that Raft accepts. The next turn takes the rest, and also continues an unfinished plan.
  */
 export function decideTurn(state: State, inputs: readonly Input[], options: TurnOptions): Turn {
   for (let take = fitting(inputs); ; take = Math.ceil(take / 2)) {
@@ -53,12 +55,13 @@ export function decideTurn(state: State, inputs: readonly Input[], options: Turn
     if (turn === undefined) continue;
     const bytes = turn.entry?.bytes.byteLength ?? 0;
     if (take <= 1 || bytes <= (options.entryBytesMax ?? limits.entryBytesMax)) return turn;
+    take = turn.outcomes.length;
   }
 }
 
 /** Undefined if one of several inputs makes planning fail. The caller then takes fewer, until it is clear which one it is. */
 function attemptPlannable(state: State, inputs: readonly Input[], options: TurnOptions): Turn | undefined {
-  const { setAside, onMistake, context } = options;
+  const { setAside, onMistake } = options;
   for (;;) {
     const turn = tryAttempt(state, inputs, options);
     if (!(turn instanceof UnplannableError)) return turn;
@@ -69,9 +72,14 @@ function attemptPlannable(state: State, inputs: readonly Input[], options: TurnO
       continue;
     }
     if (inputs.length > 1) return undefined;
-    if (inputs[0]?.kind === "command") {
+    const isCommand = inputs[0]?.kind === "command";
+    // The plan without the input is committed, because the planner's cache has followed that plan.
+    if (turn.cause instanceof EntryTooLargeError && (isCommand || turn.culprits.length === 0)) {
+      return { ...before, outcomes: [{ kind: "refused", error: invalid(turn.cause.message) }] };
+    }
+    if (isCommand) {
       onMistake(turn);
-      return { outcomes: [refusalOf(turn)], entry: undefined, wakeAt: context.now };
+      return { ...before, outcomes: [refusalOf(turn)] };
     }
     setAside(turn);
   }
@@ -99,14 +107,50 @@ function fitting(inputs: readonly Input[]): number {
 
 function attempt(state: State, inputs: readonly Input[], { context, plan, onMistake }: TurnOptions): Turn {
   const draft = draftOf(state);
-  const outcomes = inputs.map((input) => take(draft, input, { context, onMistake }));
+  const size = new EntrySize();
+  const outcomes: Outcome[] = [];
+  for (const input of inputs) {
+    // Otherwise a hundred large configs would be encoded, and discarded, in each of a hundred turns.
+    if (size.bytes >= limits.entryBytesMax) break;
+    outcomes.push(take(draft, input, { context, onMistake, size }));
+  }
   if (inputs.some(isKeyed)) forgetKeyedChanges(draft, context.now);
   if (inputs.some(isAsked) && context.now % forgettingEvery === 0) forgetAudited(draft, context.now);
+  const unplanned = draft.changes();
   const wakeAt = plan(draft);
   const changes = draft.changes();
   if (changes.length === 0) return { outcomes, entry: undefined, wakeAt };
   const { now: nowMs } = context;
-  return { outcomes, entry: { bytes: encodeEntry(nowMs, changes), nowMs, changes }, wakeAt };
+  const bytes = encodeEntry(nowMs, changes);
+  if (inputs.length <= 1 && bytes.length > limits.proposalBytesMax) throw tooLarge(bytes.length, changes, unplanned);
+  return { outcomes, entry: { bytes, nowMs, changes }, wakeAt };
+}
+
+class EntryTooLargeError extends Error {}
+
+/**
+ * Names the service for which the plan has written most, so that it is set aside. Raft would reject the entry, and the leader would make
+ * the same plan in every later turn. Only objects that an older version has accepted are large enough for this.
+ */
+function tooLarge(bytes: number, changes: readonly Change[], unplanned: readonly Change[]): UnplannableError {
+  const cause = new EntryTooLargeError(
+    `the change exceeds the limit of ${limits.proposalBytesMax} bytes for a Raft entry (${bytes} bytes)`,
+  );
+  const given = new Set(unplanned.map(({ row }) => row));
+  const sizes = new Map<string, EntrySize>();
+  for (const change of changes) {
+    if (change.row === undefined || given.has(change.row)) continue;
+    if (change.table !== "task" && change.table !== "service") continue;
+    const id = change.table === "task" ? change.row.serviceId : change.id;
+    const size = sizes.get(id) ?? new EntrySize();
+    size.add(change);
+    sizes.set(id, size);
+  }
+  const largest = [...sizes].sort(([, left], [, right]) => right.bytes - left.bytes).slice(0, 1);
+  return new UnplannableError(
+    largest.map(([id]) => ({ table: "service", id, cause })),
+    { cause },
+  );
 }
 
 function isKeyed(input: Input): boolean {
@@ -120,7 +164,7 @@ function isAsked(input: Input): boolean {
 /** About one turn in so many forgets old changes, because that takes a look at all of them. */
 const forgettingEvery = 32;
 
-type Taking = Pick<TurnOptions, "context" | "onMistake">;
+type Taking = Pick<TurnOptions, "context" | "onMistake"> & { readonly size: EntrySize };
 
 /** Applies one input. If a user's command is refused, only that is noted. */
 function take(draft: Draft, input: Input, options: Taking): Outcome {
@@ -137,11 +181,12 @@ function take(draft: Draft, input: Input, options: Taking): Outcome {
   return outcome;
 }
 
-function tryInput(draft: Draft, input: Input, { context, onMistake }: Taking): Outcome {
+function tryInput(draft: Draft, input: Input, { context, onMistake, size }: Taking): Outcome {
   const sub = draftOf(draft);
   try {
     const result = input.kind === "command" ? execute(sub, input.command, context) : noResult;
     if (input.kind === "observation") observe(sub, input.observation, context);
+    for (const change of sub.changes()) size.add(change);
     absorb(draft, sub);
     return { kind: "done", result };
   } catch (error) {

@@ -5,6 +5,7 @@ import type { TaskId } from "../../base/id.ts";
 import { omit } from "../../base/omit.ts";
 import { scaledAsNow } from "../../model/autoscale.ts";
 import { newMeta } from "../../model/meta.ts";
+import type { Network } from "../../model/network.ts";
 import { withAuthFor } from "../../model/registry-auth.ts";
 import { returned } from "../../model/revision.ts";
 import { modeOf, type Service } from "../../model/service.ts";
@@ -13,7 +14,6 @@ import { startOf } from "../../model/service-stop.ts";
 import { type DesiredState, isAssigned, type Task } from "../../model/task.ts";
 import type { Draft } from "../store/draft.ts";
 import { resolvedSpec } from "../store/references.ts";
-import type { Budget } from "./index/budget.ts";
 import { PlaceTasks } from "./index/place-tasks.ts";
 import type { PlanTurn } from "./index/plan-turn.ts";
 import { withAttachments } from "./place/allocate.ts";
@@ -29,6 +29,7 @@ import { isStopping, overAt, waitsForAll } from "./reconcile/stopping.ts";
  * service again and finds the rest.
  */
 export function carryOut(draft: Draft, service: Service, actions: readonly Action[], turn: PlanTurn): boolean {
+  if (actions.length === 0) return true;
   const rollback = actions.find((action) => action.kind === "rollBack");
   if (rollback !== undefined) {
     if (!turn.budget.spendService(service)) return false;
@@ -37,20 +38,33 @@ export function carryOut(draft: Draft, service: Service, actions: readonly Actio
   }
   const places = new PlaceTasks(draft, service, turn.clusterIndex);
   const homes = new Homes(draft, service, places);
+  // One object for all new tasks, so that the entry's encoder serializes the spec once.
+  const spec = withDefaults(draft, taskSpecOf(service));
+  const networks = (spec.Networks ?? []).flatMap(({ Target }) => draft.get("network", Target) ?? []);
+  const performing = { ...turn, homes, places, spec, networks };
   for (const action of actions) {
-    if (!affordable(service, action, turn.budget)) return false;
-    perform(draft, service, action, { ...turn, homes, places });
+    if (!affordable(service, action, performing)) return false;
+    perform(draft, service, action, performing);
   }
   return true;
 }
 
-function affordable(service: Service, action: Action, budget: Budget): boolean {
+function affordable(service: Service, action: Action, { budget, spec, networks }: Performing): boolean {
   if (action.kind === "want" || action.kind === "away") return budget.spend(action.task);
   if (action.kind !== "start") return budget.spendService(service);
-  return budget.spend({ spec: service.spec.TaskTemplate, ports: service.endpoint.ports });
+  return budget.spend(
+    { spec, serviceLabels: service.spec.Labels, ports: service.endpoint.ports, restart: action.restart },
+    networks,
+  );
 }
 
-type Performing = PlanTurn & { readonly homes: Homes; readonly places: PlaceTasks };
+type Performing = PlanTurn & {
+  readonly homes: Homes;
+  readonly places: PlaceTasks;
+  /** The spec and the networks of new tasks. */
+  readonly spec: TaskSpec;
+  readonly networks: readonly Network[];
+};
 
 function perform(draft: Draft, service: Service, action: Action, turn: Performing): void {
   switch (action.kind) {
@@ -106,7 +120,7 @@ function start(draft: Draft, service: Service, action: StartAction, turn: Perfor
     slot,
     ...(nodeId === undefined ? {} : { nodeId }),
     ...(homeId === undefined ? {} : { homeId }),
-    spec: withDefaults(draft, taskSpecOf(service)),
+    spec: turn.spec,
     specVersion: service.specVersion,
     ...(service.jobIteration === undefined ? {} : { jobIteration: service.jobIteration }),
     // If an older task of the slot may still run, the new one begins as `ready`: `promote` decides when it may start.

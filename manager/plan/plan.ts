@@ -185,9 +185,9 @@ function reap(
   rest: Iterable<SlotKey> | undefined,
   { cache, turn }: { readonly cache: PlanCache; readonly turn: PlanTurn },
 ): void {
-  const { clusterIndex, budget, now } = turn;
+  const { clusterIndex, now } = turn;
   const service = draft.service(id);
-  if (service !== undefined && !reapService(draft, service, dirtySlotsOf(draft, clusterIndex, service).tasks, budget)) {
+  if (service !== undefined && !reapService(draft, service, dirtySlotsOf(draft, clusterIndex, service).tasks, turn)) {
     cache.schedule("service", id, now);
     return;
   }

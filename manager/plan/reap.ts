@@ -1,10 +1,10 @@
 import { type Instant, never } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
-import { times } from "../../base/limit.ts";
+import { limits, times } from "../../base/limit.ts";
+import { orphanedByRemoval } from "../../model/orphaned-task.ts";
 import type { Service } from "../../model/service.ts";
 import { isAssigned, isTerminal, isWanted, type Task } from "../../model/task.ts";
 import type { Draft } from "../store/draft.ts";
-import type { Budget } from "./index/budget.ts";
 import type { PlanTurn } from "./index/plan-turn.ts";
 import { placeOf } from "./index/slot.ts";
 import { homesLeftBy } from "./place/home.ts";
@@ -12,18 +12,35 @@ import { isGivenUpInTime } from "./reconcile/away.ts";
 
 /**
  * Drops the rows that a service no longer needs: tasks to be removed that have ended, tasks beyond the history limit,
- * and at last the row of a removed service. `tasks` are whole slots. False if the turn's budget ended first: then
- * nothing is dropped.
+ * and at last the row of a removed service. `tasks` are whole slots. False if the next turn has to continue.
  */
-export function reapService(draft: Draft, service: Service, tasks: readonly Task[], budget: Budget): boolean {
+export function reapService(
+  draft: Draft,
+  service: Service,
+  tasks: readonly Task[],
+  { budget, now }: Pick<PlanTurn, "now" | "budget">,
+): boolean {
+  if (!orphanOnRemovedNodes(draft, tasks, { budget, now })) return false;
   const ended = tasks.filter((task) => task.desiredState === "remove" && isOver(draft, task));
-  const gone = [...ended, ...pastHistory(draft, service, tasks)];
+  const due = [...ended, ...pastHistory(draft, service, tasks)];
+  const gone = due.slice(0, limits.taskDropsPerTurnMax);
   const homes = homesLeftBy(gone, { view: draft, service, tasks });
   if (homes !== undefined && !budget.spendService(service)) return false;
   for (const task of gone) draft.drop("task", task.id);
   if (homes !== undefined) draft.put("service", { ...service, homes });
   if (service.removedAt !== undefined && !draft.has("task", "service", service.id)) draft.drop("service", service.id);
-  return true;
+  return gone.length === due.length;
+}
+
+/** Orphans the tasks that did not fit into the entry that removed their node. True if there are none. */
+function orphanOnRemovedNodes(
+  draft: Draft,
+  tasks: readonly Task[],
+  { budget, now }: Pick<PlanTurn, "now" | "budget">,
+): boolean {
+  const left = tasks.filter((task) => isAssigned(task) && !isTerminal(task) && isOver(draft, task));
+  for (const task of left) if (budget.spend(task)) draft.put("task", orphanedByRemoval(task, now));
+  return left.length === 0;
 }
 
 /** Drops networks that a user has removed, once no task or service holds an address on them. */

@@ -1,0 +1,147 @@
+import { invalid } from "../../base/error.ts";
+import { limits } from "../../base/limit.ts";
+import { autoscaleOf } from "../../model/autoscale.ts";
+import type { Command } from "../../model/command.ts";
+import { modeOf, type Service } from "../../model/service.ts";
+import type { PortConfig, ServiceSpec } from "../../model/service-spec.ts";
+import { dynamicPorts } from "../../overlay-net/published-port.ts";
+import type { Draft } from "../store/draft.ts";
+import { jsonBytes, textBytes } from "../store/entry-size.ts";
+import { networksOf, portKey } from "../store/index.ts";
+import { isPortTaken } from "../store/published-ports.ts";
+import { precondition } from "./check.ts";
+
+/**
+ * Rejects an object that is too large for what follows from it (docs/LIMITS.md). It is not enough that the command's own Raft entry fits:
+ * later entries contain the object several times, or together with many others. Call it after the command has written to the draft.
+ */
+export function enforceSizeLimits(draft: Draft, command: Command): void {
+  if (!checkedCommands.has(command.kind) || (command.kind === "updateService" && command.rollback)) return;
+  if ("registryAuth" in command) {
+    const bytes = textBytes(command.registryAuth);
+    if (bytes > limits.specBytesMax) throw tooLarge("X-Registry-Auth", bytes, limits.specBytesMax);
+  }
+  for (const { table, id, row } of draft.changes()) {
+    if (row === undefined) continue;
+    if (table === "service") enforceServiceLimits(draft, row, draft.before(table, id));
+    if (table !== "network" && table !== "node" && table !== "cluster") continue;
+    const [bytes, stored] = [jsonBytes(row.spec), jsonBytes(draft.before(table, id)?.spec)];
+    if (crosses(limits.specBytesMax, bytes, stored))
+      throw tooLarge(
+        `${table === "cluster" ? "swarm" : table} spec`,
+        bytes,
+        limits.specBytesMax,
+        "remove labels or options",
+      );
+  }
+}
+
+const checkedCommands: ReadonlySet<Command["kind"]> = new Set([
+  "createService",
+  "updateService",
+  "createNetwork",
+  "updateNode",
+  "updateCluster",
+]);
+
+interface ServiceLimit {
+  readonly subject: string;
+  readonly bytesMax: number;
+  readonly fix: string;
+  measure(spec: ServiceSpec, draft: Draft): number;
+}
+
+const serviceLimits: readonly ServiceLimit[] = [
+  {
+    subject: "service spec",
+    bytesMax: limits.serviceSpecBytesMax,
+    fix: "move large values into configs",
+    measure: jsonBytes,
+  },
+  {
+    subject: "total size of the service's secrets and configs",
+    bytesMax: limits.servicePayloadBytesMax,
+    fix: "put large files into the image or a volume",
+    measure: payloadBytes,
+  },
+  {
+    subject: "total size of the service's networks",
+    bytesMax: limits.serviceNetworkBytesMax,
+    fix: "use fewer networks, or networks with fewer labels",
+    measure: (spec, draft) => sum(networksOf({ spec }).map(({ Target }) => jsonBytes(draft.get("network", Target)))),
+  },
+  {
+    subject: "total size of the ports and network attachments of the service's tasks",
+    bytesMax: limits.serviceEndpointBytesMax,
+    fix: "use fewer replicas, ports or aliases",
+    measure: endpointBytes,
+  },
+];
+
+function enforceServiceLimits(draft: Draft, { spec }: Service, stored: Service | undefined): void {
+  for (const { subject, bytesMax, fix, measure } of serviceLimits) {
+    const bytes = measure(spec, draft);
+    if (bytes > bytesMax && crosses(bytesMax, bytes, stored === undefined ? 0 : measure(stored.spec, draft)))
+      throw tooLarge(subject, bytes, bytesMax, fix);
+  }
+  requireDynamicPorts(draft, spec, stored);
+}
+
+/** An object that an older version stored beyond a limit can still be changed, for example to scale it down or to drain it. */
+function crosses(bytesMax: number, bytes: number, storedBytes: number): boolean {
+  return bytes > bytesMax && storedBytes <= bytesMax;
+}
+
+/** A node writes one file for each reference, even if several references name the same secret or config. */
+function payloadBytes({ TaskTemplate }: ServiceSpec, draft: Draft): number {
+  const { Secrets = [], Configs = [] } = TaskTemplate.ContainerSpec;
+  const rows = [
+    ...Secrets.map(({ SecretID }) => draft.get("secret", SecretID)),
+    ...Configs.map(({ ConfigID }) => draft.get("config", ConfigID)),
+  ];
+  return sum(rows.map((row) => Buffer.byteLength(row?.spec.Data ?? "", "base64")));
+}
+
+/** Each task's row has a copy of the ports and attachments, and each port's assignment lists every task. */
+function endpointBytes(spec: ServiceSpec, draft: Draft): number {
+  const mode = modeOf(spec.Mode);
+  const bytes = jsonBytes(spec.EndpointSpec?.Ports) + jsonBytes(networksOf({ spec }));
+  if (mode.kind === "replicated") return bytes * (autoscaleOf(spec)?.max ?? mode.replicas);
+  return bytes * (mode.kind === "replicated-job" ? mode.completions : [...draft.nodes()].length);
+}
+
+/** Without this check, a port for which the range has no number left would silently stay unpublished. */
+function requireDynamicPorts(draft: Draft, spec: ServiceSpec, stored: Service | undefined): void {
+  const ports = spec.EndpointSpec?.Ports ?? [];
+  for (const [protocol, { length: wanted }] of Map.groupBy(ports.filter(isDynamic), ({ Protocol }) => Protocol)) {
+    const before = (stored?.spec.EndpointSpec?.Ports ?? []).filter(
+      (port) => isDynamic(port) && port.Protocol === protocol,
+    );
+    if (wanted <= before.length) continue;
+    const [named, own] = [new Set(ports.map(portKey)), new Set(stored?.endpoint.ports.map(portKey))];
+    let free = 0;
+    for (let port: number = dynamicPorts.first; port <= dynamicPorts.last && free < wanted; port += 1) {
+      const key = `${protocol}/${port}`;
+      if (!named.has(key) && (own.has(key) || !isPortTaken(draft, key))) free += 1;
+    }
+    if (free >= wanted) continue;
+    const range = `${dynamicPorts.first}-${dynamicPorts.last}`;
+    throw precondition(
+      `EndpointSpec.Ports: not enough free ${protocol} ports in ${range} (${wanted} needed, ${free} free): set PublishedPort`,
+    );
+  }
+}
+
+function isDynamic({ PublishedPort = 0 }: PortConfig): boolean {
+  return PublishedPort === 0;
+}
+
+function sum(numbers: readonly number[]): number {
+  return numbers.reduce((total, number) => total + number, 0);
+}
+
+function tooLarge(subject: string, bytes: number, bytesMax: number, fix?: string): Error {
+  return invalid(
+    `${subject} exceeds the limit of ${bytesMax} bytes (${bytes} bytes)${fix === undefined ? "" : `: ${fix}`}`,
+  );
+}

@@ -1,0 +1,207 @@
+import { expect, test } from "vitest";
+import { present } from "../../base/assert.ts";
+import { asId } from "../../base/id.ts";
+import { limits } from "../../base/limit.ts";
+import type { Command } from "../../model/command.ts";
+import type { Observation } from "../../model/observation.ts";
+import type { ServiceSpec } from "../../model/service-spec.ts";
+import { isLive, type Task } from "../../model/task.ts";
+import type { Change } from "../../model/view.ts";
+import { UnplannableError } from "../plan/fault/unplannable.ts";
+import { networkSpec, serviceSpec } from "../plan/scenario/spec.ts";
+import { joining, nodeStatus, World } from "../plan/scenario/world.ts";
+import type { Draft } from "../store/draft.ts";
+import { apply } from "../store/state.ts";
+import { Planning } from "./planning.ts";
+import { splitReports } from "./split-reports.ts";
+import { decideTurn, type Input, type Outcome } from "./turn.ts";
+
+/* Whatever the managers have accepted, every later Raft entry must fit. The real turn, control and planner run here, without Raft. */
+
+class Leader {
+  readonly #world = new World();
+  readonly state = this.#world.state;
+  readonly setAside: string[] = [];
+  readonly #planning = new Planning();
+
+  constructor(workers: number) {
+    for (let number = 1; number <= workers; number += 1) this.addWorker(`w${number}`);
+  }
+
+  addWorker(name: string): void {
+    this.submit(joining(name, "worker"));
+    this.observe(nodeStatus(asId(name), "ready"));
+  }
+
+  /** Runs turns until the inputs are taken and the plan is complete. Throws the first refusal. */
+  run(inputs: readonly Input[]): void {
+    const { now, mint } = this.#world;
+    const outcomes: Outcome[] = [];
+    for (let turns = 0, wakeAt = now; outcomes.length < inputs.length || wakeAt <= now; turns += 1) {
+      expect(turns).toBeLessThan(500);
+      const turn = decideTurn(this.state, inputs.slice(outcomes.length), {
+        context: { now, mint, voters: [] },
+        plan: (draft) => this.#planning.plan(draft, { now, mint }),
+        setAside: (error) => this.setAside.push(...this.#planning.setAside(error, now)),
+        onMistake: (error) => expect.unreachable(error.stack),
+      });
+      expect(turn.entry?.bytes.length ?? 0).toBeLessThanOrEqual(limits.proposalBytesMax);
+      if (turn.entry !== undefined) this.store(turn.entry.changes);
+      this.#planning.committed();
+      outcomes.push(...turn.outcomes);
+      wakeAt = turn.wakeAt;
+    }
+    for (const outcome of outcomes) if (outcome.kind === "refused") throw outcome.error;
+  }
+
+  submit(...commands: readonly Command[]): void {
+    this.run(commands.map((command) => ({ kind: "command", command })));
+  }
+
+  create(...specs: readonly ServiceSpec[]): void {
+    this.submit(...specs.map((spec) => ({ kind: "createService", spec }) as const));
+  }
+
+  observe(whole: Observation): void {
+    this.run(splitReports(this.state, whole).map((observation) => ({ kind: "observation", observation })));
+  }
+
+  store(changes: readonly Change[]): void {
+    apply(this.state, { index: this.state.index + 1, nowMs: this.#world.now, changes });
+  }
+
+  /** Stores rows as an older leader would have, and plans everything again. */
+  inherit(changes: readonly Change[]): void {
+    this.store(changes);
+    this.#planning.lost();
+    this.run([]);
+  }
+
+  count(isCounted: (task: Task) => boolean): number {
+    return [...this.state.tasks()].filter(isCounted).length;
+  }
+}
+
+/** Twelve services of almost the largest size, all on w1. Together they exceed the largest entry. */
+function withLargeServices(): Leader {
+  const leader = new Leader(1);
+  const names = Array.from({ length: 12 }, (_, at) => `s${at}`);
+  const specs = names.map((name) => serviceSpec(name, ["constraint=node.role==worker"]));
+  leader.create(...specs.map((spec) => ({ ...spec, Labels: { [spec.Name]: "€".repeat(340_000) } })));
+  leader.addWorker("w2");
+  return leader;
+}
+
+function withNetworks(spec: ServiceSpec, Networks: NonNullable<ServiceSpec["Networks"]>): ServiceSpec {
+  return { ...spec, TaskTemplate: { ...spec.TaskTemplate, Networks } };
+}
+
+test("moves the tasks of a failed node when their services have large labels", () => {
+  const leader = withLargeServices();
+  leader.observe(nodeStatus(asId("w1"), "down"));
+  expect(leader.count((task) => task.nodeId === "w2" && isLive(task))).toBe(12);
+  expect(leader.setAside).toEqual([]);
+});
+
+test("accepts one message of reports when the tasks' rows exceed an entry", () => {
+  const leader = withLargeServices();
+  const tasks = [...leader.state.tasks()];
+  const reports = tasks.map(({ id }) => ({ taskId: id, state: "running", timestamp: 0, message: "" }) as const);
+  leader.observe({ kind: "reports", nodeId: asId("w1"), reports });
+  expect(leader.count((task) => task.status.state === "running")).toBe(12);
+});
+
+test("removes a node when its tasks' rows exceed an entry", () => {
+  const leader = withLargeServices();
+  leader.submit({ kind: "removeNode", id: asId("w1"), force: true });
+  expect(leader.count((task) => task.status.state === "orphaned")).toBe(12);
+  expect(leader.count((task) => task.nodeId === "w2" && isLive(task))).toBe(12);
+});
+
+test("creates all replicas when each task's row has large aliases", () => {
+  const leader = new Leader(1);
+  leader.submit({ kind: "createNetwork", spec: networkSpec("net", []) });
+  const Aliases = Array.from({ length: 1_000 }, (_, at) => `${"a".repeat(55)}${at}`);
+  leader.create(withNetworks(serviceSpec("web", ["replicas=200"]), [{ Target: "net", Aliases }]));
+  expect(leader.count((task) => task.status.state === "assigned")).toBe(200);
+  expect(leader.setAside).toEqual([]);
+});
+
+test("moves the tasks of a failed node when each task is on a network with large labels", () => {
+  const leader = new Leader(1);
+  const names = Array.from({ length: 140 }, (_, at) => `n${at}`);
+  const Labels = { large: "x".repeat(limits.specBytesMax - 1_000) };
+  leader.submit(
+    ...names.map((name) => ({ kind: "createNetwork", spec: { ...networkSpec(name, []), Labels } }) as const),
+  );
+  leader.create(
+    ...names.map((name) => withNetworks(serviceSpec(name, ["constraint=node.role==worker"]), [{ Target: name }])),
+  );
+  leader.addWorker("w2");
+  leader.observe(nodeStatus(asId("w1"), "down"));
+  expect(leader.count((task) => task.nodeId === "w2" && isLive(task))).toBe(140);
+  expect(leader.setAside).toEqual([]);
+});
+
+test("deletes a long task history over several turns", () => {
+  const leader = new Leader(1);
+  leader.create(serviceSpec("web", []));
+  const task = present([...leader.state.tasks()][0], "a task");
+  const ended = { ...task, desiredState: "shutdown", status: { ...task.status, state: "shutdown" } } as const;
+  const ids = Array.from({ length: limits.taskDropsPerTurnMax + 100 }, (_, at) => asId<"task">(`old${at}`));
+  const index = leader.state.index;
+  leader.inherit(ids.map((id) => ({ table: "task", id, row: { ...ended, id } })));
+  expect(leader.count(() => true)).toBe(6);
+  expect(leader.state.index - index).toBe(3);
+});
+
+test("sets a service aside, and serves the others, when an older version has accepted a spec that no entry can hold", () => {
+  const leader = new Leader(1);
+  leader.create(serviceSpec("old", ["replicas=0"]));
+  const service = present(leader.state.serviceByName("old"), "the service");
+  const spec = { ...serviceSpec("old", []), Labels: { large: "x".repeat(limits.proposalBytesMax) } };
+  leader.inherit([{ table: "service", id: service.id, row: { ...service, spec } }]);
+  expect(leader.setAside).toEqual([expect.stringMatching(/^service old is set aside: the change exceeds the limit/)]);
+  leader.create(serviceSpec("web", []));
+  expect(leader.count((task) => task.serviceName === "web")).toBe(1);
+});
+
+test("commits the plan that was made without a command when the command makes planning fail", () => {
+  const { state, mint } = new World();
+  const network = present([...state.networks()][0], "a network");
+  const plan = (draft: Draft): number => {
+    if (draft.serviceByName("bad") !== undefined) throw new UnplannableError([], { cause: new Error("cannot") });
+    draft.drop("network", network.id);
+    return 0;
+  };
+  const input = { kind: "command", command: { kind: "createService", spec: serviceSpec("bad", []) } } as const;
+  const ignore = (): void => undefined;
+  const turn = decideTurn(state, [input], {
+    context: { now: 1, mint, voters: [] },
+    plan,
+    setAside: ignore,
+    onMistake: ignore,
+  });
+  expect(turn).toMatchObject({ outcomes: [{ kind: "refused" }], entry: { changes: [{ id: network.id }] } });
+});
+
+test("plans once or twice, whatever the number of waiting commands, when each command fills an entry", () => {
+  const { state, mint } = new World();
+  const Data = "A".repeat(1_300_000);
+  const inputs = Array.from(
+    { length: 64 },
+    (_, at): Input => ({
+      kind: "command",
+      command: { kind: "createConfig", spec: { Name: `c${at}`, Labels: {}, Data } },
+    }),
+  );
+  let plans = 0;
+  const plan = (): number => ++plans;
+  const turn = decideTurn(state, inputs, {
+    context: { now: 1, mint, voters: [] },
+    plan,
+    setAside: () => expect.unreachable(),
+    onMistake: () => expect.unreachable(),
+  });
+  expect({ plans, taken: turn.outcomes.length }).toEqual({ plans: 2, taken: 1 });
+});
