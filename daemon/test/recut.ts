@@ -1,0 +1,50 @@
+import { once } from "node:events";
+import { connect, createServer, type Socket } from "node:net";
+import { pipeline } from "node:stream";
+import { setImmediate } from "node:timers/promises";
+
+/** Single bytes hit characters and frame headers. The large primes keep megabytes cheap, and move the next cuts. */
+const sizes = [1, 1, 2, 1, 3, 5, 1, 7, 251, 1, 1, 4_099, 1, 1, 131_071];
+
+/** The same bytes in other chunks, one chunk per event loop iteration, so that a socket's reader gets each chunk alone. */
+export async function* recut(chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  let count = 0;
+  for await (const chunk of chunks) {
+    for (let at = 0; at < chunk.length; count += 1) {
+      const part = chunk.subarray(at, at + (sizes[count % sizes.length] ?? 1));
+      yield part;
+      at += part.length;
+      await setImmediate();
+    }
+  }
+}
+
+/** Listens on a unix socket next to `target`, and passes both directions of each connection through `recut`. */
+export async function recutProxy(target: string): Promise<{ readonly path: string; close(): void }> {
+  const sockets = new Set<Socket>();
+  const server = createServer({ allowHalfOpen: true }, (client) => {
+    const upstream = connect({ path: target, allowHalfOpen: true });
+    for (const [from, to] of [
+      [client, upstream],
+      [upstream, client],
+    ] as const) {
+      sockets.add(from.on("error", () => to.destroy()));
+      // Iterating a socket to its end would destroy the socket, and with it the other direction.
+      pipeline(recut(from.iterator({ destroyOnReturn: false })), to, () => undefined);
+    }
+  });
+  const path = `${target}.cut`;
+  await once(server.listen(path), "listening");
+  return {
+    path,
+    close() {
+      server.close();
+      for (const socket of sockets) socket.destroy();
+    },
+  };
+}
+
+/** Text with characters of one to four bytes, ten bytes for each repetition. */
+export function mixedText(bytes: number): string {
+  return "aé€😀".repeat(bytes / 10);
+}
