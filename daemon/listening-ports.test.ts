@@ -1,11 +1,12 @@
 import { once } from "node:events";
 import { connect, createServer, type Server } from "node:net";
 import { expect, test } from "vitest";
+import { freePort } from "../raft/test/free-port.ts";
 import { listeningPorts } from "./listening-ports.ts";
 
 test.each(["0.0.0.0", "::"])("a process that listens on all addresses, as %s, is found", async (address) => {
   const server = createServer();
-  const port = await listenFrom(server, address, 21_000);
+  const port = await listen(server, address);
   try {
     expect(await listeningPorts()).toContain(port);
     expect(await listeningPorts(() => undefined), "on a kernel without tcp_diag").toContain(port);
@@ -16,25 +17,22 @@ test.each(["0.0.0.0", "::"])("a process that listens on all addresses, as %s, is
 
 test("one that listens on some address only is not, and neither are connections", async () => {
   const server = createServer();
-  const port = await listenFrom(server, "127.0.0.1", 22_000);
-  const client = connect({ port, host: "127.0.0.1", localPort: port + 1_000 });
+  const port = await listen(server, "127.0.0.1");
+  const localPort = await freePort();
+  const client = connect({ port, host: "127.0.0.1", localPort });
   try {
     await once(client, "connect");
     const found = [...(await listeningPorts()), ...(await listeningPorts(() => undefined))];
     expect(found).not.toContain(port);
-    expect(found).not.toContain(port + 1_000);
+    expect(found).not.toContain(localPort);
   } finally {
     client.destroy();
     server.close();
   }
 });
 
-/** Listens on the first free port from `port` on. */
-async function listenFrom(server: Server, address: string, port: number): Promise<number> {
-  try {
-    await once(server.listen(port, address), "listening");
-    return port;
-  } catch {
-    return await listenFrom(server, address, port + 1);
-  }
+async function listen(server: Server, address: string): Promise<number> {
+  const port = await freePort();
+  await once(server.listen(port, address), "listening");
+  return port;
 }

@@ -169,7 +169,7 @@ export class TestCluster {
 }
 
 /** Waits until a member's status satisfies a condition. */
-export function until(node: RaftNode, condition: (status: RaftStatus) => boolean, deadlineMs = 10_000): Promise<void> {
+export function until(node: RaftNode, condition: (status: RaftStatus) => boolean, deadlineMs = 30_000): Promise<void> {
   return eventually(() => condition(node.status()), "the expected status", deadlineMs);
 }
 

@@ -36,7 +36,7 @@ function addNode(name: string, { aheadMs = 0, failure, isFormer = false, reply }
   endpoint.manager.questions.set(name, {
     knows: () => !isFormer,
     ask: async (topic, body) =>
-      topic === "clock" ? { now: Date.now() + aheadMs } : (reply ?? { results: resultsOf(body as DoctorStep) }),
+      topic === "clock" ? { now: sample.at + aheadMs } : (reply ?? { results: resultsOf(body as DoctorStep) }),
   });
 }
 
