@@ -44,7 +44,7 @@ afterAll(() => lab.down());
 test("needs at most two ARP entries per container when eight containers call 100 services", async () => {
   const pids = linesOf(await w1("inspect", "-f", "{{.State.Pid}}", ...linesOf(await w1("ps", "-q"))));
   const inEach = (command: string) =>
-    run(["sh", "-ec", `for pid in ${pids.join(" ")}; do nsenter -t $pid -n ${command}; done`]);
+    run(lab.inside("w1", ["sh", "-ec", `for pid in ${pids.join(" ")}; do nsenter -t $pid -n ${command}; done`]));
   await eventually("subnet routes in all containers", async () => {
     return (await inEach("ip route")).stdout.match(/\.128\/25 via/g)?.length === pids.length;
   });
