@@ -110,6 +110,15 @@ export const commands: Readonly<Record<string, Entry | Group>> = {
       rm: entry("Remove networks", async () => (await import("./network/remove.ts")).remove, ["remove"]),
     },
   },
+  volume: {
+    summary: "Find volume data, and choose between copies",
+    commands: {
+      ls: entry("List the volumes of all nodes", async () => (await import("./volume/list.ts")).list, ["list"]),
+      inspect: entry("Inspect the copies of volumes", async () => (await import("./volume/inspect.ts")).inspect),
+      use: entry("Choose the valid copy of volumes", async () => (await import("./volume/decide.ts")).use),
+      forget: entry("Abandon one node's copy of volumes", async () => (await import("./volume/decide.ts")).forget),
+    },
+  },
   secret: storeGroup("secret", "Passwords and keys, mounted into tasks that ask for them"),
   config: storeGroup("config", "Configuration files, mounted into tasks that ask for them"),
   doctor: entry("Test the network between the nodes", async () => (await import("./doctor.ts")).doctor),

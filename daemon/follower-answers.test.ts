@@ -58,6 +58,8 @@ const examples: Readonly<Record<string, (made: Made) => readonly string[]>> = {
   "/skein/v1/nodes/:id/usage": () => [],
   "/skein/v1/services/:id/usage": () => [],
   "/skein/v1/tasks/:id/usage": () => [],
+  "/skein/v1/volumes": () => ["/skein/v1/volumes"],
+  "/skein/v1/volumes/:id": () => ["/skein/v1/volumes/none"],
   "/configs": () => ["/configs"],
   "/configs/:id": ({ config }) => [`/configs/${config}`],
   "/events": () => [`/events?since=1&until=${Math.floor(realClock.now() / 1000)}`],
@@ -75,6 +77,8 @@ const leaderOnly = [
   "/skein/v1/tasks/:id/usage",
   "/skein/v1/usage/nodes",
   "/skein/v1/usage/tasks",
+  "/skein/v1/volumes",
+  "/skein/v1/volumes/:id",
   "/tasks/:id/logs",
 ];
 

@@ -64,6 +64,8 @@ export interface TaskItem {
   readonly ports: readonly PortConfig[];
   /** The task's share of the node's generic resources, which the container finds in its environment. */
   readonly genericResources?: readonly GenericResource[];
+  /** See `Task.volumeStoreId`. */
+  readonly volumeStoreId?: string;
   /** The service's registry credentials (X-Registry-Auth), for pulls. */
   readonly registryAuth?: string;
   /** The task has to stop, but load balancers on other nodes may still use it. Older versions ignore this field. */

@@ -10,6 +10,7 @@ import type { CertificateRecord, NodeDescription, NodeSpec, Role, TlsDescription
 import type { RootChange } from "./root.ts";
 import type { PayloadSpec } from "./secret.ts";
 import type { NetworkAttachmentConfig, PortConfig, ServiceSpec } from "./service-spec.ts";
+import type { VolumeInventory } from "./volume.ts";
 
 /*
  * What users (through the API) and nodes (through join and certificates) ask of the leader. Specs are parsed. Where
@@ -108,6 +109,10 @@ type CommandKind =
   | { readonly kind: "createConfig"; readonly spec: PayloadSpec }
   | { readonly kind: "updateConfig"; readonly id: ConfigId; readonly version: number; readonly spec: PayloadSpec }
   | { readonly kind: "removeConfig"; readonly id: ConfigId }
+  /** Sent by the leader with a node's reply. */
+  | { readonly kind: "reportVolumes"; readonly nodeId: NodeId; readonly inventory: VolumeInventory }
+  | { readonly kind: "useVolume"; readonly name: string; readonly nodeId: NodeId; readonly allowEmpty: boolean }
+  | { readonly kind: "forgetVolume"; readonly name: string; readonly nodeId: NodeId }
   /** Creates or replaces the grant of that name. */
   | { readonly kind: "putGrant"; readonly grant: Omit<Grant, "id" | "meta"> }
   | { readonly kind: "removeGrant"; readonly id: GrantId }

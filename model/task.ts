@@ -42,6 +42,11 @@ export interface Task {
    * beginning.
    */
   readonly homeId?: NodeId;
+  /**
+   * The volume store of the task's node when the task was placed. A worker with another store rejects the task, which
+   * would start there with empty volumes.
+   */
+  readonly volumeStoreId?: string;
   /** The number of this restart after repeated failures, and the last failure. */
   readonly restart?: TaskRestart;
   /**

@@ -9,6 +9,7 @@ import type { Node } from "./node.ts";
 import type { Config, Secret } from "./secret.ts";
 import type { Service } from "./service.ts";
 import type { Task } from "./task.ts";
+import type { Volume, VolumeReport } from "./volume.ts";
 
 /** The replicated tables by name. Every row has `id` and `meta`. */
 export interface Rows {
@@ -19,6 +20,8 @@ export interface Rows {
   readonly network: Network;
   readonly secret: Secret;
   readonly config: Config;
+  readonly volume: Volume;
+  readonly volumeReport: VolumeReport;
   readonly grant: Grant;
   readonly alert: Alert;
   /** What users have asked for lately. */
@@ -55,6 +58,12 @@ export interface View {
   secrets(): Iterable<Secret>;
   config(id: ConfigId): Config | undefined;
   configs(): Iterable<Config>;
+  volume(id: string): Volume | undefined;
+  volumes(): Iterable<Volume>;
+  volumesNamed(name: string): Iterable<Volume>;
+  volumeReport(id: NodeId): VolumeReport | undefined;
+  /** The services with a mount of a local volume that has this source. */
+  servicesMounting(source: string): Iterable<Service>;
   grants(): Iterable<Grant>;
   alerts(): Iterable<Alert>;
   auditedTurns(): Iterable<AuditedTurn>;

@@ -1,4 +1,5 @@
 import { invalid } from "../base/error.ts";
+import type { Labels } from "./meta.ts";
 import type { Mount, ServiceSpec, TaskSpec } from "./service-spec.ts";
 
 /**
@@ -12,6 +13,16 @@ export function keepsVolumes({ Labels, TaskTemplate }: Pick<ServiceSpec, "Labels
 /** Whether a task leaves data in a named volume that only its node has. */
 export function hasNodeVolumes({ ContainerSpec }: TaskSpec): boolean {
   return (ContainerSpec.Mounts ?? []).some(isOfNode);
+}
+
+/** The names, or templates of names, of the volumes that only the task's node has. */
+export function nodeVolumeSources({ ContainerSpec }: TaskSpec): readonly string[] {
+  return [...new Set((ContainerSpec.Mounts ?? []).filter(isOfNode).map(({ Source = "" }) => Source))];
+}
+
+/** Whether a volume with this driver and these options keeps its data on its node. */
+export function isLocalVolume(driver: string, options: Labels): boolean {
+  return (driver === "" || driver === "local") && !elsewhere.test(options["type"] ?? "");
 }
 
 /** Throws INVALID, naming the label. */
@@ -30,8 +41,7 @@ export const volumeAffinityLabel = "skein.volume-affinity";
  */
 function isOfNode({ Type, Source = "", VolumeOptions }: Mount): boolean {
   const { Name = "", Options = {} } = VolumeOptions?.DriverConfig ?? {};
-  const isLocal = Name === "" || Name === "local";
-  return Type === "volume" && Source !== "" && isLocal && !elsewhere.test(Options["type"] ?? "");
+  return Type === "volume" && Source !== "" && isLocalVolume(Name, Options);
 }
 
 const elsewhere = /^(nfs|cifs|smb|ceph|glusterfs|9p|tmpfs)/i;

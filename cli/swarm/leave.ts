@@ -5,7 +5,7 @@ export const leave = command({
   usage: "swarm leave [OPTIONS]",
   summary: "Leave the swarm",
   about:
-    "Takes this node out of its swarm and stops its tasks. Demote a manager first, so that the others keep a majority.",
+    "Takes this node out of its swarm and stops its tasks. Demote a manager first, so that the others keep a majority. Volumes stay on this host, and tasks that need their data wait until it joins again.",
   examples: [
     ["skein swarm leave", "on a worker"],
     ["skein swarm leave --force", "on a manager, knowing what that means for the majority"],

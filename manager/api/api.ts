@@ -26,6 +26,7 @@ import { RefusedRequests, refusalsRoute } from "./refused-requests.ts";
 import { accessRoutes, whoamiRoutes } from "./route-access.ts";
 import { alertRoutes } from "./route-alert.ts";
 import { auditRoutes } from "./route-audit.ts";
+import { clusterVolumeRoutes } from "./route-cluster-volume.ts";
 import { containerRoutes } from "./route-container.ts";
 import { containerViewRoutes } from "./route-container-view.ts";
 import { digestRoutes } from "./route-digest.ts";
@@ -148,6 +149,7 @@ export function clusterRoutesWith({ clock, chance }: Required<Pick<ApiOptions, "
     ...doctorRoutes(clock, chance),
     ...explainRoutes(),
     ...outageRoutes(),
+    ...clusterVolumeRoutes(),
     ...logRoutes(),
     ...taskRoutes(),
     ...usageRoutes(),

@@ -29,6 +29,8 @@ function describe({ change, before, by }: CommittedChange): Described | undefine
     case "task":
     case "audit":
     case "alert":
+    case "volume":
+    case "volumeReport":
     case "keyedChange":
       return undefined;
     case "cluster":

@@ -124,6 +124,7 @@ function taskItem(task: Task, registryAuth: string | undefined): TaskItem {
     gatewayAddress: task.gatewayAddress ?? "",
     ports: task.ports,
     ...(task.genericResources === undefined ? {} : { genericResources: task.genericResources }),
+    ...(task.volumeStoreId === undefined ? {} : { volumeStoreId: task.volumeStoreId }),
     ...(registryAuth === undefined ? {} : { registryAuth }),
   };
 }

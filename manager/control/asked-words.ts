@@ -35,6 +35,8 @@ const asked = {
   createConfig: { table: "config", words: "config create" },
   updateConfig: { table: "config", words: "config update" },
   removeConfig: { table: "config", words: "config rm" },
+  useVolume: { table: "volume", words: "volume use" },
+  forgetVolume: { table: "volume", words: "volume forget" },
   putGrant: { table: "grant", words: "access grant" },
   addAlert: { table: "alert", words: "alert add" },
   removeAlert: { table: "alert", words: "alert rm" },
@@ -74,6 +76,7 @@ function verbOf(command: AskedCommand): string {
 function nameOf(table: TableName, row: Rows[TableName]): string {
   // The casts: the callers pass a row of that table.
   if (table === "node") return hostnameOf(row as Rows["node"]) || row.id;
+  if (table === "volume") return (row as Rows["volume"]).name;
   if (table === "grant") return (row as Grant).name;
   if (table === "alert") return hostOf(row as Alert);
   return (row as Rows["service" | "network" | "secret" | "config" | "cluster"]).spec.Name;
@@ -87,6 +90,7 @@ function hostOf({ url }: Pick<Alert, "url">): string {
 function nameIn(command: AskedCommand): string {
   if (command.kind === "putGrant") return command.grant.name;
   if (command.kind === "addAlert") return hostOf(command.alert);
+  if (command.kind === "useVolume" || command.kind === "forgetVolume") return command.name;
   if ("id" in command) return command.id;
   if (command.kind === "joinNode") return command.description?.hostname ?? command.nodeId;
   if (command.kind === "takeOver") return command.nodeId;
@@ -109,6 +113,11 @@ export function changeWords(command: AskedCommand, { before, after }: Seen, view
       return [`to revision ${command.revision}`];
     case "updateNode":
       return nodeWords((before as Rows["node"] | undefined)?.spec, command.spec);
+    case "useVolume":
+    case "forgetVolume": {
+      const node = view.node(command.nodeId);
+      return [`node ${node === undefined ? command.nodeId : hostnameOf(node)}`];
+    }
     case "takeOver":
       return [`managers given up: ${command.lost.length}`];
     case "noteBackup":

@@ -21,6 +21,7 @@ import { createService, removeService, updateService } from "./service.ts";
 import { restartService, stopService } from "./service-stop.ts";
 import { enforceSizeLimits } from "./size-limits.ts";
 import { tellUnlockKey } from "./unlock-keys.ts";
+import { forgetVolume, refuseRemovalWithData, reportVolumes, useVolume } from "./volume.ts";
 
 /** Writes the result of a command to the draft. If it throws SkeinError, the draft must be discarded, so callers pass a sub-draft. */
 export function execute(draft: Draft, command: Command, context: Context): CommandResult {
@@ -68,6 +69,7 @@ function change(draft: Draft, command: Changing, context: Context): CommandResul
     case "updateNode":
       return updateNode(draft, command, context);
     case "removeNode":
+      refuseRemovalWithData(draft, command, context);
       return removeNode(draft, command, context);
     case "updateCluster":
       return updateCluster(draft, command, context);
@@ -86,6 +88,12 @@ function change(draft: Draft, command: Changing, context: Context): CommandResul
     case "removeSecret":
     case "removeConfig":
       return removePayload(draft, command.kind === "removeSecret" ? "secret" : "config", command.id);
+    case "reportVolumes":
+      return reportVolumes(draft, command, context);
+    case "useVolume":
+      return useVolume(draft, command, context);
+    case "forgetVolume":
+      return forgetVolume(draft, command, context);
     case "putGrant":
       return putGrant(draft, command.grant, context);
     case "addAlert":

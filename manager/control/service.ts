@@ -27,6 +27,7 @@ import type { Context } from "./context.ts";
 import { withForcedRestart } from "./force-update.ts";
 import { isJob, newJob, rolledBackJob, updatedJob } from "./job.ts";
 import { deployedSpec } from "./stack.ts";
+import { volumeWarnings } from "./volume.ts";
 
 /** Creates a service's row. The plan adds its addresses, dynamic ports and tasks in the same turn. */
 export function createService(
@@ -57,7 +58,7 @@ export function createService(
     ...newJob(spec, context.now),
     ...(registryAuth === undefined ? {} : { registryAuth: boundAuth(registryAuth, spec) }),
   });
-  return { id, warnings: [] };
+  return { id, warnings: volumeWarnings(draft, requireRow(draft, "service", id)) };
 }
 
 export function updateService(

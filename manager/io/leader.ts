@@ -41,6 +41,7 @@ import type { Store } from "./store.ts";
 import { Tunnels } from "./tunnels.ts";
 import { isUpToDate } from "./up-to-date.ts";
 import { UsageCollector } from "./usage-collector.ts";
+import { VolumeCollector } from "./volume-collector.ts";
 import { post } from "./webhook.ts";
 
 export interface LeaderOptions {
@@ -117,12 +118,13 @@ export class Leader implements ManagerPort {
       (error) => log(error.message, { stack: error.stack }, "error"),
     );
     this.#managers = managerAddresses(store.state);
+    const volumes = new VolumeCollector(this, { log, signal: this.#ended.signal });
     const port = {
       heartbeatMs: () => loop.heartbeatMs,
       spreadMs: () => loop.spreadMs,
       isCaughtUp: () => loop.isCaughtUp,
       heard: (node: NodeId, periodMs: number) => loop.heard(node, periodMs),
-      observe: (observation: Observation) => loop.observe(observation),
+      observe: (observation: Observation) => loop.observe(observation).then(() => volumes.observed(observation)),
       wantedOf: (node: NodeId) => assigner.wantedOf(node),
       managers: () => this.#managers,
     };

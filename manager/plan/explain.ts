@@ -16,7 +16,7 @@ import { asideIn } from "./aside/aside.ts";
 import { ClusterIndex } from "./index/cluster-index.ts";
 import { neighboursOf } from "./index/neighbours.ts";
 import { isPlacedAlone } from "./index/waiting-group.ts";
-import { keepingText, slotsAwaitingHome } from "./place/home.ts";
+import { keepingText, slotsAwaitingHome, volumeWaitReasons } from "./place/home.ts";
 import { taskSpecOf } from "./reconcile/outdated.ts";
 
 /**
@@ -62,12 +62,14 @@ function judgeOf(view: View, service: Service): (node: Node) => NodeVerdict {
   const { kind } = modeOf(service.spec.Mode);
   const isGlobal = kind === "global" || kind === "global-job";
   const awaiting = slotsAwaitingHome(service, view);
+  const undecided = volumeWaitReasons(service, view);
   return (node) => {
     const tasks = serviceLoad.liveOn(node.id);
     const host = clusterIndex.fleet.get(node.id) ?? new Host(node);
     const elsewhere = [...awaiting].filter(([home]) => home !== node.id);
     const reasons = [
       ...reasonsAgainst(ask, host),
+      ...undecided,
       ...elsewhere.map(([home, slots]) => keepingText(slots, view.node(home))),
     ];
     // The home node itself gets this text only if something keeps the task off it.

@@ -16,6 +16,7 @@ import { PlanCache } from "./index/plan-cache.ts";
 import type { PlanTurn } from "./index/plan-turn.ts";
 import { type SlotKey, slotOf } from "./index/slot-index.ts";
 import { allocateEndpoint } from "./place/allocate.ts";
+import { relocateWaiting } from "./place/home.ts";
 import { placeWaiting } from "./place/place.ts";
 import { orphanTasks, reapNetworks, reapService } from "./reap.ts";
 import { type Verdict, wantAll } from "./reconcile/action.ts";
@@ -27,6 +28,7 @@ import { onSchedule } from "./reconcile/on-schedule.ts";
 import { reconcileRebalance } from "./reconcile/rebalance.ts";
 import { reconcileReplicated } from "./reconcile/replicated.ts";
 import { reconcileHalt } from "./reconcile/stop.ts";
+import { trackVolumes } from "./track-volumes.ts";
 
 /**
  * What to look at besides the rows that this turn's draft has already changed: "everything" when a leadership begins.
@@ -51,8 +53,9 @@ export function plan(draft: Draft, options: PlanOptions): { readonly wakeAt: Ins
   const due = cache.dueTimes.due(options.now);
   const budget = createBudget(draft.changes());
   const clusterIndex = cache.begin(draft);
-  const scope = scopeOf(draft, dirty, due, clusterIndex);
   const mistakes = new Mistakes();
+  trackVolumes(draft, options.now, mistakes);
+  const scope = scopeOf(draft, dirty, due, clusterIndex);
   const turn: PlanTurn = { now: options.now, mint: () => options.mint(), budget, clusterIndex, mistakes };
   if (scope.isAll) clusterIndex.forgetOrder();
   else touchSlots(draft, clusterIndex, scope.nodes);
@@ -138,6 +141,9 @@ function settle(draft: Draft, id: ServiceId, turn: PlanTurn): Settled {
     const service = row.removedAt === undefined ? allocateEndpoint(draft, row) : row;
     const dirty = dirtySlotsOf(draft, turn.clusterIndex, service);
     if (pass === 0) turn.budget.visited(dirty.tasks.length);
+    const relocated = relocateWaiting(draft, service, dirty.tasks, turn);
+    if (relocated === undefined) return cut;
+    if (relocated > 0) continue;
     const allowance = allowanceOf(service, () => turn.clusterIndex.serviceLoad(draft, id).available);
     const verdict = reconcile(draft, service, dirty, { now: turn.now, allowance });
     if (!carryOut(draft, service, verdict.actions, turn)) return cut;
@@ -239,6 +245,9 @@ function scopeOf(
     // A task that ends makes room for the `crowded` tasks on its node.
     const nodeId = change.table === "task" ? change.row?.nodeId : undefined;
     if (nodeId !== undefined && clusterIndex.crowds.has(nodeId)) nodes.add(nodeId);
+  }
+  if (changes.some(({ table }) => table === "volume" || table === "volumeReport")) {
+    for (const id of clusterIndex.queue.preassignedServices()) services.add(id);
   }
   for (const trait of nodes.size > 0 ? (["everywhere", "balanced"] as const) : []) {
     for (const service of draft.find("service", "trait", trait)) services.add(service.id);

@@ -33,6 +33,8 @@ const routesOf = {
     "GET /skein/v1/nodes/:id/usage",
     "GET /skein/v1/services/:id/usage",
     "GET /skein/v1/tasks/:id/usage",
+    "GET /skein/v1/volumes",
+    "GET /skein/v1/volumes/:id",
     "GET /skein/v1/status",
     "GET /skein/v1/access/whoami",
     "GET /skein/v1/live",

@@ -12,7 +12,9 @@ import type { Config, Secret } from "../../model/secret.ts";
 import type { Service } from "../../model/service.ts";
 import type { Task } from "../../model/task.ts";
 import type { Rows, TableName, View } from "../../model/view.ts";
+import type { Volume } from "../../model/volume.ts";
 import { withoutContent, withoutKeys, withoutLogOptions, withoutValues, withoutValuesInTask } from "./hidden-values.ts";
+import { isNamedAfter, stacksOf } from "./stack-name.ts";
 import { visibleAuthor } from "./visible-author.ts";
 
 /** Whether these rights include the objects of a stack; `labels` are those of a service, network, secret or config. */
@@ -32,6 +34,8 @@ export function isVisible<Table extends TableName>(rights: Rights, table: Table,
       return isOfOwnStack(rights, (row as Rows["service" | "secret" | "config"]).spec.Labels);
     case "network":
       return isSharedNetwork(row as Rows["network"]) || isOfOwnStack(rights, (row as Rows["network"]).spec.Labels);
+    case "volume":
+      return isOfOwnStack(rights, { [stackLabel]: (row as Volume).stack ?? "" });
     case "grant":
     case "alert":
     case "audit":
@@ -95,6 +99,12 @@ export class VisibleView implements View {
   *configs(): Generator<Config> {
     for (const row of this.#all.configs()) yield* listed(this.#payload("config", row));
   }
+  volume: View["volume"] = (id) => this.#volumes(listed(this.#all.volume(id)))[0];
+  volumes: View["volumes"] = () => this.#volumes(this.#all.volumes());
+  volumesNamed: View["volumesNamed"] = (name) => this.#volumes(this.#all.volumesNamed(name));
+  volumeReport: View["volumeReport"] = (id) => this.#all.volumeReport(id);
+  servicesMounting: View["servicesMounting"] = (source) =>
+    [...this.#all.servicesMounting(source)].flatMap((row) => listed(this.#service(row)));
   *alerts(): Generator<Alert> {
     if (this.#rights.role === "admin") yield* this.#all.alerts();
   }
@@ -126,6 +136,16 @@ export class VisibleView implements View {
 
   *#tasks(rows: Iterable<Task>): Generator<Task> {
     for (const row of rows) yield* listed(this.#task(row));
+  }
+
+  /** A volume without a stack label belongs to the stack that it is named after, as in the engine's list. */
+  #volumes(rows: Iterable<Volume>): readonly Volume[] {
+    const { stacks } = this.#rights;
+    if (stacks === undefined) return [...rows];
+    const allStacks = stacksOf(this.#all);
+    return [...rows].filter(({ stack, name }) =>
+      stack === undefined ? stacks.some((own) => isNamedAfter(own, name, allStacks)) : stacks.includes(stack),
+    );
   }
 
   #network(row: Network | undefined): Network | undefined {

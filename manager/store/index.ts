@@ -5,6 +5,7 @@ import { settingsOf } from "../../model/service-settings.ts";
 import type { PortConfig } from "../../model/service-spec.ts";
 import { isTerminal, type Task } from "../../model/task.ts";
 import type { Rows, TableName } from "../../model/view.ts";
+import { nodeVolumeSources } from "../../model/volume-affinity.ts";
 import type { Keys } from "./table.ts";
 
 /**
@@ -28,6 +29,7 @@ export const indexes = {
      */
     port: (service: Service) => (service.removedAt === undefined ? publishedPorts(service).map(portKey) : undefined),
     trait: traitsOf,
+    volume: volumeSourcesOf,
   },
   task: {
     service: (task: Task) => task.serviceId,
@@ -45,6 +47,12 @@ export const indexes = {
   },
   secret: { name: (secret) => nameKey(secret.spec.Name) },
   config: { name: (config) => nameKey(config.spec.Name) },
+  volume: {
+    name: (volume) => volume.name,
+    node: (volume) => volume.nodeId,
+    host: (volume) => `${volume.hostname}/${volume.name}`,
+  },
+  volumeReport: {},
   alert: {},
   grant: { credential: (grant) => grant.credential.digest },
   audit: {},
@@ -93,4 +101,13 @@ function traitsOf(service: Service): readonly ("everywhere" | "balanced" | "ingr
     ...(settingsOf(service.spec).isRebalancedAlone ? (["balanced"] as const) : []),
     ...(published ? (["ingress"] as const) : []),
   ];
+}
+
+/** An older version may have stored an invalid spec, which must not keep an entry from being applied. */
+function volumeSourcesOf({ removedAt, spec }: Service): readonly string[] | undefined {
+  try {
+    return removedAt === undefined ? nodeVolumeSources(spec.TaskTemplate) : undefined;
+  } catch {
+    return undefined;
+  }
 }

@@ -10,6 +10,7 @@ import type { Config, Secret } from "../../model/secret.ts";
 import type { Service } from "../../model/service.ts";
 import type { Task } from "../../model/task.ts";
 import type { Rows, TableName, View } from "../../model/view.ts";
+import type { Volume, VolumeReport } from "../../model/volume.ts";
 import { addressKey, type IndexName, indexes, nameKey } from "./index.ts";
 import { type Indexed, Table } from "./table.ts";
 
@@ -38,6 +39,8 @@ export function emptyTables(indexed: Indexed): Tables {
     network: new Table(indexes.network, indexed),
     secret: new Table(indexes.secret, indexed),
     config: new Table(indexes.config, indexed),
+    volume: new Table(indexes.volume, indexed),
+    volumeReport: new Table(indexes.volumeReport, indexed),
     alert: new Table(indexes.alert, indexed),
     grant: new Table(indexes.grant, indexed),
     audit: new Table(indexes.audit, indexed),
@@ -108,6 +111,21 @@ export abstract class Reads implements IndexedView {
   }
   configs(): Iterable<Config> {
     return this.all("config");
+  }
+  volume(id: string): Volume | undefined {
+    return this.get("volume", id);
+  }
+  volumes(): Iterable<Volume> {
+    return this.all("volume");
+  }
+  volumesNamed(name: string): Iterable<Volume> {
+    return this.find("volume", "name", name);
+  }
+  volumeReport(id: NodeId): VolumeReport | undefined {
+    return this.get("volumeReport", id);
+  }
+  servicesMounting(source: string): Iterable<Service> {
+    return this.find("service", "volume", source);
   }
   alerts(): Iterable<Alert> {
     return this.all("alert");

@@ -1,4 +1,5 @@
 import type { NodeDescription } from "../../model/node.ts";
+import { volumeStoreLabel } from "../../model/volume.ts";
 import type { EngineInfo } from "./engine.ts";
 
 /** The node's description for the managers, from its engine's info. */
@@ -11,7 +12,10 @@ export function descriptionOf(info: EngineInfo, hostname: string): NodeDescripti
     memoryBytes: info.memoryBytes,
     ...(info.genericResources.length > 0 && { genericResources: info.genericResources }),
     engineVersion: info.version,
-    engineLabels: info.labels,
+    engineLabels: {
+      ...info.labels,
+      ...(info.volumeStoreId !== undefined && { [volumeStoreLabel]: info.volumeStoreId }),
+    },
     plugins: info.plugins,
   };
 }

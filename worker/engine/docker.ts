@@ -18,6 +18,7 @@ import {
   type NetworkAnswer,
   type VolumeAnswer,
 } from "./docker-shapes.ts";
+import { DockerVolumeStore, storeIdOf } from "./docker-volume-store.ts";
 import {
   type ContainerEvent,
   type ContainerListing,
@@ -41,12 +42,14 @@ import type { ContainerPlan } from "./plan.ts";
 
 /** Docker Engine, 20.10 or newer, behind a unix socket. Its answers are cast to the types in docker-shapes.ts. */
 export class DockerEngine implements Engine {
+  readonly volumeStore: DockerVolumeStore;
   readonly #http: DockerHttp;
   readonly #closed = new AbortController();
   #info: Promise<EngineInfo> | undefined;
 
   constructor(socketPath: string, silenceMax?: Partial<SilenceMax>) {
     this.#http = new DockerHttp(socketPath, silenceMax);
+    this.volumeStore = new DockerVolumeStore(this.#http, async () => (await this.info()).volumeStoreId ?? "");
   }
 
   async ping(): Promise<void> {
@@ -78,7 +81,7 @@ export class DockerEngine implements Engine {
     };
     news.once("data", forget).once("close", forget).on("error", forget);
     const answer = (await this.#http.call({ path: "/info" })) as InfoAnswer & StoreAnswer;
-    return { ...engineInfo(answer), directory: imageDirectory(answer) };
+    return { ...engineInfo(answer), directory: imageDirectory(answer), volumeStoreId: await storeIdOf(answer) };
   }
 
   async imageId(image: string): Promise<string | undefined> {

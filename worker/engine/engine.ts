@@ -3,12 +3,14 @@ import type { Labels } from "../../model/meta.ts";
 import type { GenericResource } from "../../model/service-spec.ts";
 import type { ContainerState, ContainerStatus, Health } from "../container.ts";
 import type { ContainerPlan } from "./plan.ts";
+import type { VolumeStore } from "./volume-store.ts";
 
 /**
  * The container engine of one machine, with only the calls that a worker needs. They throw EngineError and nothing
  * else.
  */
 export interface Engine {
+  readonly volumeStore: VolumeStore;
   /** Resolves if the engine answers within a few seconds. */
   ping(): Promise<void>;
   info(): Promise<EngineInfo>;
@@ -76,6 +78,8 @@ export interface EngineInfo {
   readonly plugins: readonly { readonly type: string; readonly name: string }[];
   /** The folder where images and the files of containers are kept. */
   readonly directory: string;
+  /** See `VolumeInventory.storeId`. */
+  readonly volumeStoreId?: string;
 }
 
 export interface ContainerListing {

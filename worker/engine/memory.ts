@@ -1,5 +1,6 @@
 import type { EngineAttachment, EngineNetwork } from "../../model/dataplane.ts";
 import type { Mount } from "../../model/service-spec.ts";
+import { isLocalVolume } from "../../model/volume-affinity.ts";
 import type { ContainerStatus, Health } from "../container.ts";
 import {
   type ContainerEvent,
@@ -14,6 +15,7 @@ import {
   type PullRequest,
 } from "./engine.ts";
 import { Feed } from "./feed.ts";
+import { MemoryVolumeStore } from "./memory-volume-store.ts";
 import type { ContainerPlan } from "./plan.ts";
 
 interface Held {
@@ -58,6 +60,8 @@ export class MemoryEngine implements Engine {
   hangs = false;
   /** The folder of every volume. */
   volumeFolder = "/absent";
+  /** Every volume has data. */
+  readonly volumeStore = new MemoryVolumeStore();
   /** Every call that changed something, in order: "create web.1.t1". */
   readonly calls: string[] = [];
   readonly #containers = new Map<string, Held>();
@@ -125,6 +129,7 @@ export class MemoryEngine implements Engine {
     return {
       version: "20.10.24",
       name: "memory",
+      volumeStoreId: await this.volumeStore.id(),
       architecture: "x86_64",
       os: "linux",
       cpus: 4,
@@ -289,6 +294,7 @@ export class MemoryEngine implements Engine {
   async removeVolume(name: string): Promise<void> {
     this.#reach();
     if (this.#usersOf(name).length > 0) throw new EngineError("conflict", `remove ${name}: volume is in use`);
+    this.volumeStore.set(name, undefined);
     if (this.#volumes.delete(name)) this.calls.push(`remove volume ${name}`);
   }
 
@@ -338,6 +344,7 @@ export class MemoryEngine implements Engine {
   #ensureVolumes(plan: ContainerPlan): void {
     for (const { Source = "", VolumeOptions } of volumesOf(plan)) {
       const { Name = "", Options = {} } = VolumeOptions?.DriverConfig ?? {};
+      if (!this.#volumes.has(Source)) this.volumeStore.set(Source, isLocalVolume(Name, Options) ? "data" : "remote");
       if (!this.#volumes.has(Source)) this.#volumes.set(Source, { driver: Name || "local", options: Options });
     }
   }

@@ -36,6 +36,9 @@ export class Volumes {
    * can be removed once the previous task has stopped.
    */
   async renew({ plan, task, hostname, assignments }: Need): Promise<void> {
+    if (task.volumeStoreId !== undefined && task.volumeStoreId !== (await this.#engine.volumeStore.id())) {
+      throw refusal(`node ${hostname} has another Docker data directory than the one with the task's volume data`);
+    }
     for (const mount of plan.spec.ContainerSpec.Mounts ?? []) {
       const { Source: name = "" } = mount;
       const asked = askedOf(mount);

@@ -31,6 +31,7 @@ import { TunnelDesk } from "./tunnel-desk.ts";
 import { DiskMonitor } from "./usage/disk-monitor.ts";
 import { UsageRecorder } from "./usage/recorder.ts";
 import { runningIn } from "./usage/sampler.ts";
+import { VolumeReporter } from "./volume-reporter.ts";
 import { Watcher } from "./watcher.ts";
 
 export interface WorkerOptions {
@@ -216,7 +217,12 @@ class Running implements Worker {
       onManagers: () => this.#save(),
       onStranger: () => options.onStranger?.(),
       logs: this.#logs,
-      topics: { ...this.#usage.topics, ...this.#dataPath.topics, ...doctorTopics(options) },
+      topics: {
+        ...this.#usage.topics,
+        ...this.#dataPath.topics,
+        ...doctorTopics(options),
+        ...new VolumeReporter(common).topics,
+      },
       tunnels: new TunnelDesk(options.engineSocket, signal),
     });
     this.#fitness = new Fitness(this.#session);

@@ -99,9 +99,15 @@ function follow(clusterIndex: ClusterIndex, write: Write): void {
       return;
     case "node":
       clusterIndex.changeNode(asId(write.id), write.after);
+      clusterIndex.queue.wakeVolumeUsers();
       return;
     case "service":
       clusterIndex.changeService(write.before, write.after);
+      clusterIndex.queue.wakeVolumeUsers();
+      return;
+    case "volume":
+    case "volumeReport":
+      clusterIndex.queue.wakeVolumeUsers();
       return;
     case "cluster":
       if (isMeshEncrypted(write.before) !== isMeshEncrypted(write.after)) clusterIndex.queue.wake("all");

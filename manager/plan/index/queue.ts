@@ -16,6 +16,8 @@ export class Queue {
   /** Each group's latest entry in the line. Older ones are still in the heap, and are skipped. */
   readonly #entries = new Map<WaitingGroup, Entry>();
   readonly #refused = new Set<WaitingGroup>();
+  /** The groups that are out of the line and depend on volumes. */
+  readonly #parked = new Set<WaitingGroup>();
   /** By node, the tasks that have to run on it, each with its group. */
   readonly #expectedOn = new Map<NodeId, Map<TaskId, WaitingGroup>>();
   /** Tasks that have no address on one of their networks yet: they wait for that before they wait for a node. */
@@ -28,7 +30,9 @@ export class Queue {
     const now = waitsFor(after);
     const stays =
       then === now &&
-      (before === undefined || after === undefined || isSameGroup(groupKeyOf(before), groupKeyOf(after)));
+      (before === undefined ||
+        after === undefined ||
+        (before.nodeId === after.nodeId && isSameGroup(groupKeyOf(before), groupKeyOf(after))));
     if (before !== undefined && then !== undefined && !stays) this.#remove(before, then);
     if (after !== undefined && now !== undefined && !stays) this.#add(after, now);
     const serviceId = (after ?? before)?.serviceId;
@@ -74,6 +78,16 @@ export class Queue {
     for (const group of [...this.#refused]) if (group.refusal?.hasNeighbours === true) this.reopen(group);
   }
 
+  /** Puts back the groups that depend on volumes, because volumes, nodes or services have changed. */
+  wakeVolumeUsers(): void {
+    for (const group of [...this.#parked]) this.reopen(group);
+  }
+
+  /** The services with a task that waits for a given node. */
+  preassignedServices(): readonly ServiceId[] {
+    return [...this.#groups].flatMap(([id, groups]) => (groups.some(({ isPreassigned }) => isPreassigned) ? [id] : []));
+  }
+
   /** Takes the next group out of the line, for the scheduler to place. `rest` puts back what has to wait. */
   next(): WaitingGroup | undefined {
     for (let entry = this.#line.pop(); entry !== undefined; entry = this.#line.pop()) {
@@ -99,8 +113,9 @@ export class Queue {
       group.isBeingJudged = false;
       if (group.size === 0) continue;
       group.refusal = refusals.get(group);
-      if (group.refusal === undefined) this.reopen(group);
-      else this.#refused.add(group);
+      if (group.dependsOnVolumes) this.#parked.add(group);
+      if (group.refusal !== undefined) this.#refused.add(group);
+      else if (!group.isAwaitingVolumes) this.reopen(group);
     }
     this.#judged = [];
   }
@@ -139,6 +154,7 @@ export class Queue {
     }
     if (group.size > 0) return;
     this.#refused.delete(group);
+    this.#parked.delete(group);
     this.#entries.delete(group);
     const others = this.#groups.get(task.serviceId)?.filter((other) => other !== group) ?? [];
     if (others.length > 0) this.#groups.set(task.serviceId, others);
@@ -160,6 +176,8 @@ export class Queue {
   reopen(group: WaitingGroup): void {
     if (group.isBeingJudged) return;
     this.#refused.delete(group);
+    this.#parked.delete(group);
+    group.isAwaitingVolumes = false;
     group.refusal = undefined;
     const hasWork = !group.isPreassigned || group.open.size > 0;
     if (hasWork && !this.#entries.has(group)) this.#push(group);

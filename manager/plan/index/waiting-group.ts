@@ -19,6 +19,10 @@ export class WaitingGroup {
   readonly open = new Set<TaskId>();
   /** Why no node takes the group's tasks. The scheduler skips the group until this may have changed. */
   refusal: Refusal | undefined;
+  /** The group's placement has read volume rows, so it is repeated when volumes, nodes or services change. */
+  dependsOnVolumes = false;
+  /** All tasks of the group wait for their volumes. The scheduler skips the group until that may have changed. */
+  isAwaitingVolumes = false;
   isBeingJudged = false;
   readonly #tasks = new Map<TaskId, WaitingTask>();
   /**

@@ -1,4 +1,6 @@
 import type { NodeId } from "../../../base/id.ts";
+import { omit } from "../../../base/omit.ts";
+import { hostnameOf } from "../../../model/description.ts";
 import type { Node } from "../../../model/node.ts";
 import type { Service } from "../../../model/service.ts";
 import { settingsOf } from "../../../model/service-settings.ts";
@@ -7,35 +9,87 @@ import type { View } from "../../../model/view.ts";
 import { hasNodeVolumes } from "../../../model/volume-affinity.ts";
 import type { Host } from "../../../scheduler/host.ts";
 import type { Draft } from "../../store/draft.ts";
-import type { PlaceTasks } from "../index/place-tasks.ts";
+import { abandonHint, followsVolumes, templateNodeOf, volumeNamesOf } from "../../volume/copies.ts";
+import { type VolumeLocation, VolumeLocator } from "../../volume/locator.ts";
+import { PlaceTasks } from "../index/place-tasks.ts";
+import type { PlanTurn } from "../index/plan-turn.ts";
+import type { SlotKey } from "../index/slot-index.ts";
+import { withBlocked } from "./blocked.ts";
 
 /*
- * The home of a slot is the node that has its volume data: new tasks of the slot are given that node. It is read from
- * the slot's tasks. Before the last of their rows is dropped, the service's row remembers it.
+ * The home of a slot is the node on which the slot last ran. It is read from the slot's tasks. Before the last of their
+ * rows is dropped, the service's row remembers it. The home decides between several copies of a volume, and stands in for
+ * the volume rows on nodes that report no volumes.
  */
 
-/** The homes of one service's slots, found on first use. */
+/** Locates the volume data of one service's slots, on first use. */
 export class Homes {
-  readonly #draft: Draft;
+  readonly #view: View;
   readonly #service: Service;
-  readonly #places: PlaceTasks;
+  readonly #places: Pick<PlaceTasks, "in">;
+  readonly #locators = new Map<number, VolumeLocator>();
 
-  constructor(draft: Draft, service: Service, places: PlaceTasks) {
-    this.#draft = draft;
+  constructor(view: View, service: Service, places: Pick<PlaceTasks, "in">) {
+    this.#view = view;
     this.#service = service;
     this.#places = places;
   }
 
-  /**
-   * The node on which a new task of the slot has to run. Undefined if the slot has no home or its home has left the
-   * swarm.
-   */
+  /** The node on which a new task of the slot has to run. If there is none, the scheduler calls `locate` later. */
   of(slot: number): NodeId | undefined {
-    const { spec, homes } = this.#service;
+    const { spec, specVersion } = this.#service;
     if (!settingsOf(spec).keepsVolumes) return undefined;
-    const home = homeAmong(this.#places.in(slot)) ?? homes?.[slot];
-    return home === undefined || this.#draft.node(home) === undefined ? undefined : home;
+    const location = this.locate({ slot, spec: spec.TaskTemplate, specVersion });
+    return location.kind === "node" ? location.nodeId : undefined;
   }
+
+  locate({ slot, spec, specVersion }: Pick<Task, "slot" | "spec" | "specVersion">): VolumeLocation {
+    const locator = this.#locators.get(specVersion) ?? new VolumeLocator(this.#view, this.#service, spec);
+    this.#locators.set(specVersion, locator);
+    const tasks = this.#places.in(slot);
+    const location = locator.locate(slot, homeAmong(tasks) ?? this.#service.homes?.[slot]);
+    if (location.kind !== "anywhere" || location.preferred.length === 0) return location;
+    // An empty volume that a failed start has left behind must not attract the next attempt.
+    const tried = new Set(tasks.map(({ nodeId }) => nodeId));
+    return { ...location, preferred: location.preferred.filter((nodeId) => !tried.has(nodeId)) };
+  }
+}
+
+/** The row of a task that is not placed yet, with the node that its volumes require. The same row if nothing changes. */
+export function withLocation(task: Task, location: VolumeLocation): Task {
+  if (location.kind === "node") {
+    const { nodeId } = location;
+    return task.nodeId === nodeId ? task : { ...task, nodeId, homeId: nodeId };
+  }
+  if (location.kind === "anywhere") return task.homeId === undefined ? task : omit(task, ["nodeId", "homeId"]);
+  // `homeId` stays, because the task may be the last one that shows the slot's home.
+  const unpinned = task.nodeId === undefined ? task : omit(task, ["nodeId"]);
+  if (task.status.state === "new") return unpinned; // Its error says why it has no address.
+  return withBlocked(unpinned, { kind: "noNode", filters: [], error: location.reason });
+}
+
+/**
+ * Redirects the tasks that wait for a node which no longer has their data. Returns the number of changed tasks; undefined
+ * if the turn's budget ended.
+ */
+export function relocateWaiting(
+  draft: Draft,
+  service: Service,
+  tasks: readonly Task[],
+  { budget, clusterIndex }: PlanTurn,
+): number | undefined {
+  if (service.removedAt !== undefined || !settingsOf(service.spec).keepsVolumes) return 0;
+  const homes = new Homes(draft, service, new PlaceTasks(draft, service, clusterIndex));
+  let changed = 0;
+  for (const task of tasks) {
+    if (task.homeId === undefined || task.nodeId === undefined || isAssigned(task) || !isLive(task)) continue;
+    const next = withLocation(task, homes.locate(task));
+    if (next === task) continue;
+    if (!budget.spend(task)) return undefined;
+    draft.put("task", next);
+    changed += 1;
+  }
+  return changed;
 }
 
 /**
@@ -46,7 +100,7 @@ export function homesLeftBy(
   gone: readonly Task[],
   { view, service, tasks }: { readonly view: View; readonly service: Service; readonly tasks: readonly Task[] },
 ): Service["homes"] {
-  if (gone.length === 0 || service.removedAt !== undefined || !settingsOf(service.spec).keepsVolumes) return undefined;
+  if (gone.length === 0 || service.removedAt !== undefined || !followsVolumes(service)) return undefined;
   const known = new Set(tasks.filter((task) => !gone.includes(task) && homeOf(task)).map(({ slot }) => slot));
   const lost = [...Map.groupBy(gone, ({ slot }) => slot)].filter(([slot]) => !known.has(slot));
   const found = lost.flatMap(([slot, members]) => {
@@ -72,10 +126,21 @@ export function isAtHome({ spec }: Task, service: Service): boolean {
 }
 
 /** Why a task waits for its home, for users. */
-export function whyAtHome({ slot }: Task, { node }: Host, why: string): string {
+export function whyAtHome(task: Task, { node }: Host, why: string): string {
   const { status, spec } = node;
   const blame = status.state === "ready" ? availabilities[spec.Availability] : `, which is ${status.state}`;
-  return `${keepingText([slot], node)}${blame ?? `: ${why}`}; label skein.volume-affinity=off lets it move`;
+  const names = volumeNamesOf(task, templateNodeOf(node.id, node));
+  return `${keepingText([task.slot], node)}${blame ?? `: ${why}`}; ${abandonHint(names, hostnameOf(node) || node.id)}`;
+}
+
+/** Why the service's tasks wait for a decision about their volumes. Empty if any other task waits for a node as well. */
+export function volumeWaitReasons(service: Service, view: View): readonly string[] {
+  if (!followsVolumes(service)) return [];
+  const bySlot = Map.groupBy(view.tasksOfService(service.id), ({ slot }): SlotKey => slot);
+  const homes = new Homes(view, service, { in: (slot) => bySlot.get(slot) ?? [] });
+  const waiting = [...bySlot.values()].flat().filter((task) => isLive(task) && task.nodeId === undefined);
+  const reasons = waiting.map((task) => homes.locate(task)).flatMap((one) => (one.kind === "wait" ? [one.reason] : []));
+  return reasons.length === waiting.length ? [...new Set(reasons)] : [];
 }
 
 /** By home, the slots whose tasks wait for it. Empty if any other task of the service waits as well. */

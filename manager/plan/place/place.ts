@@ -1,8 +1,9 @@
 import { present } from "../../../base/assert.ts";
-import type { ServiceId } from "../../../base/id.ts";
+import type { ServiceId, TaskId } from "../../../base/id.ts";
 import { networkNeedsOf } from "../../../model/network-needs.ts";
 import type { GenericResource, PortConfig } from "../../../model/service-spec.ts";
 import type { Task } from "../../../model/task.ts";
+import { hasNodeVolumes } from "../../../model/volume-affinity.ts";
 import { allocatePort } from "../../../overlay-net/published-port.ts";
 import { type Explanation, noAddressLeft } from "../../../scheduler/filter.ts";
 import { claimGeneric, nameOf } from "../../../scheduler/generic.ts";
@@ -13,14 +14,16 @@ import { Refusal } from "../../../scheduler/refusal.ts";
 import type { ServiceLoad } from "../../../scheduler/service-load.ts";
 import type { Draft } from "../../store/draft.ts";
 import { isPortTaken } from "../../store/published-ports.ts";
+import { followsVolumes, volumeStoreFor } from "../../volume/copies.ts";
 import { neighboursOf } from "../index/neighbours.ts";
+import { PlaceTasks } from "../index/place-tasks.ts";
 import type { PlanTurn } from "../index/plan-turn.ts";
 import { lackedBy } from "../index/unaddressed.ts";
 import { isPlacedAlone, type WaitingGroup } from "../index/waiting-group.ts";
 import { allocateEndpoint, isAddressed, withAttachments } from "./allocate.ts";
 import { withBlocked } from "./blocked.ts";
 import { givingWayTo } from "./giving-way.ts";
-import { whyAtHome } from "./home.ts";
+import { Homes, whyAtHome, withLocation } from "./home.ts";
 
 /**
  * Gives every waiting task a node, or the reason why it has none. False if the turn's budget ended before everything
@@ -53,6 +56,7 @@ function placeRound(draft: Draft, turn: PlanTurn): boolean {
       continue;
     }
     if (isDone && placer.refusal !== undefined) refusals.set(group, placer.refusal);
+    group.isAwaitingVolumes = isDone && placer.isAwaitingVolumes;
     // To place a single task all hosts may have been filtered, so it counts as so many visits. Each turn places at
     // least one such group.
     if (!placer.isAlone) continue;
@@ -144,6 +148,7 @@ class Placer {
   readonly #turn: PlanTurn;
   readonly #group: WaitingGroup;
   readonly #meshPool: string;
+  readonly #awaitingVolumes = new Set<TaskId>();
   /** Why no node takes the rest of the group. */
   refusal: Refusal | undefined;
   /** The group is a single task, see isPlacedAlone: every host may have been filtered for it. */
@@ -177,8 +182,12 @@ class Placer {
     const group = withPredecessor(this.#like(first), predecessor);
     const placing = place(group, this.#turn.clusterIndex.fleet, serviceLoad, this.#turn.now);
     let why: Explanation | undefined;
+    const homes = this.#homesOf(first);
     for (const { id } of this.#group.inOrder()) {
-      const task = present(this.#draft.task(id), "a waiting task");
+      const waiting = present(this.#draft.task(id), "a waiting task");
+      const task = homes === undefined ? waiting : this.#followVolumes(waiting, homes, { group, serviceLoad });
+      if (!write(this.#draft, this.#turn, waiting, task, first)) return false;
+      if (task.nodeId !== undefined || this.#awaitingVolumes.has(id)) continue;
       const host = why === undefined ? placing.best() : undefined;
       if (host === undefined && why === undefined) {
         this.refusal = new Refusal(askOf(group, serviceLoad), this.#turn.clusterIndex.fleet);
@@ -189,6 +198,30 @@ class Placer {
       if (host !== undefined) placing.taken();
     }
     return true;
+  }
+
+  #homesOf({ serviceId, spec }: Task): Homes | undefined {
+    const service = hasNodeVolumes(spec) ? this.#draft.service(serviceId) : undefined;
+    if (service === undefined || !followsVolumes(service)) return undefined;
+    return new Homes(this.#draft, service, new PlaceTasks(this.#draft, service, this.#turn.clusterIndex));
+  }
+
+  /** The task's row with the node that its volumes require or suggest, or with the reason why it waits for them. */
+  #followVolumes(task: Task, homes: Homes, { group, serviceLoad }: { group: Group; serviceLoad: ServiceLoad }): Task {
+    const location = homes.locate(task);
+    const located = withLocation(task, location);
+    this.#group.dependsOnVolumes = true;
+    if (location.kind === "wait") this.#awaitingVolumes.add(task.id);
+    if (location.kind !== "anywhere") return located;
+    const host = location.preferred
+      .flatMap((nodeId) => this.#turn.clusterIndex.fleet.get(nodeId) ?? [])
+      .find((one) => confirm(group, one, (nodeId) => serviceLoad.liveOn(nodeId)) === undefined);
+    return host === undefined ? located : this.#assigned(located, host, chosen);
+  }
+
+  /** Whether all tasks that are left in the group wait for their volumes. */
+  get isAwaitingVolumes(): boolean {
+    return this.#awaitingVolumes.size > 0 && this.#awaitingVolumes.size === this.#group.size;
   }
 
   /** Assigns the tasks whose node is given and may take them. False if the budget ended. */
@@ -235,7 +268,7 @@ class Placer {
     if (gatewayAddress === undefined) return explained(task, noAddressLeft);
     const ports = boundPorts(this.#draft, task.ports, host);
     const status = { state: "assigned", timestamp: this.#turn.now, message } as const;
-    const next = { ...task, nodeId: id, gatewayAddress, ports, status };
+    const next = { ...task, nodeId: id, gatewayAddress, ports, status, ...volumeStoreFor(this.#draft, task, id) };
     const generic = claimed(task, host, this.#turn.clusterIndex.predecessorOf(task));
     return generic === undefined ? next : { ...next, genericResources: generic };
   }

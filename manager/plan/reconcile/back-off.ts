@@ -1,4 +1,4 @@
-import { nanosPerMs } from "../../../base/clock.ts";
+import { type Instant, nanosPerMs } from "../../../base/clock.ts";
 import { times } from "../../../base/limit.ts";
 import type { Service } from "../../../model/service.ts";
 import { type BackOff, backOffOf } from "../../../model/service-label.ts";
@@ -34,7 +34,15 @@ const errorLengthMax = 256;
 
 /** The delay after several failures. The limit never makes it shorter than the policy's own delay. */
 function lengthened(delayMs: number, attempt: number, { maxDelayMs }: BackOff): number {
-  return Math.max(delayMs, Math.min(delayMs * 2 ** (attempt - 1), maxDelayMs));
+  return Math.max(delayMs, Math.min(delayMs * 2 ** Math.min(attempt - 1, doublingsMax), maxDelayMs));
+}
+
+/** Enough to take one nanosecond beyond any limit. From 1,024 on the factor is infinite, and zero times that is NaN. */
+const doublingsMax = 64;
+
+/** The task's `startAfter`. Older versions could store NaN there, which JSON turns into null: such a task is due. */
+export function startAfterOf({ startAfter }: Task): Instant | undefined {
+  return startAfter === undefined || Number.isFinite(startAfter) ? startAfter : 0;
 }
 
 function wasStable({ status, spec }: Task, { stableAfterMs }: BackOff): boolean {

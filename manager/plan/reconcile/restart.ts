@@ -6,7 +6,7 @@ import { placeOf, type Slot } from "../index/slot.ts";
 import { isAtHome } from "../place/home.ts";
 import { merge, nothing, type StartAction, type Verdict, wantAll } from "./action.ts";
 import { givenUpAt, isFenced, isHeld, markAway, surplusOf, writersOf } from "./away.ts";
-import { nextRestart } from "./back-off.ts";
+import { nextRestart, startAfterOf } from "./back-off.ts";
 import { isDisplaced, type Judged, judge, type Loss, type Moment } from "./loss.ts";
 import { isStopping, overAt, waitsForAll } from "./stopping.ts";
 import { isBarred, sharesWith } from "./take-over.ts";
@@ -43,7 +43,7 @@ export function repair(slot: Slot, moment: Moment, judged = judge(slot, moment))
  * without a pause.
  */
 export function retryOf({ task, loss }: Judged): Instant {
-  return loss === "ended" && task.desiredState === "ready" ? (task.startAfter ?? 0) : 0;
+  return loss === "ended" && task.desiredState === "ready" ? (startAfterOf(task) ?? 0) : 0;
 }
 
 function isOver({ loss }: Judged): boolean {
@@ -126,7 +126,7 @@ export function promote(
  */
 function startOf(task: Task, stopping: readonly Task[], moment: Moment): Instant {
   const { service, view, now } = moment;
-  const delayedUntil = task.startAfter ?? now;
+  const delayedUntil = startAfterOf(task) ?? now;
   const old = task.startAfterTask === undefined ? undefined : view.task(task.startAfterTask);
   // For a fenced service, `promote` has made sure that no task of the slot may still run.
   if (isFenced(service)) return delayedUntil;
@@ -155,7 +155,7 @@ export function replacement(slot: Slot, lost: Task, loss: Loss, { service, view,
   const moved = { delayMs: 0, ...(lost.restart === undefined ? {} : { restart: lost.restart }) };
   const { delayMs, restart } = loss === "ended" ? nextRestart(lost, service) : moved;
   const due = now + delayMs;
-  const startAfter = neverStarted ? Math.max(due, lost.startAfter ?? 0) : due;
+  const startAfter = neverStarted ? Math.max(due, startAfterOf(lost) ?? 0) : due;
   const mayRun =
     loss === "evicted" || isDisplaced(loss) || (loss !== "gone" && loss !== "ended" && isAtHome(lost, service));
   const stopping = mayRun ? lost.id : undefined;

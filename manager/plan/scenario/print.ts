@@ -8,6 +8,7 @@ import type { Service } from "../../../model/service.ts";
 import { isStopped } from "../../../model/service-stop.ts";
 import { compareStates, type Task } from "../../../model/task.ts";
 import type { AppliedChange, State } from "../../store/state.ts";
+import { availabilityOf } from "../../volume/copies.ts";
 import { itemsFor } from "./items.ts";
 
 /** Prints rows in few words. Tasks are called `web.1a`, `web.1b`: the slot, and a letter for each of its tasks. */
@@ -51,6 +52,15 @@ export class Printer {
     return moves.map(({ task, from, to }) => `${this.#aliasOf(task)} ${from} to ${to}`);
   }
 
+  volumes(): readonly string[] {
+    return [...this.#state().volumes()]
+      .map((copy) => {
+        const marks = `${copy.isStale ? " stale" : ""}${copy.isChosen ? " chosen" : ""}`;
+        return `${copy.name} on ${copy.nodeId} ${copy.content} ${availabilityOf(this.#state(), copy)}${marks}`;
+      })
+      .sort();
+  }
+
   networks(): readonly string[] {
     const real = [...this.#state().networks()].filter((network) => network.kind !== "predefined");
     return real.map(
@@ -78,6 +88,9 @@ export class Printer {
       case "node":
         if (change.row === undefined) return [`node ${change.id} gone`];
         return [`node ${change.id} ${change.row.status.state} ${change.row.spec.Availability} ${change.row.spec.Role}`];
+      case "volume":
+      case "volumeReport":
+        return []; // `volumes` prints them.
       case "network": {
         if (change.row === undefined) return [`network ${(before as Network).spec.Name} gone`]; // Likewise.
         const isNew = before === undefined || change.row.removedAt !== undefined;

@@ -10,6 +10,7 @@ import { outageOf } from "../outage.ts";
 import { movesNow } from "../reconcile/rebalance.ts";
 import { Printer } from "./print.ts";
 import { networkSpec, serviceSpec } from "./spec.ts";
+import { storeStatus, volumeReport } from "./volumes.ts";
 import { joining, nodeStatus, type TurnResult, versionOf, World, type WorldOptions } from "./world.ts";
 
 /** The little language of the scenario files. Each line is one turn, and prints what the turn's entry has changed. */
@@ -78,6 +79,13 @@ export class Script {
     back: (name = "") => this.#back(asId(name)),
     describe: (name = "", ...words) => this.#describe(name, words),
     noderm: (name = "", force = "") => this.#command({ kind: "removeNode", id: asId(name), force: force === "force" }),
+    store: (name = "", storeId = name, hostname = name) =>
+      this.#show(this.world.observe(storeStatus(this.world, name, { storeId, hostname }))),
+    holds: (name = "", ...words) => this.#command(volumeReport(this.world, name, words)),
+    use: (name = "", node = "", empty = "") =>
+      this.#command({ kind: "useVolume", name, nodeId: asId(node), allowEmpty: empty === "empty" }),
+    forget: (name = "", node = "") => this.#command({ kind: "forgetVolume", name, nodeId: asId(node) }),
+    volumes: () => this.print.volumes(),
     history: (limit = "5") => this.#history(Number(limit)),
     work: (...nodes) => this.#work(nodes),
     report: (...pairs) => this.#report(pairs),

@@ -46,6 +46,10 @@ function applied(spec: ServiceSpec, key: string, value: string): ServiceSpec {
       return { ...spec, Labels: relabelled(spec.Labels, value) };
     case "volume":
       return withTask({ ContainerSpec: { ...task.ContainerSpec, Mounts: [mount(first, second, third)] } });
+    case "volume+": {
+      const Mounts = [...(task.ContainerSpec.Mounts ?? []), mount(first, second, third)];
+      return withTask({ ContainerSpec: { ...task.ContainerSpec, Mounts } });
+    }
     case "force":
       return withTask({ ForceUpdate: task.ForceUpdate + 1 });
     case "image":

@@ -1,0 +1,64 @@
+import type { VolumeCopy } from "../../model/volume-answer.ts";
+import { command } from "../command.ts";
+import { present, text } from "../flag.ts";
+import { printList } from "../template/list.ts";
+import { humanBytes } from "../text/size.ts";
+import { naturalOrder } from "../text/words.ts";
+
+export const list = command({
+  usage: "volume ls [OPTIONS]",
+  summary: "List the volumes of all nodes",
+  about:
+    "Lists each copy of each named volume with its node, its size and the services that mount it. Anonymous volumes are not listed.",
+  examples: [
+    ["skein volume ls", "all volumes"],
+    ["skein volume ls --node w1", "the data that only w1 may have"],
+  ],
+  next: "skein volume inspect NAME",
+  flags: {
+    format: text("table, json, or a Go template such as '{{.Name}} {{.Node}}'"),
+    node: text("Show only the volumes of this node"),
+    "no-size": present("Do not measure the volumes"),
+    quiet: present("Show only names", "q"),
+  },
+  arguments: { min: 0, max: 0 },
+  run: async ({ api, terminal }, values) => {
+    const size = values.quiet === true || values["no-size"] === true ? undefined : "true";
+    const copies = await api.get<readonly VolumeCopy[]>("/skein/v1/volumes", { node: values.node, size });
+    const rows = copies
+      .toSorted((left, right) => naturalOrder(left.Name, right.Name) || naturalOrder(left.Hostname, right.Hostname))
+      .map((copy) => ({
+        Name: copy.Name,
+        Node: copy.Hostname,
+        NodeID: copy.NodeID,
+        Status: statusOf(copy),
+        Size: copy.Size === undefined ? "N/A" : humanBytes(copy.Size),
+        Services: copy.Services.join(","),
+      }));
+    if (values.quiet === true) {
+      for (const name of new Set(rows.map(({ Name }) => Name))) terminal.printLine(name);
+      return 0;
+    }
+    const titles = {
+      Name: "NAME",
+      Node: "NODE",
+      NodeID: "NODE ID",
+      Status: "STATUS",
+      Size: "SIZE",
+      Services: "SERVICES",
+    };
+    const table = "{{.Name}}\t{{.Node}}\t{{.Status}}\t{{.Size}}\t{{.Services}}";
+    printList(terminal, { titles, table, rows }, values);
+    return 0;
+  },
+});
+
+const unavailable = { unreachable: "node unreachable", missing: "missing", removed: "node removed" } as const;
+
+function statusOf({ Availability, Content, Stale, Chosen, Tasks }: VolumeCopy): string {
+  if (Stale) return "abandoned";
+  if (Availability !== "available") return unavailable[Availability];
+  if (Tasks.length > 0 || Content === "mounted") return "in use";
+  if (Chosen) return "chosen";
+  return Content === "data" ? "available" : Content;
+}

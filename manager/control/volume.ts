@@ -1,0 +1,182 @@
+import type { Instant } from "../../base/clock.ts";
+import { SkeinError } from "../../base/error.ts";
+import { omit } from "../../base/omit.ts";
+import type { Command, CommandResult } from "../../model/command.ts";
+import { hostnameOf } from "../../model/description.ts";
+import { newMeta } from "../../model/meta.ts";
+import type { Node } from "../../model/node.ts";
+import { isSame } from "../../model/same.ts";
+import type { Service } from "../../model/service.ts";
+import { isWanted, type Task } from "../../model/task.ts";
+import {
+  holdsData,
+  isAnonymousName,
+  type ReportedVolume,
+  type Volume,
+  volumeId,
+  volumesPerNodeMax,
+} from "../../model/volume.ts";
+import { constraintsOf, meets } from "../../scheduler/constraint.ts";
+import type { Draft } from "../store/draft.ts";
+import { createUserLookup, followsVolumes, isDetached, listCopies, tasksMounting } from "../volume/copies.ts";
+import { VolumeLocator } from "../volume/locator.ts";
+import { done, precondition, requireRow } from "./check.ts";
+import type { Context } from "./context.ts";
+
+/** Stores a node's inventory. Writes only the rows that differ, so that a repeated report causes no Raft entry. */
+export function reportVolumes(
+  draft: Draft,
+  command: Command & { kind: "reportVolumes" },
+  { now }: Context,
+): CommandResult {
+  const node = draft.node(command.nodeId);
+  if (node === undefined) return done;
+  const { volumes, ...summary } = command.inventory;
+  const { storeId, isPartial = false } = summary;
+  const report = { id: node.id, meta: draft.volumeReport(node.id)?.meta ?? newMeta(now), ...summary };
+  if (!isSame(report, draft.volumeReport(node.id))) draft.put("volumeReport", report);
+  const reported = new Set(volumes.map(({ name }) => name));
+  for (const copy of draft.find("volume", "node", node.id)) {
+    if (reported.has(copy.name) || copy.isChosen === true) continue;
+    // The absence from another store says nothing about the data. Neither does the absence from an incomplete list.
+    const isUnknown = isOfOtherStore(copy, storeId) || isPartial || isAnonymousName(copy.name);
+    if (!isUnknown || !holdsData(copy)) draft.drop("volume", copy.id);
+  }
+  let capacity = 2 * volumesPerNodeMax - draft.find("volume", "node", node.id).length;
+  for (const volume of volumes) {
+    const before = draft.volume(volumeId(node.id, volume.name));
+    if (before === undefined && --capacity < 0) continue;
+    const after = mergeReported(before, volume, { node, storeId, now });
+    if (!isSame(after, before)) draft.put("volume", after);
+  }
+  return done;
+}
+
+function isOfOtherStore(copy: Volume, storeId: string): boolean {
+  return copy.storeId !== undefined && copy.storeId !== storeId;
+}
+
+function mergeReported(
+  before: Volume | undefined,
+  volume: ReportedVolume,
+  { node, storeId, now }: { readonly node: Node; readonly storeId: string; readonly now: Instant },
+): Volume {
+  const place = { id: volumeId(node.id, volume.name), nodeId: node.id, hostname: hostnameOf(node), storeId };
+  if (before === undefined) return { ...volume, ...place, meta: newMeta(now) };
+  if (!isOfOtherStore(before, storeId)) return { ...omit(before, ["stack"]), ...volume, ...place };
+  // An empty volume in a new store does not replace the data in the previous store.
+  const isEmpty = volume.content === "empty" || volume.content === "mounted";
+  return isEmpty && holdsData(before) ? before : { ...omit(before, ["stack"]), ...volume, ...place };
+}
+
+/** Makes one node's copy the valid copy, and abandons the other copies. */
+export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }, { now }: Context): CommandResult {
+  const { name, allowEmpty } = command;
+  const node = requireRow(draft, "node", command.nodeId);
+  const hostname = hostnameOf(node);
+  const copies = requireCopies(draft, name, now);
+  const own = copies.find(({ nodeId }) => nodeId === node.id);
+  const present = own === undefined || isDetached(draft, own) ? undefined : own;
+  if (!allowEmpty && (present === undefined || present.content === "empty")) {
+    const fix = "copy the data there first, or add --empty to start without it";
+    throw precondition(`volume ${name} has no data on ${hostname}: ${fix}`);
+  }
+  // A service whose constraints exclude the chosen node keeps the copy that it runs on.
+  const isSeparate = (task: Task): boolean => {
+    const service = draft.service(task.serviceId);
+    return service !== undefined && !meets(constraintsOf(service.spec.TaskTemplate), node);
+  };
+  const others = copies.filter((copy) => copy !== own && !tasksMounting(draft, copy).some(isSeparate));
+  const warnings = others.flatMap((copy) => abandonCopy(draft, copy, now));
+  const storeId = draft.volumeReport(node.id)?.storeId;
+  const created = { id: volumeId(node.id, name), meta: newMeta(now), name, nodeId: node.id, hostname };
+  const chosen: Volume = present ?? { ...created, content: "empty", ...(storeId !== undefined && { storeId }) };
+  const isAwaited = tasksMounting(draft, chosen).every(({ status }) => status.state !== "running");
+  draft.put("volume", { ...omit(chosen, ["isStale"]), ...(isAwaited && { isChosen: true }) });
+  return { id: chosen.id, warnings };
+}
+
+/** Abandons one node's copy, so that no task waits for it. */
+export function forgetVolume(
+  draft: Draft,
+  command: Command & { kind: "forgetVolume" },
+  { now }: Context,
+): CommandResult {
+  const { name, nodeId } = command;
+  const copy = requireCopies(draft, name, now).find((one) => one.nodeId === nodeId);
+  if (copy === undefined) throw new SkeinError("NOT_FOUND", { kind: "volume", name });
+  return { id: copy.id, warnings: abandonCopy(draft, copy, now) };
+}
+
+function requireCopies(draft: Draft, name: string, now: Instant): readonly Volume[] {
+  const copies = listCopies(draft, now).filter((copy) => copy.name === name);
+  if (copies.length === 0) throw new SkeinError("NOT_FOUND", { kind: "volume", name });
+  return copies;
+}
+
+/** Returns a warning if the copy has data. Deletes nothing on the node. */
+function abandonCopy(draft: Draft, copy: Volume, now: Instant): readonly string[] {
+  const { name, hostname } = copy;
+  for (const task of tasksMounting(draft, copy).filter(isWanted)) {
+    const service = draft.service(task.serviceId);
+    if (service === undefined || !followsVolumes(service)) continue;
+    if (draft.node(copy.nodeId)?.status.state !== "down" && !isDetached(draft, copy)) {
+      const fix = `stop the service first with "skein service stop ${service.spec.Name}"`;
+      throw precondition(`volume ${name} on ${hostname} is in use by service ${service.spec.Name}: ${fix}`);
+    }
+    // If the task were still wanted when its node returns, it would displace its replacement.
+    const neverStarted = task.desiredState === "ready" && { neverStarted: true };
+    draft.put("task", { ...task, ...neverStarted, desiredState: "shutdown", stoppingSince: now });
+  }
+  const isGone = isDetached(draft, copy) || (copy.isChosen === true && copy.content === "empty");
+  if (isGone) draft.drop("volume", copy.id);
+  else draft.put("volume", { ...omit(copy, ["isChosen"]), isStale: true });
+  if (!holdsData(copy) || copy.content === "empty") return [];
+  return [`the data of volume ${name} on ${hostname} is abandoned: tasks no longer follow it; no files were deleted`];
+}
+
+/** The docker CLI prints no warnings for `node rm`, so the removal of data that services need requires --force. */
+export function refuseRemovalWithData(
+  draft: Draft,
+  { id, force }: Command & { kind: "removeNode" },
+  { now }: Context,
+): void {
+  const node = draft.node(id);
+  if (force || node?.status.state !== "down" || node.spec.Role === "manager") return;
+  const usersOf = createUserLookup(draft);
+  const needed = listCopies(draft, now).filter(
+    (copy) => copy.nodeId === id && holdsData(copy) && usersOf(copy).some(followsVolumes),
+  );
+  if (needed.length === 0) return;
+  const names = needed.slice(0, 10).map(({ name }) => name);
+  const cause = `it has the data of volume ${names.join(", ")}${needed.length > names.length ? " and more" : ""}`;
+  const fix = `with --force, tasks that need the data wait until the host joins again or "skein volume forget" abandons the data`;
+  throw precondition(`node ${hostnameOf(node) || id} can't be removed without --force: ${cause}; ${fix}`);
+}
+
+/** Warnings for a new service whose first task will wait for its data, or will not use the existing data. */
+export function volumeWarnings(draft: Draft, service: Service): readonly string[] {
+  if (!followsVolumes(service)) return [];
+  const locator = new VolumeLocator(draft, service, service.spec.TaskTemplate);
+  const location = locator.locate(1, undefined);
+  const subject = `service ${service.spec.Name}`;
+  if (location.kind === "wait") return location.isBrief === true ? [] : [`${subject} waits: ${location.reason}`];
+  if (location.kind === "anywhere") {
+    const [copy] = locator.foreignCopies(1);
+    if (copy === undefined) return [];
+    return [
+      `${subject} starts with an empty volume ${copy.name}: its constraints exclude ${copy.hostname}, which has data`,
+    ];
+  }
+  const node = requireRow(draft, "node", location.nodeId);
+  const obstacle = obstacleOn(node, service);
+  return obstacle === undefined
+    ? []
+    : [`${subject} waits: its volume data is on ${hostnameOf(node)}, which ${obstacle}`];
+}
+
+function obstacleOn(node: Node, { spec }: Service): string | undefined {
+  if (node.status.state === "down") return "is down";
+  if (node.spec.Availability !== "active") return node.spec.Availability === "drain" ? "is drained" : "is paused";
+  return meets(constraintsOf(spec.TaskTemplate), node) ? undefined : "its constraints exclude";
+}

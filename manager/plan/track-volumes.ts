@@ -1,0 +1,151 @@
+import type { Instant } from "../../base/clock.ts";
+import { asId, type NodeId } from "../../base/id.ts";
+import { omit } from "../../base/omit.ts";
+import { hostnameOf } from "../../model/description.ts";
+import type { Node } from "../../model/node.ts";
+import type { Service } from "../../model/service.ts";
+import { isAssigned, isLive, type Task } from "../../model/task.ts";
+import type { Change } from "../../model/view.ts";
+import { holdsData, type Volume, volumeId } from "../../model/volume.ts";
+import { hasNodeVolumes } from "../../model/volume-affinity.ts";
+import type { Draft } from "../store/draft.ts";
+import {
+  assumeCopies,
+  assumeUnreportedCopies,
+  createUserLookup,
+  followsVolumes,
+  isDetached,
+  tasksMounting,
+  templateNodeOf,
+  volumeNamesOf,
+  volumeStoreFor,
+} from "../volume/copies.ts";
+import type { Mistakes } from "./fault/mistakes.ts";
+
+/** Updates the volume rows after this turn's changes to tasks, services and nodes. Runs before any service is reconciled. */
+export function trackVolumes(draft: Draft, now: Instant, mistakes: Mistakes): void {
+  for (const change of draft.changes()) {
+    try {
+      trackChange(draft, change, now);
+    } catch (error) {
+      if (change.table === "task") mistakes.add("service", change.row?.serviceId ?? "", error);
+      else if (change.table === "service") mistakes.add("service", change.id, error);
+      else mistakes.add("node", change.table === "volume" ? (change.row?.nodeId ?? "") : change.id, error);
+    }
+  }
+}
+
+function trackChange(draft: Draft, change: Change, now: Instant): void {
+  if (change.table === "task" && change.row !== undefined) trackTask(draft, change.row, now);
+  else if (change.table === "service" && change.row?.removedAt !== undefined) rememberHomes(draft, [change.row], now);
+  else if (change.table === "volume" && change.row !== undefined) trackCopy(draft, change.row, now);
+  else if (change.table === "volumeReport") trackReport(draft, asId(change.id), now);
+  else if (change.table === "node") trackNode(draft, asId(change.id), now);
+}
+
+/** A task that starts to run has its volumes on its node, even if the node fails before it reports them. */
+function trackTask(draft: Draft, task: Task, now: Instant): void {
+  if (task.status.runningAt === undefined || !hasNodeVolumes(task.spec)) return;
+  if (draft.before("task", task.id)?.status.runningAt !== undefined) return;
+  const service = draft.service(task.serviceId);
+  const node = task.nodeId === undefined ? undefined : draft.node(task.nodeId);
+  if (service === undefined || node === undefined || !followsVolumes(service)) return;
+  for (const copy of assumeCopies(draft, task, { node, now })) draft.put("volume", copy);
+  if (task.desiredState === "shutdown" || task.desiredState === "remove") return;
+  for (const name of volumeNamesOf(task, templateNodeOf(node.id, node))) {
+    const copy = draft.volume(volumeId(node.id, name));
+    if (copy === undefined || (copy.isChosen !== true && copy.isStale !== true)) continue;
+    const content = copy.content === "empty" ? "mounted" : copy.content;
+    draft.put("volume", { ...omit(copy, ["isChosen", "isStale"]), content });
+  }
+}
+
+/** Stores the copies on nodes that report no volumes, before the rows that show them disappear. */
+function rememberHomes(draft: Draft, services: Iterable<Service>, now: Instant, only?: Node): void {
+  const findNode = (id: NodeId) => (only === undefined ? draft.node(id) : id === only.id ? only : undefined);
+  for (const service of services) {
+    for (const copy of assumeUnreportedCopies(draft, service, { now, findNode })) draft.put("volume", copy);
+  }
+}
+
+function trackNode(draft: Draft, id: NodeId, now: Instant): void {
+  const [before, node] = [draft.before("node", id), draft.node(id)];
+  if (before === undefined) return;
+  if (node === undefined && draft.volumeReport(id) === undefined) rememberHomes(draft, draft.services(), now, before);
+  const hasLeft = node === undefined || (node.status.state === "down" && before.status.state !== "down");
+  if (hasLeft) for (const copy of draft.find("volume", "node", id)) followRejoin(draft, copy, now);
+  if (node === undefined) dropUnneeded(draft, id);
+}
+
+function trackReport(draft: Draft, id: NodeId, now: Instant): void {
+  const node = draft.node(id);
+  if (node === undefined) return;
+  bindTasks(draft, id);
+  // The same host may have left the swarm with a version that reported no volumes.
+  for (const former of [...draft.nodes()]) {
+    if (former.status.state !== "down" || hostnameOf(former) !== hostnameOf(node)) continue;
+    if (draft.volumeReport(former.id) === undefined) rememberHomes(draft, draft.services(), now, former);
+  }
+  for (const copy of draft.find("volume", "node", id)) followRejoin(draft, copy, now);
+}
+
+function trackCopy(draft: Draft, copy: Volume, now: Instant): void {
+  // A node's first report is handled as a whole.
+  if (draft.before("volume", copy.id) === undefined && !draft.touched("volumeReport", copy.nodeId)) {
+    followRejoin(draft, copy, now);
+  }
+}
+
+/** Merges the rows that describe the same copy under a previous and a current node id. */
+function followRejoin(draft: Draft, { id, name, hostname }: Volume, now: Instant): void {
+  if (draft.volume(id) === undefined) return;
+  const onHost = draft.find("volume", "host", `${hostname}/${name}`);
+  const hasLeft = (copy: Volume): boolean =>
+    isDetached(draft, copy) || draft.node(copy.nodeId)?.status.state === "down";
+  for (const former of onHost.length < 2 ? [] : onHost.filter(hasLeft)) {
+    const current = draft
+      .find("volume", "host", `${hostname}/${name}`)
+      .find((copy) => !hasLeft(copy) && copy.storeId !== undefined && isSameCopy(former, copy));
+    if (current === undefined) continue;
+    for (const task of tasksMounting(draft, former)) {
+      const message = "the node joined the swarm again with another id";
+      draft.put("task", { ...task, status: { ...task.status, state: "orphaned", timestamp: now, message } });
+    }
+    const formerNodeIds = [former.nodeId, ...(current.formerNodeIds ?? []), ...(former.formerNodeIds ?? [])];
+    draft.drop("volume", former.id);
+    draft.put("volume", {
+      ...current,
+      formerNodeIds: [...new Set(formerNodeIds)].slice(0, formerNodeIdsMax),
+      ...(former.isStale === true && { isStale: true }),
+    });
+  }
+}
+
+const formerNodeIdsMax = 8;
+
+/** Both copies have the same name and hostname. Without a store id, only files show that the host is the same. */
+function isSameCopy(former: Volume, current: Volume): boolean {
+  return former.storeId === undefined ? current.content === "data" : former.storeId === current.storeId;
+}
+
+/** Keeps only the copies of a removed node that a task might have to wait for. */
+function dropUnneeded(draft: Draft, nodeId: NodeId): void {
+  if (draft.volumeReport(nodeId) !== undefined) draft.drop("volumeReport", nodeId);
+  const copies = draft.find("volume", "node", nodeId);
+  if (copies.length === 0) return;
+  const usersOf = createUserLookup(draft);
+  for (const copy of copies) {
+    const users = usersOf(copy);
+    const isDisposable = users.length > 0 && !users.some(followsVolumes);
+    if (!holdsData(copy) || isDisposable) draft.drop("volume", copy.id);
+  }
+}
+
+/** Ties the tasks that were placed before the node's first report to the node's volume store. */
+function bindTasks(draft: Draft, nodeId: NodeId): void {
+  for (const task of draft.tasksOfNode(nodeId)) {
+    if (!isAssigned(task) || !isLive(task) || task.volumeStoreId !== undefined) continue;
+    const store = volumeStoreFor(draft, task, nodeId);
+    if (store.volumeStoreId !== undefined) draft.put("task", { ...task, ...store });
+  }
+}

@@ -1,0 +1,168 @@
+import type { Instant } from "../../base/clock.ts";
+import { SkeinError } from "../../base/error.ts";
+import type { NodeId } from "../../base/id.ts";
+import { stackLabel } from "../../model/affinity.ts";
+import { hostnameOf } from "../../model/description.ts";
+import { newMeta } from "../../model/meta.ts";
+import type { Node } from "../../model/node.ts";
+import { modeOf, type Service } from "../../model/service.ts";
+import { isAssigned, isTerminal, type Task } from "../../model/task.ts";
+import { type TemplateNode, type TemplateTask, templateContext } from "../../model/template/context.ts";
+import { expandText } from "../../model/template/expand.ts";
+import type { View } from "../../model/view.ts";
+import { type Volume, volumeId } from "../../model/volume.ts";
+import { hasNodeVolumes, keepsVolumes, nodeVolumeSources } from "../../model/volume-affinity.ts";
+
+/** Whether placement follows the service's volumes. A global service uses the copy on each node. */
+export function followsVolumes({ spec }: Pick<Service, "spec">): boolean {
+  return keepsVolumes(spec) && !modeOf(spec.Mode).kind.startsWith("global");
+}
+
+/** The volume name for a mount's source, which may be a template. Undefined if the template fails, as the task will. */
+export function expandVolumeName(source: string, task: TemplateTask, node: TemplateNode): string | undefined {
+  if (!source.includes("{{")) return source;
+  try {
+    return expandText("mount Source", source, templateContext(task, node));
+  } catch (error) {
+    if (error instanceof SkeinError) return undefined;
+    throw error;
+  }
+}
+
+/** `hostname` is used if the node was removed. */
+export function templateNodeOf(id: NodeId, node: Node | undefined, hostname = ""): TemplateNode {
+  const { architecture = "", os = "" } = node?.description ?? {};
+  return { id, hostname: node === undefined ? hostname : hostnameOf(node), architecture, os };
+}
+
+/** The names of the local volumes that the task mounts on that node. */
+export function volumeNamesOf(task: TemplateTask & Pick<Task, "spec">, node: TemplateNode): readonly string[] {
+  return nodeVolumeSources(task.spec).flatMap((source) => expandVolumeName(source, task, node) ?? []);
+}
+
+/** Whether the task mounts this copy, or did so. */
+export function mountsCopy(view: View, task: Task, copy: Volume): boolean {
+  if (task.nodeId !== copy.nodeId) return false;
+  const node = templateNodeOf(copy.nodeId, view.node(copy.nodeId), copy.hostname);
+  return (task.spec.ContainerSpec.Mounts ?? []).some(
+    ({ Type, Source = "" }) => Type === "volume" && expandVolumeName(Source, task, node) === copy.name,
+  );
+}
+
+/** The placed tasks that mount the copy and have not ended. */
+export function tasksMounting(view: View, copy: Volume): readonly Task[] {
+  const tasks = [...view.tasksOfNode(copy.nodeId)];
+  return tasks.filter((task) => isAssigned(task) && !isTerminal(task) && mountsCopy(view, task, copy));
+}
+
+/** Returns a function that finds the services which mount a copy's name, with or without a task on the copy's node. */
+export function createUserLookup(view: View): (copy: Volume) => readonly Service[] {
+  const mounts = [...view.services()].flatMap((service) => {
+    const { Mounts = [] } = service.spec.TaskTemplate.ContainerSpec;
+    const named = service.removedAt === undefined ? Mounts.filter(({ Type }) => Type === "volume") : [];
+    return named.map(({ Source = "" }) => ({ source: Source, service }));
+  });
+  const bySource = Map.groupBy(mounts, ({ source }) => source);
+  return (copy) => {
+    const byName = (bySource.get(copy.name) ?? []).map(({ service }) => service);
+    if (byName.length > 0) return [...new Set(byName)];
+    // Only tasks show what a template expands to.
+    const tasks = [...view.tasksOfNode(copy.nodeId)].filter((task) => mountsCopy(view, task, copy));
+    const services = [...new Set(tasks.map(({ serviceId }) => serviceId))].flatMap((id) => view.service(id) ?? []);
+    return services.filter(({ removedAt }) => removedAt === undefined);
+  };
+}
+
+/**
+ * `removed`: the node is no longer a member. `missing`: the node has another volume store than the one with the copy, for
+ * example after a restore onto another host. `unreachable`: the node is not ready.
+ */
+export function availabilityOf(view: View, copy: Volume): "available" | "unreachable" | "missing" | "removed" {
+  const node = view.node(copy.nodeId);
+  if (node === undefined) return "removed";
+  const storeId = view.volumeReport(node.id)?.storeId;
+  if (copy.storeId !== undefined && storeId !== undefined && copy.storeId !== storeId) return "missing";
+  return node.status.state === "ready" ? "available" : "unreachable";
+}
+
+/** Whether the copy can only return under another node id, or with another disk. */
+export function isDetached(view: View, copy: Volume): boolean {
+  const availability = availabilityOf(view, copy);
+  return availability === "removed" || availability === "missing";
+}
+
+/** The rows for the volumes that a task must have created on a node, and that have no row yet. */
+export function assumeCopies(
+  view: View,
+  task: TemplateTask & Pick<Task, "spec">,
+  { node, now }: { readonly node: Node; readonly now: Instant },
+): readonly Volume[] {
+  const storeId = view.volumeReport(node.id)?.storeId;
+  const stack = task.serviceLabels[stackLabel];
+  return volumeNamesOf(task, templateNodeOf(node.id, node))
+    .filter((name) => view.volume(volumeId(node.id, name)) === undefined)
+    .map((name) => ({
+      id: volumeId(node.id, name),
+      meta: newMeta(now),
+      name,
+      content: "mounted",
+      nodeId: node.id,
+      hostname: hostnameOf(node),
+      ...(storeId !== undefined && { storeId }),
+      ...(stack !== undefined && name.startsWith(`${stack}_`) && { stack }),
+    }));
+}
+
+/**
+ * The copies that only the service's tasks and `homes` show, because an older version placed the tasks and their nodes do
+ * not report volumes. `findNode` may also return a node that is just being removed.
+ */
+export function assumeUnreportedCopies(
+  view: View,
+  service: Service,
+  { now, findNode }: { readonly now: Instant; readonly findNode: (id: NodeId) => Node | undefined },
+): readonly Volume[] {
+  if (!followsVolumes(service)) return [];
+  const homes = new Map(Object.entries(service.homes ?? {}).map(([slot, nodeId]) => [Number(slot), nodeId]));
+  const tasks = [...view.tasksOfService(service.id)].sort((left, right) => left.meta.createdAt - right.meta.createdAt);
+  for (const { slot, nodeId, homeId, status } of tasks) {
+    const home = status.runningAt === undefined ? homeId : nodeId;
+    if (home !== undefined) homes.set(slot, home);
+  }
+  return [...homes].flatMap(([slot, nodeId]) => {
+    const node = view.volumeReport(nodeId) === undefined ? findNode(nodeId) : undefined;
+    return node === undefined ? [] : assumeCopies(view, nextTaskOf(service, slot), { node, now });
+  });
+}
+
+/** The fields that templates can use of a slot's next task. No volume is named after its id. */
+export function nextTaskOf({ id, spec }: Service, slot: number): TemplateTask & Pick<Task, "spec"> {
+  const taskId = "next" as Task["id"]; // A placeholder.
+  return {
+    id: taskId,
+    serviceId: id,
+    serviceName: spec.Name,
+    serviceLabels: spec.Labels,
+    slot,
+    spec: spec.TaskTemplate,
+  };
+}
+
+/** All copies: the stored rows, and the copies of `assumeUnreportedCopies`. */
+export function listCopies(view: View, now: Instant): readonly Volume[] {
+  const findNode = (id: NodeId) => view.node(id);
+  const assumed = [...view.services()].flatMap((service) => assumeUnreportedCopies(view, service, { now, findNode }));
+  return [...view.volumes(), ...new Map(assumed.map((copy) => [copy.id, copy])).values()];
+}
+
+/** The hint for a task that waits for data that may never return. */
+export function abandonHint(names: readonly string[], hostname: string): string {
+  return `to abandon the data and start empty, run "skein volume forget ${names.join(" ")} --node ${hostname}"`;
+}
+
+/** The field that ties a task on that node to the node's reported volume store; empty if placement ignores the task's volumes. */
+export function volumeStoreFor(view: View, task: Task, nodeId: NodeId): Pick<Task, "volumeStoreId"> {
+  const service = hasNodeVolumes(task.spec) ? view.service(task.serviceId) : undefined;
+  const report = service !== undefined && followsVolumes(service) ? view.volumeReport(nodeId) : undefined;
+  return report === undefined ? {} : { volumeStoreId: report.storeId };
+}

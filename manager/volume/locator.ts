@@ -1,0 +1,298 @@
+import type { NodeId } from "../../base/id.ts";
+import { stackLabel } from "../../model/affinity.ts";
+import { hostnameOf } from "../../model/description.ts";
+import { modeOf, type Service } from "../../model/service.ts";
+import type { TaskSpec } from "../../model/service-spec.ts";
+import { isAssigned, isLive, type Task } from "../../model/task.ts";
+import type { View } from "../../model/view.ts";
+import { holdsData, isAnonymousName, type Volume, volumeId, volumeStoreOf } from "../../model/volume.ts";
+import { nodeVolumeSources } from "../../model/volume-affinity.ts";
+import { constraintsOf, meets } from "../../scheduler/constraint.ts";
+import {
+  abandonHint,
+  availabilityOf,
+  expandVolumeName,
+  followsVolumes,
+  isDetached,
+  nextTaskOf,
+  tasksMounting,
+  templateNodeOf,
+  volumeNamesOf,
+} from "./copies.ts";
+
+/** Where a slot's next task has to run because of its volumes. */
+export type VolumeLocation =
+  /** There is no data. The `preferred` nodes have an empty volume of that name. */
+  | { readonly kind: "anywhere"; readonly preferred: readonly NodeId[] }
+  | { readonly kind: "node"; readonly nodeId: NodeId }
+  /** `isBrief`: the wait ends without a decision of the user. */
+  | { readonly kind: "wait"; readonly reason: string; readonly isBrief?: boolean };
+
+/** One mount of a slot, with the copies that are not stale. */
+interface MountedVolume {
+  readonly source: string;
+  /** No other slot of the service mounts the volume, so a second copy is a conflict and not another replica's data. */
+  readonly isExclusive: boolean;
+  readonly copies: readonly Volume[];
+  /** The copies that placement follows. */
+  readonly withData: readonly Volume[];
+}
+
+const anywhere: VolumeLocation = { kind: "anywhere", preferred: [] };
+
+/**
+ * Locates the volume data for the tasks of one service and spec, by the rules in docs/VOLUMES.md. It caches what it reads,
+ * so it must not be used after volumes or nodes have changed. Locate each slot only once.
+ */
+export class VolumeLocator {
+  readonly #view: View;
+  readonly #service: Service;
+  readonly #spec: TaskSpec;
+  readonly #slotCount: number;
+  readonly #mounted = new Map<string, MountedVolume>();
+  #unreported: readonly string[] | undefined;
+  /** For volumes with one copy per node, a copy on each node that no slot has yet, best first. */
+  #unclaimed: Volume[] | undefined;
+
+  constructor(view: View, service: Service, spec: TaskSpec) {
+    this.#view = view;
+    this.#service = service;
+    this.#spec = spec;
+    const mode = modeOf(service.spec.Mode);
+    this.#slotCount =
+      mode.kind === "replicated" ? mode.replicas : mode.kind === "replicated-job" ? mode.completions : 0;
+  }
+
+  /** `home` is the node on which the slot last ran. */
+  locate(slot: number, home: NodeId | undefined): VolumeLocation {
+    const volumes = nodeVolumeSources(this.#spec).map((source) => this.#mountedVolume(source, slot));
+    if (volumes.length === 0) return anywhere;
+    const atHome = home === undefined ? undefined : this.#locateAtHome(volumes, slot, home);
+    if (atHome !== undefined) return atHome;
+    const unreported = this.#awaitReports();
+    if (unreported !== undefined) return unreported;
+    const exclusive = volumes.filter(({ isExclusive, withData }) => isExclusive && withData.length > 0);
+    if (exclusive.length > 0) return this.#locateExclusive(exclusive);
+    if (this.#slotCount <= 1) return this.#locateNew(volumes);
+    return this.#claimCopy(volumes, slot);
+  }
+
+  /** The copies that the slot does not follow, because they belong to another service of the stack. */
+  foreignCopies(slot: number): readonly Volume[] {
+    const copies = nodeVolumeSources(this.#spec).flatMap((source) => this.#copiesOf(source, slot));
+    return copies.filter((copy) => holdsData(copy) && this.#isForeign(copy));
+  }
+
+  /** Undefined if the data is not at the slot's home. */
+  #locateAtHome(volumes: readonly MountedVolume[], slot: number, home: NodeId): VolumeLocation | undefined {
+    const isAtHome = (copy: Volume): boolean => copy.nodeId === home || copy.formerNodeIds?.includes(home) === true;
+    const found = volumes.flatMap(({ copies }) => copies.filter(isAtHome));
+    if (found.length === 0) return this.#mayHoldUnreported(home, slot) ? { kind: "node", nodeId: home } : undefined;
+    const isElsewhere = ({ isExclusive, copies, withData }: MountedVolume): boolean => {
+      if (!isExclusive || withData.length === 0) return false;
+      const copy = copies.find(isAtHome);
+      if (copy === undefined) return !this.#mayHoldUnreported(home, slot);
+      return copy.content === "empty" && !holdsData(copy) && withData.some((other) => this.#isAllowed(other.nodeId));
+    };
+    return volumes.some(isElsewhere) ? undefined : this.#locateCopies(found);
+  }
+
+  /** Whether the node may have the slot's volumes although no row says so. */
+  #mayHoldUnreported(nodeId: NodeId, slot: number): boolean {
+    const node = this.#view.node(nodeId);
+    if (node === undefined) return false;
+    const task = { ...nextTaskOf(this.#service, slot), spec: this.#spec };
+    const names = volumeNamesOf(task, templateNodeOf(nodeId, node));
+    if (names.some((name) => this.#view.volume(volumeId(nodeId, name))?.isStale === true)) return false;
+    const report = this.#view.volumeReport(nodeId);
+    const isComplete = report !== undefined && report.isPartial !== true && volumeStoreOf(node) !== undefined;
+    return !isComplete || names.some(isAnonymousName);
+  }
+
+  /** A node that has just joined may have the data. */
+  #awaitReports(): VolumeLocation | undefined {
+    this.#unreported ??= [...this.#view.nodes()]
+      .filter((node) => {
+        const storeId = volumeStoreOf(node);
+        if (storeId === undefined || node.status.state === "down" || node.spec.Availability === "drain") return false;
+        return this.#view.volumeReport(node.id)?.storeId !== storeId;
+      })
+      .map((node) => hostnameOf(node) || node.id);
+    return this.#unreported.length === 0 ? undefined : waitForReports(this.#unreported);
+  }
+
+  /** The task needs a node that has every one of these volumes. */
+  #locateExclusive(volumes: readonly MountedVolume[]): VolumeLocation {
+    const copies = volumes.flatMap(({ withData }) => withData);
+    const complete = [...Map.groupBy(copies, ({ nodeId }) => nodeId).values()].filter(
+      (onNode) => onNode.length === volumes.length,
+    );
+    const allowed = complete.filter((onNode) => onNode.every(({ nodeId }) => this.#isAllowed(nodeId)));
+    const candidates = allowed.length > 0 ? allowed : complete;
+    const chosen = candidates.filter((onNode) => onNode.some(({ isChosen }) => isChosen === true));
+    const [first, second] = chosen.length > 0 ? chosen : candidates;
+    if (first === undefined) {
+      const places = volumes.map(({ withData }) => `${withData[0]?.name} on ${this.#hostList(withData)}`);
+      const fix = 'copy them to one node, then run "skein volume use VOLUME --node NODE" for each';
+      return { kind: "wait", reason: `no node has all volumes of the task (${places.join("; ")}); ${fix}` };
+    }
+    // All copies of a remote volume have the same data.
+    if (second === undefined || copies.every(({ content }) => content === "remote")) {
+      const usable = candidates.find((onNode) => onNode.every((copy) => this.#isUsable(copy)));
+      return this.#locateCopies(second === undefined ? first : (usable ?? first));
+    }
+    const names = [...new Set(first.map(({ name }) => name))].join(" ");
+    const hosts = this.#hostList(candidates.flat());
+    const fix = `compare the copies with "skein volume inspect ${names}", then choose with "skein volume use ${names} --node NODE"`;
+    return { kind: "wait", reason: `volume ${names} has data on several nodes (${hosts}); ${fix}` };
+  }
+
+  /** There is no data yet. The task joins a task of another service that is about to create one of the volumes. */
+  #locateNew(volumes: readonly MountedVolume[]): VolumeLocation {
+    const sources = volumes.map(({ source }) => source).filter((source) => !source.includes("{{"));
+    const others = sources
+      .flatMap((source) => [...this.#view.servicesMounting(source)])
+      .filter((other) => other.id !== this.#service.id && followsVolumes(other));
+    const [nodeId] = others
+      .flatMap(({ id }) => [...this.#view.tasksOfService(id)])
+      .filter((task) => isLive(task) && isAssigned(task) && task.away === undefined)
+      .filter((task) => nodeVolumeSources(task.spec).some((source) => sources.includes(source)))
+      .flatMap((task) => (task.nodeId !== undefined && this.#isAllowed(task.nodeId) ? [task.nodeId] : []))
+      .sort();
+    if (nodeId !== undefined) return { kind: "node", nodeId };
+    const empty = volumes.flatMap(({ copies }) => copies.filter((copy) => this.#isUsable(copy)));
+    return { kind: "anywhere", preferred: empty.map((copy) => copy.nodeId) };
+  }
+
+  /** Replicas with one volume per node: each copy gets a slot before any slot starts empty. */
+  #claimCopy(volumes: readonly MountedVolume[], slot: number): VolumeLocation {
+    const copies = volumes.flatMap(({ withData }) => withData);
+    if (copies.length === 0) return anywhere;
+    this.#unclaimed ??= this.#findUnclaimed(copies, slot);
+    const claimed = this.#unclaimed.shift();
+    if (claimed !== undefined) return this.#locateCopies(copies.filter(({ nodeId }) => nodeId === claimed.nodeId));
+    const [first] = copies;
+    if (first === undefined || copies.some(({ nodeId }) => this.#isAllowed(nodeId))) return anywhere;
+    const where = `volume ${first.name} has data only on nodes that the constraints exclude (${this.#hostList(copies)})`;
+    return { kind: "wait", reason: `${where}; ${abandonHint([first.name], "NODE")}` };
+  }
+
+  #findUnclaimed(copies: readonly Volume[], slot: number): Volume[] {
+    const isOther = (number: number): boolean => number !== slot && number <= this.#slotCount;
+    const homes = Object.entries(this.#service.homes ?? {}).filter(([number]) => isOther(Number(number)));
+    const tasks = [...this.#view.tasksOfService(this.#service.id)].filter((task) => task.slot !== slot);
+    const claimed = new Set([...homes.map(([, nodeId]) => nodeId), ...tasks.flatMap((task) => claimOf(task, isOther))]);
+    const unclaimed = copies.filter(
+      ({ nodeId, formerNodeIds = [] }) =>
+        this.#isAllowed(nodeId) && ![nodeId, ...formerNodeIds].some((id) => claimed.has(id)),
+    );
+    const rank = (copy: Volume): number => Number(!this.#isUsable(copy)) + Number(isDetached(this.#view, copy));
+    const byNode = new Map(unclaimed.map((copy) => [copy.nodeId, copy]));
+    return [...byNode.values()].sort((left, right) => rank(left) - rank(right));
+  }
+
+  /** The node that has these copies, or the reason why no task can go there. */
+  #locateCopies(copies: readonly Volume[]): VolumeLocation {
+    const detached = copies.filter((copy) => isDetached(this.#view, copy));
+    const copy = detached[0] ?? copies[0];
+    if (copy === undefined) return anywhere;
+    if (detached.length === 0) {
+      const storeId = volumeStoreOf(this.#view.node(copy.nodeId));
+      const isCurrent = storeId === undefined || copy.storeId === undefined || copy.storeId === storeId;
+      return isCurrent ? { kind: "node", nodeId: copy.nodeId } : waitForReports([copy.hostname]);
+    }
+    const names = [...new Set(detached.map(({ name }) => name))];
+    const hostname = copy.hostname || copy.nodeId;
+    const cause =
+      availabilityOf(this.#view, copy) === "removed"
+        ? `is on ${hostname}, which was removed from the swarm; join that host again`
+        : `was on ${hostname}, but that node now has another host or Docker data directory; bring the volume back`;
+    return { kind: "wait", reason: `volume ${names.join(", ")} ${cause}, or, ${abandonHint(names, hostname)}` };
+  }
+
+  #mountedVolume(source: string, slot: number): MountedVolume {
+    const nameFor = (number: number) =>
+      expandVolumeName(source, nextTaskOf(this.#service, number), templateNodeOf(placeholder, undefined));
+    const isPerSlot = source.includes("{{") && nameFor(slot) !== nameFor(slot + 1);
+    const known = isPerSlot ? undefined : this.#mounted.get(source);
+    if (known !== undefined) return known;
+    const copies = this.#copiesOf(source, slot)
+      .filter((copy) => copy.isStale !== true && !this.#isForeign(copy))
+      .sort((left, right) => (left.id < right.id ? -1 : 1));
+    const isExclusive = isPerSlot || this.#slotCount <= 1;
+    const mounted = { source, isExclusive, copies, withData: this.#selectWithData(copies, isExclusive) };
+    if (!isPerSlot) this.#mounted.set(source, mounted);
+    return mounted;
+  }
+
+  #selectWithData(copies: readonly Volume[], isExclusive: boolean): readonly Volume[] {
+    const possible = copies.filter(holdsData);
+    // A reachable node would have reported files. Such a copy is mounted by a global backup agent, for example.
+    const isUnwritten = (copy: Volume): boolean =>
+      copy.content === "mounted" &&
+      copy.isChosen !== true &&
+      copy.storeId !== undefined &&
+      availabilityOf(this.#view, copy) === "available";
+    const written = isExclusive ? possible.filter((copy) => !isUnwritten(copy)) : possible;
+    if (written.length > 0) return written;
+    return possible.length > 0 ? possible : copies.filter(({ content }) => content === "remote");
+  }
+
+  #copiesOf(source: string, slot: number): Volume[] {
+    const task = nextTaskOf(this.#service, slot);
+    if (!/\{\{.*Node/s.test(source)) {
+      const name = expandVolumeName(source, task, templateNodeOf(placeholder, undefined));
+      return name === undefined ? [] : [...this.#view.volumesNamed(name)];
+    }
+    const prefix = source.slice(0, source.indexOf("{{")).trimEnd();
+    return [...this.#view.volumes()].filter(({ name, nodeId, hostname }) => {
+      if (!name.startsWith(prefix)) return false;
+      return expandVolumeName(source, task, templateNodeOf(nodeId, this.#view.node(nodeId), hostname)) === name;
+    });
+  }
+
+  /** A compose file may give several services the same volume name, and constrain each service to its own node. */
+  #isForeign(copy: Volume): boolean {
+    const stack = this.#service.spec.Labels[stackLabel];
+    if (stack === undefined || this.#isAllowed(copy.nodeId)) return false;
+    return tasksMounting(this.#view, copy).some(
+      (task) => task.serviceId !== this.#service.id && isLive(task) && task.serviceLabels[stackLabel] === stack,
+    );
+  }
+
+  /** Whether the node meets the constraints. A removed node may have met them. */
+  #isAllowed(nodeId: NodeId): boolean {
+    const node = this.#view.node(nodeId);
+    return node === undefined || meets(constraintsOf(this.#spec), node);
+  }
+
+  #isUsable(copy: Volume): boolean {
+    const isActive = this.#view.node(copy.nodeId)?.spec.Availability === "active";
+    return isActive && availabilityOf(this.#view, copy) === "available";
+  }
+
+  #hostList(copies: readonly Volume[]): string {
+    const byNode = new Map(copies.map((copy) => [copy.nodeId, copy]));
+    const suffix = (copy: Volume): string => (this.#view.node(copy.nodeId) === undefined ? " (removed)" : "");
+    return shortList([...byNode.values()].map((copy) => `${copy.hostname || copy.nodeId}${suffix(copy)}`));
+  }
+}
+
+/** For templates that do not use the node. */
+const placeholder = "node" as NodeId;
+
+/** The node whose copy belongs to the task's slot. */
+function claimOf(task: Task, isKept: (slot: number) => boolean): readonly NodeId[] {
+  const hasClaim = isLive(task) || (isKept(task.slot) && task.status.runningAt !== undefined);
+  const nodeId = task.nodeId ?? task.homeId;
+  return hasClaim && nodeId !== undefined ? [nodeId] : [];
+}
+
+function waitForReports(hostnames: readonly string[]): VolumeLocation {
+  return { kind: "wait", reason: `waiting for the volume report of ${shortList(hostnames)}`, isBrief: true };
+}
+
+function shortList(names: readonly string[]): string {
+  const shown = names.toSorted().slice(0, 5).join(", ");
+  return names.length > 5 ? `${shown} and ${names.length - 5} more` : shown;
+}

@@ -1,0 +1,45 @@
+import { printable } from "../../base/printable.ts";
+import { type ReportedVolume, type VolumeInventory, type VolumeUsage, volumesPerNodeMax } from "../volume.ts";
+import { choice, count, type Field, flag, kept, list, readDocument, shape, text } from "./schema.ts";
+
+/* Parses what nodes report about their volumes, by the rules of node-message.ts. */
+
+interface InventoryReply {
+  readonly version: number;
+  readonly inventory: VolumeInventory;
+}
+
+/** Throws BAD_REQUEST. */
+export function parseInventoryReply(json: unknown): InventoryReply {
+  return readDocument(inventoryReply, json);
+}
+
+/** Throws BAD_REQUEST. */
+export function parseVolumeUsage(json: unknown): readonly VolumeUsage[] {
+  return readDocument(usageReply, { volumes: json }).volumes;
+}
+
+/** The name of a local volume is a file name, which has at most 255 bytes. */
+const name: Field<string> = { ...text, read: (value, path) => printable((text.read(value, path) ?? "").slice(0, 255)) };
+
+const volume = shape<ReportedVolume>(
+  { name, content: choice("data", "mounted", "empty", "remote"), stack: name },
+  { defaults: { name: "", content: "data" } },
+);
+
+const noInventory = { storeId: "", volumes: [] };
+const inventory = shape<VolumeInventory>(
+  { storeId: name, volumes: list(volume, volumesPerNodeMax), isPartial: flag },
+  { defaults: noInventory },
+);
+
+const inventoryReply = shape<InventoryReply>(
+  { version: count, inventory },
+  { defaults: { version: 0, inventory: noInventory } },
+);
+
+const usage = shape<VolumeUsage>({ name, bytes: kept(count), containers: list(name) }, { defaults: { name: "" } });
+const usageReply = shape<{ readonly volumes: readonly VolumeUsage[] }>(
+  { volumes: list(usage) },
+  { defaults: { volumes: [] } },
+);
