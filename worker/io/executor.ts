@@ -184,7 +184,7 @@ export class Executor {
 
   async #pull(record: TaskRecord, signal: AbortSignal): Promise<void> {
     try {
-      await this.#options.actions.images.ensure(record.item(), signal);
+      await this.#options.actions.prepare(record.item(), signal);
       record.learn({ imageReady: true });
     } catch (error) {
       if (!signal.aborted) throw error;
