@@ -115,3 +115,10 @@ describe("allocateAddress", () => {
     );
   });
 });
+
+test("finds the last free subnet, and then none, when the default pool has 65,535 networks", () => {
+  const taken = Array.from({ length: 65_536 }, (_, at) => `10.${at >> 8}.${at & 255}.0/24`).reverse();
+  const request = { pools: ["10.0.0.0/8"], size: 24 };
+  expect(allocateSubnet({ ...request, taken: taken.slice(1) })).toBe("10.255.255.0/24");
+  expect(() => allocateSubnet({ ...request, taken })).toThrow("could not find an available");
+});

@@ -119,14 +119,14 @@ function requestedSubnet(text: string, others: readonly Subnet[]): string {
 function firstFree(pool: Subnet, prefix: number, others: readonly Subnet[]): Subnet | undefined {
   const step = 2 ** (32 - prefix);
   const end = pool.base + sizeOf(pool);
-  for (let base = pool.base; base < end; ) {
-    const candidate = { base, prefix };
-    const other = others.find((one) => overlaps(one, candidate));
-    if (other === undefined) return candidate;
+  let { base } = pool;
+  // One pass in address order. Comparing each candidate with each of thousands of networks would block the leader for seconds.
+  for (const other of others.toSorted((left, right) => left.base - right.base)) {
+    if (other.base >= base + step) break;
     // Skips all of the overlapping subnet, which may be a /8 when a /24 is searched.
-    base = Math.max(base + step, alignUp(other.base + sizeOf(other), step));
+    base = Math.max(base, alignUp(other.base + sizeOf(other), step));
   }
-  return undefined;
+  return base < end ? { base, prefix } : undefined;
 }
 
 function isHost(range: Subnet, address: number): boolean {
