@@ -8,6 +8,7 @@ import { JoinConnection } from "../manager/io/join-connection.ts";
 import { callLeader, type LeaderCallSettings } from "../manager/io/rpc.ts";
 import { anonymousChannel, type Credentials, channelToManagers, type Trust } from "../manager/io/trust.ts";
 import type { Availability, NodeDescription, Role } from "../model/node.ts";
+import { parseDescription } from "../model/parse/node-message.ts";
 import { fromServiceError, redirectOf } from "../proto/grpc-error.ts";
 import { authority } from "../proto/rpc.ts";
 import type { Identity } from "./identity.ts";
@@ -41,6 +42,9 @@ const shortPatienceMs = 2_000;
 export async function enrol(request: EnrolRequest): Promise<IssuedIdentity> {
   const { remote, token, signal, availability, dataPathAddress, description } = request;
   const { digest } = parseJoinToken(token);
+  const described = description === undefined ? new Uint8Array() : Buffer.from(JSON.stringify(description));
+  // The manager checks the description, too. But gRPC rejects a very large message first, with an error that does not name the cause.
+  if (description !== undefined) parseDescription(described);
   const connection = await JoinConnection.open(remote, { signal, timeoutMs: connectMs });
   try {
     const root = await fetchRoot(connection, digest, signal);
@@ -53,7 +57,7 @@ export async function enrol(request: EnrolRequest): Promise<IssuedIdentity> {
       token,
       availability,
       dataPathAddress,
-      description: description === undefined ? new Uint8Array() : Buffer.from(JSON.stringify(description)),
+      description: described,
     };
     return certified(await issued(connection, question, { root, remote, signal }), { key, root });
   } finally {

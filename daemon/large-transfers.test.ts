@@ -128,13 +128,15 @@ test("the CLI prints the limit when a request is too large", async () => {
   const variables = (count: number) =>
     Array.from({ length: count }, (_, at) => `V${at}=${"x".repeat(100_000)}\n`).join("");
   const create = () =>
-    skein(["service", "create", "-d", "--no-resolve-image", "--env-file", path, "busybox"], {
+    skein(["service", "create", "-d", "--no-resolve-image", "--env-file", path, "--env-file", `${path}.2`, "busybox"], {
       host: `unix://${follower.socket}`,
     });
   writeFileSync(path, variables(20));
+  writeFileSync(`${path}.2`, "");
   expect((await create()).stderr).toContain(`service spec exceeds the limit of ${limits.serviceSpecBytesMax} bytes`);
-  writeFileSync(path, variables(168));
-  expect((await create()).stderr).toMatch(/request body is too large|has more than/);
+  writeFileSync(path, variables(90));
+  writeFileSync(`${path}.2`, variables(90).replaceAll("V", "W"));
+  expect((await create()).stderr).toContain(`request body is too large: the limit is ${limits.requestBytesMax} bytes`);
 });
 
 test("a follower forwards a request of the largest size to the leader", async () => {
@@ -326,4 +328,19 @@ test("events of the engine and the swarm stay whole lines when a swarm event arr
     .map((line) => JSON.parse(line));
   expect(events.map(({ Type }) => Type).slice(-2)).toEqual(["secret", "container"]);
   expect(digest(events.at(-1).note)).toBe(digest(mixedText(1_000_000)));
+});
+
+test("a node joins with a description of almost the largest size, and fails with the limit when its description exceeds a gRPC message", async () => {
+  const { JoinTokens } = (await leader.ask("GET", "/swarm")).body;
+  const joiner = await world.start("w2");
+  const info = await joiner.engine.info();
+  const joinWith = (count: number) => {
+    const labels = Object.fromEntries(Array.from({ length: count }, (_, at) => [`l${at}`, mixedText(1_000)]));
+    vi.spyOn(joiner.engine, "info").mockResolvedValue({ ...info, labels });
+    return joiner.ask("POST", "/swarm/join", { RemoteAddrs: [follower.address], JoinToken: JoinTokens.Worker });
+  };
+  expect((await joinWith(200)).body.message).toContain(`at most ${limits.descriptionBytesMax} are allowed`);
+  expect((await joinWith(55)).status).toBe(200);
+  const { Description } = (await leader.ask("GET", `/nodes/${joiner.node.state().nodeId}`)).body;
+  expect(Description.Engine.Labels.l54).toBe(mixedText(1_000));
 });

@@ -205,3 +205,15 @@ test("plans once or twice, whatever the number of waiting commands, when each co
   });
   expect({ plans, taken: turn.outcomes.length }).toEqual({ plans: 2, taken: 1 });
 });
+
+test("rejects a service, and names the port range, when its tasks need more host ports than the node has", () => {
+  const leader = new Leader(0);
+  const Ports = Array.from(
+    { length: 1_000 },
+    (_, at) => ({ Protocol: "tcp", TargetPort: at + 1, PublishMode: "host" }) as const,
+  );
+  expect(() => leader.create({ ...serviceSpec("web", ["replicas=3"]), EndpointSpec: { Ports } })).toThrow(
+    /^no free tcp port is left/,
+  );
+  expect(leader.count(() => true)).toBe(0);
+});

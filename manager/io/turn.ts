@@ -77,6 +77,10 @@ function attemptPlannable(state: State, inputs: readonly Input[], options: TurnO
     if (turn.cause instanceof EntryTooLargeError && (isCommand || turn.culprits.length === 0)) {
       return { ...before, outcomes: [{ kind: "refused", error: invalid(turn.cause.message) }] };
     }
+    // A resource is exhausted, such as the ports of a node. That is not a bug.
+    if (isCommand && turn.cause instanceof SkeinError && turn.cause.code === "PRECONDITION") {
+      return { ...before, outcomes: [{ kind: "refused", error: turn.cause }] };
+    }
     if (isCommand) {
       onMistake(turn);
       return { ...before, outcomes: [refusalOf(turn)] };
