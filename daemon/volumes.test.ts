@@ -13,7 +13,7 @@ inNewWorlds((fresh) => {
 async function startCluster(): Promise<{ manager: Machine; worker: Machine; workerId: string }> {
   const manager = await world.start("m1");
   await manager.ask("POST", "/swarm/init", {});
-  const { JoinTokens } = (await manager.ask("GET", "/swarm")).body;
+  const JoinTokens = await until("join tokens", async () => (await manager.ask("GET", "/swarm")).body.JoinTokens);
   const worker = await world.start("w1");
   await worker.ask("POST", "/swarm/join", { RemoteAddrs: [manager.address], JoinToken: JoinTokens.Worker });
   const nodes = (await manager.ask("GET", `/nodes?filters=${encodeURIComponent('{"role":["worker"]}')}`)).body;

@@ -199,7 +199,8 @@ export class VolumeLocator {
     if (detached.length === 0) {
       const storeId = volumeStoreOf(this.#view.node(copy.nodeId));
       const isCurrent = storeId === undefined || copy.storeId === undefined || copy.storeId === storeId;
-      return isCurrent ? { kind: "node", nodeId: copy.nodeId } : waitForReports([copy.hostname]);
+      if (!isCurrent) return waitForReports([copy.hostname]);
+      return this.#awaitRemovedService(copies) ?? { kind: "node", nodeId: copy.nodeId };
     }
     const names = [...new Set(detached.map(({ name }) => name))];
     const hostname = copy.hostname || copy.nodeId;
@@ -208,6 +209,20 @@ export class VolumeLocator {
         ? `is on ${hostname}, which was removed from the swarm; join that host again`
         : `was on ${hostname}, but that node now has another host or Docker data directory; bring the volume back`;
     return { kind: "wait", reason: `volume ${names.join(", ")} ${cause}, or, ${abandonHint(names, hostname)}` };
+  }
+
+  /** A removed database may still be shutting down when its successor is created. The two must not share the files. */
+  #awaitRemovedService(copies: readonly Volume[]): VolumeLocation | undefined {
+    for (const copy of copies) {
+      if (this.#view.node(copy.nodeId)?.status.state === "down") continue;
+      const task = tasksMounting(this.#view, copy).find(({ serviceId }) => {
+        return serviceId !== this.#service.id && this.#view.service(serviceId)?.removedAt !== undefined;
+      });
+      if (task === undefined) continue;
+      const reason = `waiting for the removed service ${task.serviceName} to release volume ${copy.name} on ${copy.hostname}`;
+      return { kind: "wait", reason, isBrief: true };
+    }
+    return undefined;
   }
 
   #mountedVolume(source: string, slot: number): MountedVolume {

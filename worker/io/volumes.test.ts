@@ -121,3 +121,11 @@ test("a volume is not removed while anything is mounted there, whoever has left 
   expect(world.leader.lastOf("t2")?.error).toBe("volume data cannot change: something is still mounted on /proc");
   expect(await optionsNow()).toEqual(nfs("192.0.2.7"));
 });
+
+test("rejects a task, and creates no volume, when the task was placed for another volume store", async () => {
+  world.leader.assign(mounting("t1", undefined, { volumeStoreId: "the store of the original host" }));
+  await world.untilState("t1", "rejected");
+  expect(await engine.volume("data")).toBeUndefined();
+  world.leader.change([mounting("t2", undefined, { volumeStoreId: await engine.volumeStore.id() })]);
+  await world.untilState("t2", "running");
+});

@@ -12,7 +12,9 @@ export class DueTimes {
     place: new Map<string, Instant>(),
   };
   /** May also hold outdated entries: only the times above count. */
-  readonly #line = new Heap<Entry>((left, right) => left.at < right.at);
+  #line = new Heap<Entry>(isEarlier);
+  /** The entries that `set` has added since the heap was last rebuilt. */
+  #added = 0;
 
   /** Sets when something is due; `never` removes it. Returns the time that was set before. */
   set(kind: DueKind, id: string, at: Instant): Instant {
@@ -21,8 +23,20 @@ export class DueTimes {
     if (at === before) return before;
     if (at === never) times.delete(id);
     else times.set(id, at);
-    if (at !== never) this.#line.push({ kind, id, at });
+    if (at !== never) this.#add({ kind, id, at });
     return before;
+  }
+
+  /** An outdated entry stays in the heap until its time, which may be months away. So the heap is rebuilt now and then. */
+  #add(entry: Entry): void {
+    this.#line.push(entry);
+    this.#added += 1;
+    if (this.#added < 1_024 + 2 * (this.#times.service.size + this.#times.node.size)) return;
+    this.#added = 0;
+    this.#line = new Heap<Entry>(isEarlier);
+    for (const kind of ["service", "node", "place"] as const) {
+      for (const [id, at] of this.#times[kind]) this.#line.push({ kind, id, at });
+    }
   }
 
   /** The ids that are due, by kind. They stay in until they are set anew. */
@@ -64,4 +78,8 @@ interface Entry {
   readonly kind: DueKind;
   readonly id: string;
   readonly at: Instant;
+}
+
+function isEarlier(left: Entry, right: Entry): boolean {
+  return left.at < right.at;
 }

@@ -96,6 +96,8 @@ function follow(clusterIndex: ClusterIndex, write: Write): void {
   switch (write.table) {
     case "task":
       clusterIndex.changeTask(write.before, write.after);
+      // A task of a removed service may have released a volume.
+      if (write.after?.desiredState === "remove") clusterIndex.queue.wakeVolumeUsers();
       return;
     case "node":
       clusterIndex.changeNode(asId(write.id), write.after);
