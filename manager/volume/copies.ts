@@ -75,7 +75,7 @@ export function createUserLookup(view: View): (copy: Volume) => readonly Service
 
 /**
  * `removed`: the node is no longer a member. `missing`: the node has another volume store than the one with the copy, for
- * example after a restore onto another host. `unreachable`: the node is not ready.
+ * example after its disk was replaced. `unreachable`: the node is not ready.
  */
 export function availabilityOf(view: View, copy: Volume): "available" | "unreachable" | "missing" | "removed" {
   const node = view.node(copy.nodeId);
