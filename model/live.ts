@@ -18,6 +18,7 @@ export interface LiveNode {
   readonly availability: Availability;
   readonly state: NodeStatus["state"];
   readonly message: string;
+  readonly isDiskFull?: true;
   readonly address: string;
   readonly downSince?: Instant | undefined;
   readonly cpus: number;

@@ -9,7 +9,7 @@ import {
   type TaskId,
 } from "../../../base/id.ts";
 import { hostnameOf } from "../../../model/description.ts";
-import { statusMessageOf } from "../../../model/full-disk.ts";
+import { exhaustedDirectoriesOf, statusMessageOf } from "../../../model/full-disk.ts";
 import type { LiveNetwork, LiveNode, LivePayload, LiveRow, LiveService, LiveTask } from "../../../model/live.ts";
 import type { Network } from "../../../model/network.ts";
 import { type Node, versionLabel } from "../../../model/node.ts";
@@ -97,6 +97,7 @@ function summarizeNode(node: Node): LiveNode {
     availability: spec.Availability,
     state: status.state,
     message: statusMessageOf(node),
+    ...(exhaustedDirectoriesOf(node).length > 0 && { isDiskFull: true }),
     address: status.address,
     downSince: status.downSince,
     cpus: (description?.nanoCpus ?? 0) / 1e9,

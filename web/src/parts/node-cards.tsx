@@ -61,6 +61,7 @@ const states: Readonly<Record<LiveNode["state"], Tone>> = {
 };
 
 export function NodeState({ node }: { readonly node: LiveNode }): ReactNode {
+  if (node.state === "ready" && node.isDiskFull) return <Badge tone="bad">disk full</Badge>;
   if (node.state === "ready" && node.availability !== "active") return <Badge tone="off">{node.availability}</Badge>;
   return <Badge tone={states[node.state]}>{node.state}</Badge>;
 }
