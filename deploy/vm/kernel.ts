@@ -1,0 +1,43 @@
+import { existsSync } from "node:fs";
+import { mkdir, mkdtemp, rename, rm } from "node:fs/promises";
+import { run } from "../tools/command.ts";
+
+/** Debian's kernel, unpacked but not installed. */
+export interface Kernel {
+  readonly version: string;
+  /** The directory with `boot/` and `lib/modules/`. */
+  readonly root: string;
+}
+
+const cache = process.env["SKEIN_VM_CACHE"] ?? "/var/cache/skein-vm";
+
+/** Returns the kernel of the package `linux-image-amd64`. The first call downloads it (70 MB) into the cache. */
+export async function debianKernel(): Promise<Kernel> {
+  const { stdout } = await run(["apt-cache", "depends", "linux-image-amd64"]);
+  const version = /Depends: linux-image-(\S+)/.exec(stdout)?.[1];
+  if (version === undefined) throw new Error("failed to find the package linux-image-amd64: run apt-get update");
+  const root = `${cache}/linux-image-${version}`;
+  if (!existsSync(root)) await download({ version, root });
+  return { version, root };
+}
+
+async function download({ version, root }: Kernel): Promise<void> {
+  await mkdir(cache, { recursive: true });
+  const directory = await mkdtemp(`${root}.`);
+  try {
+    await run(["apt-get", "-q", "-o", "APT::Sandbox::User=root", "download", `linux-image-${version}`], { directory });
+    await run(["sh", "-c", "dpkg -x ./*.deb tree"], { directory });
+    await run(["depmod", "-b", `${directory}/tree`, version]);
+    await rename(`${directory}/tree`, root).catch((error: unknown) => {
+      if (!existsSync(root)) throw error; // Otherwise another process has filled the cache first.
+    });
+  } finally {
+    await rm(directory, { recursive: true, force: true });
+  }
+}
+
+/** The files of these modules and of their dependencies, in the order in which they must be loaded. */
+export async function moduleFiles({ root, version }: Kernel, modules: readonly string[]): Promise<readonly string[]> {
+  const { stdout } = await run(["modprobe", "-d", root, "-S", version, "--show-depends", "--all", ...modules]);
+  return [...new Set(stdout.match(/(?<=^insmod )\S+/gm))];
+}
