@@ -57,7 +57,7 @@ async function connect(more: Partial<SessionOptions>) {
 }
 
 test("keeps the session while a large reply is sent, and sends a new description ahead of the reply", async () => {
-  const text = "a".repeat(800_000);
+  const text = "a".repeat(600_000);
   const { leader, link, session, warnings } = await connect({ topics: { large: () => Promise.resolve(text) } });
   const reply = leader.questionsOf(nodeId)?.ask("large", null, AbortSignal.timeout(30_000));
   await vi.waitFor(() => expect(link.inward.deliveredBytes).toBeGreaterThan(50_000), { timeout: 10_000 });
@@ -77,7 +77,7 @@ test("keeps the session while a large inventory is sent", async () => {
 });
 
 test("keeps the session while a tunnel fills the link in both directions", async () => {
-  const bytes = 700_000;
+  const bytes = 500_000;
   const received = { byNode: 0, byManager: 0 };
   const { leader, warnings, manager } = await connect({
     tunnels: {

@@ -68,6 +68,20 @@ test("a day is kept in under 4 KB for each task, only news are sent, and a new l
   expect(w1.replyBytes.at(-1)).toBeLessThan(4_000);
 });
 
+test("does not request a history again while the previous reply is in transit", async () => {
+  await pass(5);
+  const { ask } = w1;
+  const transfer = Promise.withResolvers<void>();
+  w1.ask = (topic, since) => ask(topic, since).then((reply) => transfer.promise.then(() => reply));
+  const leader = newLeader();
+  const first = leader.collect();
+  await pass(1);
+  const second = leader.collect();
+  transfer.resolve();
+  await Promise.all([first, second]);
+  expect(w1.replyBytes).toHaveLength(1);
+});
+
 test("a service is the sum of its tasks, and an update does not double it", async () => {
   nodes.set("w2", Object.assign(new FakeNode(), { tasks: { t2: 1 } }));
   await pass(5);

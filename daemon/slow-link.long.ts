@@ -1,0 +1,51 @@
+import { expect, test, vi } from "vitest";
+import { inNewWorlds } from "./test/new-worlds.ts";
+import {
+  createConfigs,
+  createService,
+  encodedBytes,
+  eventually,
+  hasIntactFiles,
+  linkTo,
+  managerBehindLink,
+  sessionsOf,
+  untilRunning,
+  workerBehindLink,
+} from "./test/slow-link.ts";
+import type { World } from "./test/world.ts";
+
+/* Transfers that take longer than the timeouts of calls and tasks. */
+
+let world: World;
+inNewWorlds((fresh) => {
+  world = fresh;
+});
+
+vi.setConfig({ testTimeout: 300_000 });
+
+test("a manager joins at 1 Mbit/s when the cluster state takes longer than a call's timeout, and forwards large requests", async () => {
+  const { manager, link: toLeader } = await managerBehindLink(world);
+  const configs = await createConfigs(manager, { count: 3, bytes: 600_000 });
+  const { JoinTokens } = (await manager.ask("GET", "/swarm")).body;
+  const second = await world.start("m2");
+  const toSecond = await linkTo(second);
+  for (const link of [toLeader, toSecond]) link.speed = { megabitsPerSecond: 1, rttMs: 100 };
+  const addresses = { RemoteAddrs: [toLeader.address], AdvertiseAddr: toSecond.address, ListenAddr: second.address };
+  await second.ask("POST", "/swarm/join", { ...addresses, JoinToken: JoinTokens.Manager });
+  await eventually(() => expect(second.node.state()).toMatchObject({ local: "active", controlAvailable: true }));
+  expect(toSecond.inward.deliveredBytes).toBeLessThan(encodedBytes(configs) * 1.5);
+  await createConfigs(second, { count: 1, bytes: 400_000 });
+  expect((await second.ask("GET", "/configs")).body).toHaveLength(4);
+});
+
+test("a task starts at 512 kbit/s when its configs take longer than a missing config may", async () => {
+  const { manager, worker, link } = await workerBehindLink(world);
+  const configs = await createConfigs(manager, { count: 2, bytes: 1_000_000 });
+  const sessions = sessionsOf(world, worker);
+  link.speed = { megabitsPerSecond: 0.512, rttMs: 100 };
+  await createService(manager, "large", configs);
+  await untilRunning(worker, "large");
+  expect(hasIntactFiles(worker, "large", configs)).toBe(true);
+  expect(sessionsOf(world, worker)).toBe(sessions);
+  expect((await manager.ask("GET", "/tasks")).body).toHaveLength(1);
+});
