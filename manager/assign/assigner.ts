@@ -3,6 +3,7 @@ import { type AssignmentItem, type Assignments, keyOf, type PortItem } from "../
 import { isMeshEncrypted } from "../../model/encryption.ts";
 import type { Service } from "../../model/service.ts";
 import { isTerminal, type Task } from "../../model/task.ts";
+import { indexes } from "../store/index.ts";
 import type { IndexedView } from "../store/reads.ts";
 import type { AppliedChange } from "../store/state.ts";
 import { AssignmentChanges } from "./assignment-changes.ts";
@@ -210,13 +211,17 @@ export class Assigner {
       return service === undefined ? [] : (this.#portsOf(view, service) ?? []);
     });
     const kept = new Set(items.map(keyOf));
-    for (const key of affected.formerPorts) if (!kept.has(key) && !this.#isHeld(view, key)) this.#ingress.drop(key);
+    const dropped = [...affected.formerPorts].filter((key) => !kept.has(key));
+    // Each service is checked once, because a service can have thousands of ports.
+    const holders = new Set(dropped.flatMap((key) => view.find("service", "port", key.slice("port/".length))));
+    for (const service of holders) {
+      // If the items cannot be made, the nodes keep all of the service's ports.
+      const held =
+        this.#portsOf(view, service)?.map(keyOf) ?? indexes.service.port(service)?.map((key) => `port/${key}`);
+      for (const key of held ?? []) kept.add(key);
+    }
+    for (const key of dropped) if (!kept.has(key)) this.#ingress.drop(key);
     for (const item of items) this.#ingress.put(item);
-  }
-
-  #isHeld(view: IndexedView, key: string): boolean {
-    const services = view.find("service", "port", key.slice("port/".length));
-    return services.some((service) => this.#portsOf(view, service)?.some((item) => keyOf(item) === key) !== false);
   }
 
   /** Undefined if the items cannot be made. */
