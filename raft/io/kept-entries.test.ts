@@ -11,6 +11,13 @@ const entries = Array.from(
 );
 const usual = { snapshotIndex: 90, keepEntries: 10, keepBytes: 2_000, matches: [], entries };
 
+test("keeps at most 32 MiB of large entries, unless a reachable member needs them", () => {
+  const data = new Uint8Array(1024 * 1024);
+  const large = { ...usual, keepEntries: 500, entries: entries.map((entry) => ({ ...entry, data })) };
+  expect(compactionIndex(large)).toBe(59);
+  expect(compactionIndex({ ...large, matches: [40], keepBytes: 64 * 1024 * 1024 })).toBe(40);
+});
+
 test.each([
   { what: "without anybody to wait for", change: {}, index: 80 },
   { what: "with everybody close behind", change: { matches: [99, 85] }, index: 80 },

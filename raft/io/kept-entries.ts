@@ -4,7 +4,7 @@ import type { Entry } from "../core/types.ts";
 export interface Keeping {
   /** The last index that the newest snapshot covers. */
   readonly snapshotIndex: number;
-  /** At least this many entries before the snapshot's end are kept. */
+  /** This many entries before the snapshot's end are kept, unless they exceed 32 MiB. */
   readonly keepEntries: number;
   /** At most this many bytes of entries are kept for slow members. */
   readonly keepBytes: number;
@@ -20,17 +20,30 @@ export interface Keeping {
  * use.
  */
 export function compactionIndex(keeping: Keeping): number {
-  const { snapshotIndex, keepEntries, keepBytes, entries } = keeping;
-  const usual = Math.max(0, snapshotIndex - keepEntries);
-  const slowest = Math.min(usual, ...keeping.matches);
-  let floor = snapshotIndex;
+  const { snapshotIndex, keepEntries, keepBytes, matches } = keeping;
+  const byCount = Math.max(0, snapshotIndex - keepEntries);
+  const limited = lowestIndexWithin(keeping, { lowest: byCount, bytes: keptBytesMax });
+  const usual = limited.isOverLimit ? limited.index : byCount;
+  const floor = lowestIndexWithin(keeping, { lowest: Math.min(usual, ...matches), bytes: keepBytes }).index;
+  return Math.min(usual, ...matches.filter((match) => match >= floor));
+}
+
+/** Kept entries stay in memory, and 500 entries of a megabyte each would exhaust a small host. */
+const keptBytesMax = 32 * 1024 * 1024;
+
+/** The lowest index, down to `lowest`, after which the entries up to the snapshot's end have at most `bytes`. */
+function lowestIndexWithin(
+  { snapshotIndex, entries }: Keeping,
+  limit: { readonly lowest: number; readonly bytes: number },
+): { readonly index: number; readonly isOverLimit: boolean } {
+  let index = snapshotIndex;
   let bytes = 0;
-  for (let at = snapshotIndex - (entries[0]?.index ?? 0); at >= 0 && floor > slowest; at -= 1) {
+  for (let at = snapshotIndex - (entries[0]?.index ?? 0); at >= 0 && index > limit.lowest; at -= 1) {
     const entry = entries[at];
     if (entry === undefined) break;
     bytes += entryBytes(entry);
-    if (bytes > keepBytes) break;
-    floor = entry.index - 1;
+    if (bytes > limit.bytes) return { index, isOverLimit: true };
+    index = entry.index - 1;
   }
-  return Math.min(usual, ...keeping.matches.filter((match) => match >= floor));
+  return { index, isOverLimit: false };
 }

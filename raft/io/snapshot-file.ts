@@ -10,6 +10,8 @@ export interface SnapshotFile {
   readonly path: string;
   /** The name of the key with which the file was written. */
   readonly keyName: string;
+  /** The size of the state machine's content. */
+  readonly bytes: number;
 }
 
 /**
@@ -35,7 +37,7 @@ export async function writeSnapshot(
     throw error;
   }
   await writer.close();
-  return { header, path, keyName: writer.keyName };
+  return { header, path, keyName: writer.keyName, bytes: writer.bytes };
 }
 
 /** Gives a written snapshot its final name. Removes older snapshots, and partly received ones that are not newer. */
@@ -59,7 +61,7 @@ export async function newestSnapshot(store: SnapshotStore): Promise<SnapshotFile
   const path = join(store.directory, name);
   const reader = await SnapshotReader.open(store, path);
   await reader.close();
-  return { header: reader.header, path, keyName: reader.keyName };
+  return { header: reader.header, path, keyName: reader.keyName, bytes: reader.totalBytes };
 }
 
 /** The bytes of a snapshot, in pieces. Throws when the file is damaged or the signal fires. */

@@ -155,7 +155,7 @@ async function finish(
     throw new Error("a snapshot is not what was sent: the digests differ");
   }
   await writer.finish();
-  return { header, path, keyName };
+  return { header, path, keyName, bytes };
 }
 
 const noBytes = new Uint8Array(0);

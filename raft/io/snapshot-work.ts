@@ -166,7 +166,8 @@ export class SnapshotWork {
   #isDue(index: number): boolean {
     const { snapshots, applier } = this.#port;
     const last = snapshots.current?.header.index ?? 0;
-    const large = applier.bytesSinceSnapshot >= snapshotBytes;
+    // A larger state waits for more bytes. Otherwise the cost of each write would grow with the size of the state.
+    const large = applier.bytesSinceSnapshot >= Math.max(snapshotBytes, snapshots.current?.bytes ?? 0);
     return index - last >= this.#limits.snapshotEntries || ((large || this.#spoiled) && index > last);
   }
 

@@ -107,9 +107,9 @@ export interface RaftOptions {
    * and since its own start.
    */
   readonly leaseReads?: boolean;
-  /** A snapshot is taken after this many entries (or 64 MiB of them). */
+  /** A snapshot is taken after this many entries, or after 64 MiB of them (or the size of the last snapshot, if that is larger). */
   readonly snapshotEntries?: number;
-  /** This many entries before a snapshot stay in the log. */
+  /** This many entries before a snapshot stay in the log, up to 32 MiB. */
   readonly keepEntries?: number;
   /**
    * Called before every snapshot, for limits that change while the member runs. The result replaces `snapshotEntries`
