@@ -1,0 +1,36 @@
+import { expect, test } from "vitest";
+import { World } from "../../daemon/test/world.ts";
+import { AgedCluster } from "./aged-cluster.ts";
+
+/** CPU time instead of elapsed time, because elections and timeouts take equally long at every size. */
+async function measure(scale: number): Promise<{ cpuSeconds: number; peakMiB: number }> {
+  const world = new World();
+  let cpuSeconds = 0;
+  try {
+    for (const [name, step] of new AgedCluster(world, scale).steps) {
+      const before = process.cpuUsage();
+      await step();
+      const { user, system } = process.cpuUsage(before);
+      cpuSeconds += (user + system) / 1e6;
+      process.stdout.write(`${scale}x ${name}: ${((user + system) / 1e6).toFixed(1)} s of CPU time\n`);
+    }
+  } catch (error) {
+    process.stderr.write(world.logs.slice(-20_000));
+    throw error;
+  } finally {
+    await world.close();
+  }
+  return { cpuSeconds, peakMiB: process.resourceUsage().maxRSS / 1024 };
+}
+
+test("an aged cluster of ten times the size needs at most ten times the CPU time and memory", async () => {
+  const baseMiB = process.memoryUsage.rss() / 2 ** 20;
+  // The small cluster comes first, because the peak memory of a process never falls.
+  const small = await measure(1);
+  const large = await measure(10);
+  const cpuRatio = large.cpuSeconds / small.cpuSeconds;
+  const memoryRatio = (large.peakMiB - baseMiB) / (small.peakMiB - baseMiB);
+  process.stdout.write(`${JSON.stringify({ small, large, cpuRatio, memoryRatio })}\n`);
+  expect(cpuRatio).toBeLessThanOrEqual(10);
+  expect(memoryRatio).toBeLessThanOrEqual(10);
+}, 3_600_000);

@@ -1,0 +1,46 @@
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import type { Machine } from "../../daemon/test/world.ts";
+import { FakeEngine } from "../../manager/api/test/fake-engine.ts";
+
+/** Creates an object through the API and returns its id. */
+export async function create(manager: Machine, kind: string, spec: object): Promise<string> {
+  const { status, body } = await manager.ask("POST", `/${kind}/create`, spec);
+  assert.equal(status, 201, `POST /${kind}/create: ${JSON.stringify(body)}`);
+  return body.ID ?? body.Id;
+}
+
+export function createData(
+  manager: Machine,
+  kind: "secrets" | "configs",
+  Name: string,
+  bytes: number,
+): Promise<string> {
+  return create(manager, kind, { Name, Data: randomBytes(bytes).toString("base64") });
+}
+
+/**
+ * Creates 100 networks, and 300 services with different specs and 10 tasks each. The tasks stay pending, so that they
+ * are part of the state without needing 3,000 containers.
+ */
+export async function createServices(manager: Machine, prefix: string): Promise<void> {
+  // Creating a network checks that the node's own engine has none with that name.
+  const engine = new FakeEngine();
+  await engine.listen(manager.engineSocket);
+  for (let network = 0; network < 100; network += 1) {
+    const Target = await create(manager, "networks", { Name: `${prefix}-${network}`, Driver: "overlay" });
+    for (const role of ["web", "api", "queue"]) {
+      const Name = `${prefix}-${network}-${role}`;
+      await create(manager, "services", {
+        Name,
+        Mode: { Replicated: { Replicas: 10 } },
+        TaskTemplate: {
+          ContainerSpec: { Image: `registry.example/${Name}:1`, Env: [`GREETING=Grüße von ${Name}`] },
+          Networks: [{ Target }],
+          Placement: { Constraints: ["node.labels.pool==absent"] },
+        },
+      });
+    }
+  }
+  await engine.close();
+}

@@ -1,0 +1,34 @@
+import { createHash } from "node:crypto";
+import type { View } from "../../model/view.ts";
+
+/**
+ * One line per object that users have created, with a digest of its content. Statuses are left out, because they follow
+ * the nodes that come and go.
+ */
+export function digestState(view: View): readonly string[] {
+  const { id, spec, rootCa, joinTokens, meshPool } = view.cluster() ?? {};
+  const lines = [line("cluster", { id, spec, rootCa, joinTokens, meshPool })];
+  for (const row of view.networks()) lines.push(line(`network ${row.spec.Name}`, row));
+  for (const row of view.secrets()) lines.push(line(`secret ${row.spec.Name}`, row));
+  for (const row of view.configs()) lines.push(line(`config ${row.spec.Name}`, row));
+  for (const service of view.services()) {
+    lines.push(line(`service ${service.spec.Name}`, service));
+    const tasks = [...view.tasksOfService(service.id)].toSorted((left, right) => (left.id < right.id ? -1 : 1));
+    lines.push(
+      line(
+        `tasks of ${service.spec.Name}`,
+        tasks.map(({ meta: _, status: __, ...task }) => task),
+      ),
+    );
+  }
+  return lines.sort();
+}
+
+function line(name: string, content: unknown): string {
+  return `${name} ${createHash("sha256").update(JSON.stringify(content, sortKeys)).digest("hex").slice(0, 16)}`;
+}
+
+function sortKeys(_key: string, value: unknown): unknown {
+  if (typeof value !== "object" || value === null || Array.isArray(value)) return value;
+  return Object.fromEntries(Object.entries(value).sort(([left], [right]) => (left < right ? -1 : 1)));
+}

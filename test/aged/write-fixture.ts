@@ -1,0 +1,62 @@
+import { execFileSync } from "node:child_process";
+import { randomBytes } from "node:crypto";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { credentials } from "@grpc/grpc-js";
+import { present } from "../../base/assert.ts";
+import { until, World } from "../../daemon/test/world.ts";
+import { Store } from "../../manager/io/store.ts";
+import { startRaft } from "../../raft/io/raft-node.ts";
+import { createData, createServices } from "./objects.ts";
+import { digestState } from "./state-digest.ts";
+
+/*
+ * Writes a manager's state directory with a large snapshot, and the digest of its state, to the archive named in the
+ * argument. For test/data/large-snapshot-6b3cf54.tgz, this directory was copied into a checkout of that commit and run
+ * there under `faketime -f -120d`, so that the node's certificate has expired as well.
+ */
+
+const world = new World();
+try {
+  const manager = await world.start("m1");
+  await manager.ask("POST", "/swarm/init", { AdvertiseAddr: "127.0.0.1:2377", ListenAddr: "127.0.0.1:2377" });
+  await createServices(manager, "old");
+  await createData(manager, "configs", "old-config", 400_000);
+  await createData(manager, "secrets", "old-secret", 200_000);
+  const digest = digestState(present(manager.node.appliedRows(), "the state"));
+  await manager.stop();
+  await compact(manager.stateDir);
+  writeFileSync(join(world.directory, "digest.txt"), digest.join("\n"));
+  execFileSync("tar", [
+    "-C",
+    world.directory,
+    "-czf",
+    present(process.argv[2], "the archive's path"),
+    "m1",
+    "digest.txt",
+  ]);
+} finally {
+  await world.close();
+}
+
+/** A new key makes Raft take a snapshot and delete the whole log, which keeps the archive small. */
+async function compact(stateDir: string): Promise<void> {
+  const path = join(stateDir, "identity.json");
+  const identity = JSON.parse(readFileSync(path, "utf8"));
+  const key = randomBytes(32);
+  const raft = await startRaft({
+    id: identity.raft.id,
+    address: identity.advertiseAddress,
+    directory: join(stateDir, "raft"),
+    encryptionKey: key,
+    olderKeys: [Buffer.from(identity.raft.key, "base64")],
+    stateMachine: new Store(),
+    channelCredentials: () => credentials.createInsecure(),
+    onFatal: (error) => {
+      throw error;
+    },
+  });
+  await until("the snapshot", async () => raft.keysInUse().length === 1);
+  await raft.stop();
+  writeFileSync(path, JSON.stringify({ ...identity, raft: { ...identity.raft, key: key.toString("base64") } }));
+}
