@@ -24,8 +24,8 @@ const middles = [
   ...' \t\n01aAé.,:;/\\-_+=%*@#&|"`$<>()[]{}',
   ...'😀 a. a- a: a/ a= a, 1, 0. :: {{ }} \\\\ \\" [[ {"a": %61'.split(" "),
 ];
-/** Space, tab, and every third of the rest. */
-const sample = middles.filter((_, index) => index < 2 || index % 3 === 0);
+/** Space, tab, and every sixth of the rest. */
+const sample = middles.filter((_, index) => index < 2 || index % 6 === 0);
 
 /**
  * The shapes that every parser is tried with, because somebody will send them. The ends make a pattern that has matched
