@@ -41,7 +41,7 @@ export function volumeNamesOf(task: TemplateTask & Pick<Task, "spec">, node: Tem
 }
 
 /** Whether the task mounts this copy, or did so. */
-export function mountsCopy(view: View, task: Task, copy: Volume): boolean {
+function mountsCopy(view: View, task: Task, copy: Volume): boolean {
   if (task.nodeId !== copy.nodeId) return false;
   const node = templateNodeOf(copy.nodeId, view.node(copy.nodeId), copy.hostname);
   return (task.spec.ContainerSpec.Mounts ?? []).some(

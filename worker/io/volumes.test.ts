@@ -2,6 +2,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import type { TaskItem } from "../../model/assignment.ts";
 import type { Mount } from "../../model/service-spec.ts";
 import { MemoryEngine } from "../engine/memory.ts";
+import { label } from "../naming.ts";
 import { taskWith } from "../sample.ts";
 import { pathPatienceMs } from "../step.ts";
 import { RecordingPath } from "./recording-path.ts";
@@ -128,4 +129,18 @@ test("rejects a task, and creates no volume, when the task was placed for anothe
   expect(await engine.volume("data")).toBeUndefined();
   world.leader.change([mounting("t2", undefined, { volumeStoreId: await engine.volumeStore.id() })]);
   await world.untilState("t2", "running");
+});
+
+test("rejects a task while a container of the host's previous node id runs on its volume", async () => {
+  const volumeStoreId = await engine.volumeStore.id();
+  world.leader.assign(mounting("t1", undefined, { volumeStoreId }));
+  await world.untilState("t1", "running");
+  const inspectVolume = engine.volume.bind(engine);
+  engine.volume = async (name) => {
+    const found = await inspectVolume(name);
+    const users = found?.users.map((user) => ({ ...user, labels: { ...user.labels, [label.nodeId]: "previous" } }));
+    return found && { ...found, users: users ?? [] };
+  };
+  world.leader.change([mounting("t2", undefined, { volumeStoreId })]);
+  await world.untilState("t2", "rejected");
 });

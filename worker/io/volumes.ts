@@ -1,5 +1,6 @@
 import { SkeinError } from "../../base/error.ts";
 import type { Assignments, TaskItem } from "../../model/assignment.ts";
+import { nodeVolumeSources } from "../../model/volume-affinity.ts";
 import { type Engine, EngineError, type EngineVolume, type VolumeUser } from "../engine/engine.ts";
 import type { ContainerPlan } from "../engine/plan.ts";
 import { label } from "../naming.ts";
@@ -36,9 +37,7 @@ export class Volumes {
    * can be removed once the previous task has stopped.
    */
   async renew({ plan, task, hostname, assignments }: Need): Promise<void> {
-    if (task.volumeStoreId !== undefined && task.volumeStoreId !== (await this.#engine.volumeStore.id())) {
-      throw refusal(`node ${hostname} has another Docker data directory than the one with the task's volume data`);
-    }
+    if (task.volumeStoreId !== undefined) await this.#checkStore({ plan, task, hostname });
     for (const mount of plan.spec.ContainerSpec.Mounts ?? []) {
       const { Source: name = "" } = mount;
       const asked = askedOf(mount);
@@ -58,6 +57,25 @@ export class Volumes {
       }
       await this.#remove(name, found);
       this.#log("info", "a volume is made anew, with other options", { volume: name, reason: differs });
+    }
+  }
+
+  /** For a task that follows its data. Throws PRECONDITION if the task would start without the data, or corrupt it. */
+  async #checkStore({ plan, task, hostname }: Omit<Need, "assignments">): Promise<void> {
+    if (task.volumeStoreId !== (await this.#engine.volumeStore.id())) {
+      throw refusal(`node ${hostname} has another Docker data directory than the one with the task's volume data`);
+    }
+    // A host that lost its state and joined again still runs the containers of its previous node id.
+    const isLeftOver = ({ state, labels }: VolumeUser): boolean =>
+      state === "running" &&
+      label.managed in labels &&
+      label.taskId in labels &&
+      labels[label.nodeId] !== plan.labels[label.nodeId];
+    for (const name of nodeVolumeSources(plan.spec)) {
+      const user = (await this.#engine.volume(name))?.users.find(isLeftOver);
+      if (user === undefined) continue;
+      const cause = `volume ${name} on node ${hostname} is still used by a task of the host's previous node id`;
+      throw refusal(`${cause}: run "docker stop ${user.name}" on that node`);
     }
   }
 
