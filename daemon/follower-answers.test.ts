@@ -59,7 +59,8 @@ const examples: Readonly<Record<string, (made: Made) => readonly string[]>> = {
   "/skein/v1/services/:id/usage": () => [],
   "/skein/v1/tasks/:id/usage": () => [],
   "/skein/v1/volumes": () => ["/skein/v1/volumes"],
-  "/skein/v1/volumes/:id": () => ["/skein/v1/volumes/none"],
+  "/skein/v1/backup": () => [],
+  "/skein/v1/volumes/:id": () => [],
   "/configs": () => ["/configs"],
   "/configs/:id": ({ config }) => [`/configs/${config}`],
   "/events": () => [`/events?since=1&until=${Math.floor(realClock.now() / 1000)}`],
@@ -69,6 +70,7 @@ const examples: Readonly<Record<string, (made: Made) => readonly string[]>> = {
 const leaderOnly = [
   "/events",
   "/services/:id/logs",
+  "/skein/v1/backup",
   "/skein/v1/nodes/:id/outage",
   "/skein/v1/nodes/:id/usage",
   "/skein/v1/services/:id/explain",
