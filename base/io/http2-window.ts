@@ -21,14 +21,14 @@ const windowMs = 500;
 /** The default window is enough at a round-trip time below `rttMs`. The next measurement follows after `pauseMs`. */
 const lowLatency = { rttMs: 10, pauseMs: 2_000 } as const;
 
-export interface WindowSample {
+interface WindowSample {
   /** The bytes that arrived between a ping and its acknowledgement. */
   readonly bytes: number;
   readonly rttMs: number;
 }
 
 /** The receive window after a measurement. A window never shrinks, and at most doubles, because a single sample may be a burst. */
-export function nextWindow(current: number, { bytes, rttMs }: WindowSample): number {
+function nextWindow(current: number, { bytes, rttMs }: WindowSample): number {
   if (rttMs < lowLatency.rttMs) return current;
   const wanted = Math.floor((bytes / rttMs) * windowMs);
   return wanted < current * 1.25 ? current : Math.min(wanted, current * 2, windowBytes.most);

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
 
-export interface LinkSpeed {
+interface LinkSpeed {
   readonly megabitsPerSecond: number;
   readonly rttMs: number;
 }

@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { chmod, chown, mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
 import { SkeinError } from "../../base/error.ts";
 import type { TaskId } from "../../base/id.ts";
 import { isInMemory } from "../../base/io/is-in-memory.ts";
@@ -43,7 +44,11 @@ export class Payloads {
    */
   async write(task: TaskItem, node: TemplateNode, assignments: Assignments): Promise<readonly PayloadFile[]> {
     // All payloads are read before the first is written, so that an error leaves no files behind.
-    const wanted = wantedBy(task).map((one) => ({ ...one, ...dataOf(one, task, node, assignments) }));
+    const wanted: (Wanted & PayloadData)[] = [];
+    for (const one of wantedBy(task)) {
+      wanted.push({ ...one, ...dataOf(one, task, node, assignments) });
+      await setImmediate(); // Decoding a hundred large configs at once would delay heartbeats.
+    }
     const files: PayloadFile[] = [];
     for (const [index, one] of wanted.entries()) {
       const folder = await this.#folderOf(one.isSecret ? "secret" : "config", task.id);
