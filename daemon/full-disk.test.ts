@@ -23,7 +23,7 @@ inNewWorlds((fresh) => {
   world = fresh;
 });
 
-describe.runIf(process.getuid?.() === 0)("a full disk", { timeout: 120_000 }, () => {
+describe("a full disk", { timeout: 120_000 }, () => {
   test("makes a follower unhealthy everywhere, until space is freed", async () => {
     const [m1, m2, m3] = await threeManagers();
     fill(m3);
