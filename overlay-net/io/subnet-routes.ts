@@ -73,7 +73,7 @@ export class SubnetRoutes {
       await stack.change(containerRoutes(link.name, address, gateways));
       return true;
     } finally {
-      await stack.close();
+      void stack.close(); // Closing waits for all queued nftables changes, and a DNS response may be waiting for this call.
     }
   }
 }

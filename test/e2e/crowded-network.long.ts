@@ -61,11 +61,14 @@ test("needs at most two ARP entries per container when eight containers call 100
 
 test("loses no request to the virtual IP or the routing mesh during a rolling update", async () => {
   const [caller = ""] = await callerIds();
-  const request = (url: string): string => `(timeout 10 wget -qO- ${url} 2>/dev/null || echo lost) &`;
+  const request = (url: string): string => `(timeout 10 wget -qO- ${url} 2>&1 || echo "lost ${url}") &`;
   const requests = `${request("http://web/")} ${request(`http://${lab.host("m1").address}:8080/`)}`;
   const load = w1("exec", caller, "sh", "-c", `until [ -e /tmp/stop ]; do ${requests} usleep 50000; done; wait`);
   try {
     await swarm("service", "update", "--quiet", "--force", "--no-resolve-image", "web");
+    const onW2 = async (): Promise<readonly string[]> =>
+      linesOf(await dockerAt(lab.host("w2").engineSocket, ["ps", "-q"]));
+    await eventually("the last old task to stop", async () => (await onW2()).length === 3);
   } finally {
     await w1("exec", caller, "touch", "/tmp/stop");
   }
