@@ -12,7 +12,7 @@ import { observe } from "../control/observe.ts";
 import { UnplannableError } from "../plan/fault/unplannable.ts";
 import { type Entry, encodeEntry } from "../store/codec.ts";
 import { absorb, type Draft, draftOf } from "../store/draft.ts";
-import { EntrySize } from "../store/entry-size.ts";
+import { EntrySize, jsonBytes } from "../store/entry-size.ts";
 import type { State } from "../store/state.ts";
 
 /** One input of the leader's turn. */
@@ -190,7 +190,11 @@ function tryInput(draft: Draft, input: Input, { context, onMistake, size }: Taki
   try {
     const result = input.kind === "command" ? execute(sub, input.command, context) : noResult;
     if (input.kind === "observation") observe(sub, input.observation, context);
-    for (const change of sub.changes()) size.add(change);
+    for (const change of sub.changes()) {
+      // All commands of a turn append to one audit record, which the entry contains once.
+      if (change.table === "audit") size.addBytes(jsonBytes(change.row?.changes.at(-1)));
+      else size.add(change);
+    }
     absorb(draft, sub);
     return { kind: "done", result };
   } catch (error) {

@@ -14,18 +14,13 @@ import { isGivenUpInTime } from "./reconcile/away.ts";
  * Drops the rows that a service no longer needs: tasks to be removed that have ended, tasks beyond the history limit,
  * and at last the row of a removed service. `tasks` are whole slots. False if the next turn has to continue.
  */
-export function reapService(
-  draft: Draft,
-  service: Service,
-  tasks: readonly Task[],
-  { budget, now }: Pick<PlanTurn, "now" | "budget">,
-): boolean {
-  if (!orphanOnRemovedNodes(draft, tasks, { budget, now })) return false;
+export function reapService(draft: Draft, service: Service, tasks: readonly Task[], turn: PlanTurn): boolean {
+  if (!orphanOnRemovedNodes(draft, tasks, turn)) return false;
   const ended = tasks.filter((task) => task.desiredState === "remove" && isOver(draft, task));
   const due = [...ended, ...pastHistory(draft, service, tasks)];
   const gone = due.slice(0, limits.taskDropsPerTurnMax);
   const homes = homesLeftBy(gone, { view: draft, service, tasks });
-  if (homes !== undefined && !budget.spendService(service)) return false;
+  if (homes !== undefined && !turn.budget.spendService(service)) return false;
   for (const task of gone) draft.drop("task", task.id);
   if (homes !== undefined) draft.put("service", { ...service, homes });
   if (service.removedAt !== undefined && !draft.has("task", "service", service.id)) draft.drop("service", service.id);
@@ -33,12 +28,11 @@ export function reapService(
 }
 
 /** Orphans the tasks that did not fit into the entry that removed their node. True if there are none. */
-function orphanOnRemovedNodes(
-  draft: Draft,
-  tasks: readonly Task[],
-  { budget, now }: Pick<PlanTurn, "now" | "budget">,
-): boolean {
-  const left = tasks.filter((task) => isAssigned(task) && !isTerminal(task) && isOver(draft, task));
+function orphanOnRemovedNodes(draft: Draft, tasks: readonly Task[], { budget, now, clusterIndex }: PlanTurn): boolean {
+  // The index is checked first, so that the usual case reads no node.
+  const isOnRemovedNode = ({ nodeId }: Task): boolean =>
+    nodeId !== undefined && clusterIndex.fleet.get(nodeId) === undefined && draft.node(nodeId) === undefined;
+  const left = tasks.filter((task) => isAssigned(task) && !isTerminal(task) && isOnRemovedNode(task));
   for (const task of left) if (budget.spend(task)) draft.put("task", orphanedByRemoval(task, now));
   return left.length === 0;
 }
