@@ -28,8 +28,8 @@ vi.setConfig({ testTimeout: 300_000 });
 
 test("a worker at 1 Mbit/s keeps its session, and starts other tasks while large configs arrive", async () => {
   const { manager, worker, link } = await workerBehindLink(world);
-  // Each config takes longer than three heartbeat periods.
-  const configs = await createConfigs(manager, { count: 2, bytes: 420_000 });
+  // Each config takes longer than three heartbeat periods. The small task shares a set with the second config, so the third decides the order.
+  const configs = await createConfigs(manager, { count: 3, bytes: 420_000 });
   const sessions = sessionsOf(world, worker);
   link.speed = { megabitsPerSecond: 1, rttMs: 100 };
   await createService(manager, "large", configs);

@@ -39,8 +39,9 @@ export function carryOut(draft: Draft, service: Service, actions: readonly Actio
   const places = new PlaceTasks(draft, service, turn.clusterIndex);
   const homes = new Homes(draft, service, places);
   // One object for all new tasks, so that the entry's encoder serializes the spec once.
-  const spec = withDefaults(draft, taskSpecOf(service));
-  const networks = (spec.Networks ?? []).flatMap(({ Target }) => draft.get("network", Target) ?? []);
+  const hasStarts = actions.some(({ kind }) => kind === "start");
+  const spec = hasStarts ? withDefaults(draft, taskSpecOf(service)) : service.spec.TaskTemplate;
+  const networks = ((hasStarts && spec.Networks) || []).flatMap(({ Target }) => draft.get("network", Target) ?? []);
   const performing = { ...turn, homes, places, spec, networks };
   for (const action of actions) {
     if (!affordable(service, action, performing)) return false;
