@@ -115,7 +115,7 @@ test("a worker that was a manager then is none now, whatever its certificate say
     return lab.exec("client", words);
   };
   expect((await said(identity)).stdout).toContain("is no manager any more");
-  expect((await said(`${stateOf("m2")}/identity.json`)).stdout).toContain("answered by");
+  expect((await said(`${stateOf("m2")}/identity.json`)).stdout).toContain("admitted");
 });
 
 test("nodes of that time move to a new root certificate", async () => {

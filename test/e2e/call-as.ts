@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { messageOf } from "../../base/error.ts";
 import { callOnce } from "../../manager/io/rpc.ts";
 import { Trust } from "../../manager/io/trust.ts";
+import { redirectOf } from "../../proto/grpc-error.ts";
 import { managers } from "../../proto/rpc.ts";
 
 /*
@@ -17,8 +18,9 @@ const settings = {
   signal: AbortSignal.timeout(10_000),
 };
 console.log(
-  await callOnce(managers.ping, {}, settings).then(
-    ({ nodeId }) => `answered by ${nodeId}`,
-    (error: unknown) => messageOf(error),
+  // Only managers may request a read index. A follower's redirect shows just as well that the caller was admitted.
+  await callOnce(managers.readPoint, {}, settings).then(
+    () => "admitted",
+    (error: unknown) => (redirectOf(error) === undefined ? messageOf(error) : "admitted"),
   ),
 );
