@@ -1,10 +1,11 @@
 import { globSync } from "node:fs";
 import { basename } from "node:path";
+import { longSuites, runSuites } from "./e2e/suites.ts";
 import { needsRoot, root, runSteps, type Step } from "./runner/step.ts";
 import { exitWithSummary } from "./runner/summary.ts";
 
 /*
- * `npm run test:long` runs the tests that are too slow for `npm test`, one part at a time. Every `NAME.long.ts` file is
+ * `npm run test:long` runs the tests that are too slow for `npm test`. Every `NAME.long.ts` file is
  * a part called NAME. `npm run test:long -- PART...` runs only the named parts.
  */
 
@@ -35,7 +36,7 @@ const fileParts = longFiles.map((file) => ({
   what: file,
   command: ["vitest", "run", "--config", "test/long.config.ts", file],
 }));
-const parts: readonly Step[] = [...soakParts, ...fileParts];
+const parts: readonly Step[] = [...soakParts, ...fileParts, ...longSuites];
 
 const wanted = process.argv.slice(2);
 const unknown = wanted.filter((name) => !parts.some((part) => part.name === name));
@@ -43,8 +44,11 @@ if (unknown.length > 0) {
   console.error(`unknown part: ${unknown.join(", ")}. Parts: ${parts.map((part) => part.name).join(", ")}`);
   process.exit(2);
 }
-const chosen = parts.filter((part) => wanted.length === 0 || wanted.includes(part.name));
-exitWithSummary(await runSteps([setup, ...chosen]));
+const isWanted = ({ name }: Step): boolean => wanted.length === 0 || wanted.includes(name);
+exitWithSummary([
+  ...(await runSteps([setup, ...[...soakParts, ...fileParts].filter(isWanted)])),
+  ...(await runSuites(longSuites.filter(isWanted))),
+]);
 
 function soak(name: string, what: string, files: readonly string[]): Step {
   return { name, what, command: ["vitest", "run", ...files], env: { SOAK: "full" } };

@@ -1,4 +1,4 @@
-import { type Suite, suites, withFiles } from "./e2e/suites.ts";
+import { longSuites, runSuites, type Suite, suites, withFiles } from "./e2e/suites.ts";
 import { needsRoot, type Outcome, runSteps, type Step } from "./runner/step.ts";
 import { exitWithSummary } from "./runner/summary.ts";
 
@@ -34,40 +34,28 @@ const unitIntegration: Step = {
   command: ["vitest", "run", "--project", "integration", "--project", "mocked"],
 };
 
-const prepare: Step = {
-  name: "e2e:prepare",
-  what: "demo images and the Debian package",
-  command: ["node", "test/e2e/prepare.ts"],
-  skipReason: needsRoot,
-};
-
 const groups: Readonly<Record<string, readonly Step[]>> = {
   quick: [...staticChecks, unitQuick],
   unit: [unitQuick, unitIntegration],
   e2e: suites,
 };
 
-/** More than two labs at a time overload two cores. LANES=1 runs the suites one after the other. */
-const lanes = process.env["LANES"] === "1" ? 1 : 2;
-
+/** A file of `test:long` can be selected by its path as well. */
+const allSuites = [...suites, ...longSuites];
 const wanted = process.argv.slice(2);
 const steps = [setup, ...staticChecks, unitQuick, unitIntegration, ...suites];
 const names = [...Object.keys(groups), ...steps.map((step) => step.name)];
-const unknown = wanted.filter((word) => !names.includes(word) && !suites.some(({ files }) => files.includes(word)));
+const unknown = wanted.filter((word) => !names.includes(word) && !allSuites.some(({ files }) => files.includes(word)));
 if (unknown.length > 0) {
   console.error(`unknown step: ${unknown.join(", ")}. Use the path of a *.e2e.ts file, or one of: ${names.join(", ")}`);
   process.exit(2);
 }
 
-const chosenSuites = suites
-  .flatMap(selectFiles)
-  .map((suite) => ({ ...suite, env: { ...suite.env, SKEIN_E2E_PREPARED: "1" } }));
 const outcomes: readonly Outcome[] = [
   ...(await runSteps([setup].filter(isWanted))),
   ...(await runSteps(staticChecks.filter(isWanted), 2)),
   ...(await runSteps([unitQuick, unitIntegration].filter(isWanted))),
-  ...(await runSteps(chosenSuites.length === 0 ? [] : [prepare])),
-  ...(await runSteps(chosenSuites, lanes)),
+  ...(await runSuites(allSuites.flatMap(selectFiles))),
 ];
 exitWithSummary(outcomes);
 
@@ -76,7 +64,7 @@ function isWanted(step: Step): boolean {
 }
 
 function selectFiles(suite: Suite): readonly Suite[] {
-  if (isWanted(suite)) return [suite];
+  if (suites.includes(suite) && isWanted(suite)) return [suite];
   const files = suite.files.filter((file) => wanted.includes(file));
   return files.length === 0 ? [] : [withFiles(suite, files)];
 }

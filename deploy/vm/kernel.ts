@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, rename, rm } from "node:fs/promises";
+import { cacheDirectory } from "../images/cache.ts";
 import { run } from "../tools/command.ts";
 
 /** Debian's kernel, unpacked but not installed. */
@@ -9,7 +10,7 @@ export interface Kernel {
   readonly root: string;
 }
 
-const cache = process.env["SKEIN_VM_CACHE"] ?? "/var/cache/skein-vm";
+const cache = process.env["SKEIN_VM_CACHE"] ?? `${cacheDirectory}/vm`;
 
 /** Returns the kernel of the package `linux-image-amd64`. The first call downloads it (70 MB) into the cache. */
 export async function debianKernel(): Promise<Kernel> {

@@ -1,14 +1,16 @@
 import { demoImages } from "../../deploy/images/build.ts";
 import { setUp } from "../../deploy/setup/setup.ts";
+import { run } from "../../deploy/tools/command.ts";
 import { printedSteps } from "../../deploy/tools/steps.ts";
 import { buildDebianPackage } from "./debian-package.ts";
 
 /*
  * Builds the files that the end-to-end suites share, because two suites must not build them at the same time: the demo
- * images, and the Debian package with `dist/skein`.
+ * images, `dist/skein` and, with the argument `package`, the Debian package.
  */
 
 const steps = printedSteps(process.stdout);
 await setUp(steps);
 await steps.step("demo images", demoImages);
-await steps.step("Debian package", buildDebianPackage);
+if (process.argv.includes("package")) await steps.step("Debian package", buildDebianPackage);
+else await steps.step("build", () => run(["node", "deploy/build/main.ts"]));

@@ -1,7 +1,7 @@
 import { globSync, readFileSync } from "node:fs";
 import { messageOf } from "../../base/error.ts";
 import { newerEngine } from "../../deploy/setup/newer-engine.ts";
-import { needsRoot, root, type Step } from "../runner/step.ts";
+import { needsRoot, type Outcome, root, runSteps, type Step } from "../runner/step.ts";
 import { formerCommit, formerSkeind, hasFormerCommit } from "./upgrade/former-version.ts";
 
 /** End-to-end test files that run one after the other. No two suites share a lab, so suites can run in parallel. */
@@ -15,35 +15,36 @@ const ownLabFiles = topFiles.filter((file) =>
   /^const (lab = new Lab|machine = new DebianMachine)\(/m.test(readFileSync(`${root}${file}`, "utf8")),
 );
 const sharedLabFiles = topFiles.filter((file) => !ownLabFiles.includes(file));
+const networkFiles = find("overlay-net/io/*.e2e.ts");
 const isInFirstHalf = (file: string): boolean => file < "test/e2e/13";
+/** These files mostly wait for timers or boot hosts of their own, and cover code that seldom changes. `test:long` runs them. */
+const isSlow = (file: string): boolean =>
+  /\/(08-registry|09-package|10-load|12-debian|15-clock|16-translation|16-usage|firewalld?)\.e2e\.ts$/.test(file);
+const isFast = (file: string): boolean => !isSlow(file);
 
-/**
- * The suites in the order in which they start. Short suites come last, so that the lanes finish together. `install`
- * rebuilds `dist/skein`, from which `features` serves the dashboard, so those two are far apart.
- */
+/** The suites of `npm test`, in the order in which they start. Short suites come last, so that the lanes finish together. */
 export const suites: readonly Suite[] = [
   suite("cluster", "services, stacks and faults on the cluster of `npm start`", {
     config: "test/e2e/vitest.config.ts",
-    files: sharedLabFiles.filter(isInFirstHalf),
+    files: sharedLabFiles.filter(isFast).filter(isInFirstHalf),
     env: { SKEIN_LAB: labPrefix },
   }),
-  suite("install", "the npm packages", { config: "test/e2e/own-lab.config.ts", files: find("deploy/build/*.e2e.ts") }),
-  suite("network", "the data plane", {
-    config: "overlay-net/io/test/vitest.config.ts",
-    files: find("overlay-net/io/*.e2e.ts"),
-  }),
-  suite("features", "access, dashboard and networks on a second cluster", {
+  suite("features", "access, dashboard, networks and volumes on a second cluster", {
     config: "test/e2e/vitest.config.ts",
-    files: sharedLabFiles.filter((file) => !isInFirstHalf(file)),
+    files: sharedLabFiles.filter(isFast).filter((file) => !isInFirstHalf(file)),
     env: { SKEIN_LAB: `${labPrefix}b`, SKEIN_E2E_EMPTY: "1" },
   }),
-  suite("hosts", "systemd, clocks, NAT and other tests with their own lab", {
+  suite("hosts", "restore, skein doctor and other tests with their own lab", {
     config: "test/e2e/own-lab.config.ts",
-    files: ownLabFiles,
+    files: ownLabFiles.filter(isFast),
   }),
-  suite("underlay", "IPv6 and MTUs between nodes", {
-    config: "test/e2e/underlay.config.ts",
-    files: find("test/e2e/underlay/*.e2e.ts"),
+  suite("worker", "the worker on a bare engine", {
+    config: "test/e2e/worker.config.ts",
+    files: find("worker/**/*.e2e.ts"),
+  }),
+  suite("network", "the data plane", {
+    config: "overlay-net/io/test/vitest.config.ts",
+    files: networkFiles.filter(isFast),
   }),
   suite("upgrade", `upgrade from version ${formerCommit}, and downgrade`, {
     config: "test/e2e/upgrade.config.ts",
@@ -53,16 +54,52 @@ export const suites: readonly Suite[] = [
       await formerSkeind();
     },
   }),
-  suite("worker", "the worker on a bare engine", {
-    config: "test/e2e/worker.config.ts",
-    files: find("worker/**/*.e2e.ts"),
-  }),
   suite("newer", "Debian 13's engine", {
     config: "test/e2e/newer.config.ts",
     files: find("test/e2e/newer-engine/*.e2e.ts"),
     download: newerEngine,
   }),
 ];
+
+/** The suites of `npm run test:long`. `install` rebuilds `dist/skein`, so it comes after the suites that may read it. */
+export const longSuites: readonly Suite[] = [
+  suite("systemd", "the Debian package under systemd, wrong clocks, NAT", {
+    config: "test/e2e/own-lab.config.ts",
+    files: ownLabFiles.filter(isSlow),
+  }),
+  suite("operations", "registries, autoscaling, resource usage, a host with the package", {
+    config: "test/e2e/vitest.config.ts",
+    files: sharedLabFiles.filter(isSlow),
+    env: { SKEIN_LAB: `${labPrefix}c`, SKEIN_E2E_EMPTY: "1" },
+  }),
+  suite("firewalls", "the data plane with iptables, nftables and firewalld", {
+    config: "overlay-net/io/test/vitest.config.ts",
+    files: networkFiles.filter(isSlow),
+  }),
+  suite("underlay", "IPv6 and MTUs between nodes", {
+    config: "test/e2e/underlay.config.ts",
+    files: find("test/e2e/underlay/*.e2e.ts"),
+  }),
+  suite("install", "the npm packages", { config: "test/e2e/own-lab.config.ts", files: find("deploy/build/*.e2e.ts") }),
+];
+
+/** More than two labs at a time overload two cores. LANES=1 runs the suites one after the other. */
+const lanes = process.env["LANES"] === "1" ? 1 : 2;
+
+/** Builds the files that the suites share, and runs the suites. */
+export async function runSuites(chosen: readonly Suite[]): Promise<readonly Outcome[]> {
+  if (chosen.length === 0) return [];
+  const needsPackage = chosen.some(({ files }) => files.some((file) => /(09-package|12-debian)/.test(file)));
+  const prepare: Step = {
+    name: "e2e:prepare",
+    what: needsPackage ? "demo images and the Debian package" : "demo images and the build",
+    command: ["node", "test/e2e/prepare.ts", ...(needsPackage ? ["package"] : [])],
+    skipReason: needsRoot,
+  };
+  const shared = { SKEIN_E2E_PREPARED: "1", SKEIN_LAB_PRIORITY: "1" };
+  const steps = chosen.map((one) => ({ ...one, env: { ...one.env, ...shared } }));
+  return [...(await runSteps([prepare])), ...(await runSteps(steps, lanes))];
+}
 
 /** Returns the suite with only the given files. */
 export function withFiles(whole: Suite, files: readonly string[]): Suite {
