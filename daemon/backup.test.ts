@@ -1,7 +1,9 @@
-import { execFileSync } from "node:child_process";
+import { execFile, execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { Encrypter, generateX25519Identity, identityToRecipient } from "age-encryption";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -181,6 +183,17 @@ test("the stock age command decrypts a backup for each of its recipients", async
     "utf16le",
   );
   expect(await restore(await world.start("r1"), "swarm.age", "windows.key")).toMatchObject({ exitCode: 0 });
+});
+
+test("the restore command reads the key from standard input, and exits when it has finished", async () => {
+  await backUp(await firstManager());
+  const { socket } = await world.start("r1");
+  const main = fileURLToPath(new URL("../cli/main.ts", import.meta.url));
+  // The timeout is shorter than the time for which the daemon keeps an idle connection open.
+  const options = { env: { SKEIN_HOST: `unix://${socket}` }, timeout: 60_000 };
+  const restoring = promisify(execFile)(process.execPath, [main, "swarm", "restore", path("swarm.age")], options);
+  restoring.child.stdin?.end(readFileSync(path("key")));
+  expect((await restoring).stdout).toContain("is now the only manager");
 });
 
 test("rejects bad input with its cause, and changes nothing", async () => {

@@ -182,7 +182,8 @@ function sendUpload(upload: Readable, call: ClientRequest, reject: (failure: Cli
     reject(new CliFailure(`failed to read the file to upload: ${error.message}`));
     call.destroy();
   });
-  call.once("response", (response) => response.once("end", () => call.destroy()));
+  // The daemon keeps the connection open, which would keep this process from exiting.
+  call.once("socket", (socket) => call.once("response", (response) => response.once("end", () => socket.destroy())));
   upload.pipe(call);
 }
 

@@ -225,6 +225,14 @@ describe("a host that vanished", () => {
     await world.untilState("t1", "running", next);
     expect(next.sessions).toBe(1);
   });
+
+  test("adds an announced leader to the managers that it dials", async () => {
+    const worker = await world.start();
+    await until("a session", () => worker.leader() === world.leader.address);
+    const next = await world.another();
+    worker.reconsider(next.address);
+    expect(worker.managers()).toContain(next.address);
+  });
 });
 
 test("a node whose engine is away for long leaves, saying why, and comes back with the engine", async () => {

@@ -115,6 +115,8 @@ export class Session {
    */
   reconsider(leader: string): void {
     if (this.#current?.address === leader) return;
+    // A hint is dialled only once, and after `swarm reconnect` no other manager can name this leader again.
+    this.#candidates.learn([...new Set([...this.#candidates.known, leader])]);
     this.#candidates.hint(leader);
     this.#current?.stream.close(`${leader} leads`);
     this.#wake();
