@@ -2,7 +2,6 @@ import { invalid, SkeinError } from "../../base/error.ts";
 import type { CommandResult } from "../../model/command.ts";
 import { type Labels, newMeta } from "../../model/meta.ts";
 import type { Config, PayloadSpec, Secret } from "../../model/secret.ts";
-import type { Service } from "../../model/service.ts";
 import type { Draft } from "../store/draft.ts";
 import { nameKey } from "../store/index.ts";
 import { done, requireInSequence, requireRow } from "./check.ts";
@@ -60,8 +59,8 @@ function relabel(draft: Draft, kind: PayloadKind, { id, spec }: Secret | Config,
 
 export function removePayload(draft: Draft, kind: PayloadKind, id: string): CommandResult {
   const row = requireRow(draft, kind, id);
-  const users = [...draft.services()]
-    .filter((service) => service.removedAt === undefined && payloadsOf(service, kind).includes(id))
+  const users = draft
+    .find("service", kind, id)
     .map((service) => service.spec.Name)
     .sort();
   if (users.length > 0) {
@@ -70,9 +69,4 @@ export function removePayload(draft: Draft, kind: PayloadKind, id: string): Comm
   }
   draft.drop(kind, id);
   return done;
-}
-
-function payloadsOf(service: Service, kind: PayloadKind): readonly string[] {
-  const { Secrets = [], Configs = [] } = service.spec.TaskTemplate.ContainerSpec;
-  return kind === "secret" ? Secrets.map(({ SecretID }) => SecretID) : Configs.map(({ ConfigID }) => ConfigID);
 }

@@ -1,6 +1,7 @@
 import { SkeinError } from "../../base/error.ts";
 import type { NodeId } from "../../base/id.ts";
 import { limits } from "../../base/limit.ts";
+import { defaultSwarmSpec } from "../../model/parse/swarm-spec.ts";
 import { PeerRemovedError } from "../../raft/io/errors.ts";
 import type { startRaft } from "../../raft/io/raft-node.ts";
 import type { PeerCall } from "../../raft/io/types.ts";
@@ -29,7 +30,12 @@ export function raftOptions(options: ManagerOptions, store: Store): Parameters<t
     maxProposalBytes: limits.proposalBytesMax,
     logLimits: () => {
       const raft = store.state.cluster()?.spec.Raft;
-      return raft && { snapshotEntries: raft.SnapshotInterval, keepEntries: raft.LogEntriesForSlowFollowers };
+      return (
+        raft && {
+          snapshotEntries: snapshotEntriesOf(raft.SnapshotInterval, store.snapshotBytes),
+          keepEntries: raft.LogEntriesForSlowFollowers,
+        }
+      );
     },
     ...(bootstrap ? { bootstrap: [{ id, address, learner: false }] } : {}),
     stateMachine: store,
@@ -41,6 +47,18 @@ export function raftOptions(options: ManagerOptions, store: Store): Parameters<t
     log,
     onFatal,
   };
+}
+
+/** The size of the cluster state up to which the default snapshot interval applies unchanged. */
+const smallStateBytes = 16 * 1024 * 1024;
+
+/**
+ * The default interval grows with the cluster state, so that the snapshots' cost per change stays constant. An interval
+ * that the user has chosen applies as it is.
+ */
+export function snapshotEntriesOf(interval: number, snapshotBytes: number): number {
+  if (interval !== defaultSwarmSpec.Raft.SnapshotInterval) return interval;
+  return Math.ceil(interval * Math.max(1, snapshotBytes / smallStateBytes));
 }
 
 /**

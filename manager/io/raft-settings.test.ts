@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { present } from "../../base/assert.ts";
+import { snapshotEntriesOf } from "./raft-options.ts";
 import { startManager } from "./test/lone-manager.ts";
 
 test("a manager takes snapshots of its log as often as the swarm's spec says now", async () => {
@@ -20,4 +21,11 @@ test("a manager takes snapshots of its log as often as the swarm's spec says now
   } finally {
     await close();
   }
+});
+
+test("the default snapshot interval grows with a state above 16 MiB, and a chosen interval does not", () => {
+  const mebibyte = 1024 * 1024;
+  expect(snapshotEntriesOf(10_000, 15 * mebibyte)).toBe(10_000);
+  expect(snapshotEntriesOf(10_000, 160 * mebibyte)).toBe(100_000);
+  expect(snapshotEntriesOf(500, 160 * mebibyte)).toBe(500);
 });

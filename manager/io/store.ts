@@ -5,7 +5,7 @@ import type { AppliedEntry, StateMachine } from "../../raft/io/types.ts";
 import { convertEvent } from "../api/convert-event.ts";
 import type { CommitListener, CommittedChange, SwarmEvent } from "../api/port.ts";
 import { decodeEntry, type Entry } from "../store/codec.ts";
-import { type CapturedSnapshot, captureSnapshot, restoreSnapshot } from "../store/snapshot.ts";
+import { type CapturedSnapshot, captureSnapshot, restoreSnapshot, type SnapshotSink } from "../store/snapshot.ts";
 import { apply, createState, type State } from "../store/state.ts";
 
 type Proposed = Entry & { readonly bytes: Uint8Array };
@@ -21,6 +21,13 @@ export class Store implements StateMachine {
   #lastOutcome: ProposalOutcome = "unknown";
   /** The rows of the snapshot that Raft is writing. Raft takes one snapshot at a time. */
   #unverified: CapturedSnapshot | undefined;
+
+  #snapshotBytes = 0;
+
+  /** The size of the last snapshot that was verified or restored. */
+  get snapshotBytes(): number {
+    return this.#snapshotBytes;
+  }
 
   get state(): State {
     return this.#state;
@@ -80,13 +87,13 @@ export class Store implements StateMachine {
   async verifySnapshot(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const verifier = present(this.#unverified, "the snapshot to verify").verifier();
     this.#unverified = undefined;
-    for await (const chunk of chunks) verifier.push(chunk);
+    this.#snapshotBytes = await pushAll(chunks, verifier);
     verifier.finish();
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>, index: number): Promise<void> {
     const restoring = restoreSnapshot();
-    for await (const chunk of chunks) restoring.push(chunk);
+    this.#snapshotBytes = await pushAll(chunks, restoring);
     this.#state = restoring.finish(index);
     this.#settle("unknown"); // The snapshot may contain the proposed entry.
     this.#notify([]);
@@ -113,4 +120,14 @@ export class Store implements StateMachine {
       }
     }
   }
+}
+
+/** Returns the number of bytes. */
+async function pushAll(chunks: AsyncIterable<Uint8Array>, sink: SnapshotSink): Promise<number> {
+  let bytes = 0;
+  for await (const chunk of chunks) {
+    sink.push(chunk);
+    bytes += chunk.length;
+  }
+  return bytes;
 }

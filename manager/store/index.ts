@@ -2,7 +2,7 @@ import type { NetworkId } from "../../base/id.ts";
 import type { Node } from "../../model/node.ts";
 import type { Service } from "../../model/service.ts";
 import { settingsOf } from "../../model/service-settings.ts";
-import type { PortConfig } from "../../model/service-spec.ts";
+import type { PortConfig, TaskSpec } from "../../model/service-spec.ts";
 import { isTerminal, type Task } from "../../model/task.ts";
 import type { Rows, TableName } from "../../model/view.ts";
 import { nodeVolumeSources } from "../../model/volume-affinity.ts";
@@ -29,7 +29,9 @@ export const indexes = {
      */
     port: (service: Service) => (service.removedAt === undefined ? publishedPorts(service).map(portKey) : undefined),
     trait: traitsOf,
-    volume: volumeSourcesOf,
+    volume: keysInSpec(nodeVolumeSources),
+    secret: keysInSpec(({ ContainerSpec }) => ContainerSpec.Secrets?.map(({ SecretID }) => SecretID)),
+    config: keysInSpec(({ ContainerSpec }) => ContainerSpec.Configs?.map(({ ConfigID }) => ConfigID)),
   },
   task: {
     service: (task: Task) => task.serviceId,
@@ -104,10 +106,13 @@ function traitsOf(service: Service): readonly ("everywhere" | "balanced" | "ingr
 }
 
 /** An older version may have stored an invalid spec, which must not keep an entry from being applied. */
-function volumeSourcesOf({ removedAt, spec }: Service): readonly string[] | undefined {
-  try {
-    return removedAt === undefined ? nodeVolumeSources(spec.TaskTemplate) : undefined;
-  } catch {
-    return undefined;
-  }
+function keysInSpec(keysOf: (spec: TaskSpec) => readonly string[] | undefined): Keys<Service> {
+  return ({ removedAt, spec }) => {
+    try {
+      const keys = removedAt === undefined ? keysOf(spec.TaskTemplate) : undefined;
+      return keys && [...new Set(keys)];
+    } catch {
+      return undefined;
+    }
+  };
 }

@@ -9,7 +9,7 @@ import { type State, stateOf } from "./state.ts";
 const chunkBytesMax = 1_000_000;
 
 /** Consumes the bytes of a snapshot in order. They may be cut at any point. */
-interface SnapshotSink {
+export interface SnapshotSink {
   push(bytes: Uint8Array): void;
 }
 
