@@ -181,7 +181,13 @@ export class AgedCluster {
     const leader = await this.#leader();
     const machine = await this.#world.start(name);
     const token = (await leader.ask("GET", "/swarm")).body.JoinTokens[role];
-    await this.#run(machine, "swarm", "join", "--token", token, leader.address);
+    const { status, body } = await machine.ask("POST", "/swarm/join", {
+      RemoteAddrs: [leader.address],
+      JoinToken: token,
+    });
+    // As in Docker, the request times out after 20 seconds, which the transfer of a large state can exceed.
+    if (status !== 200) expect(body.message).toContain("will continue in the background");
+    await expect.poll(() => machine.node.state().local, this.#polling).toBe("active");
     return machine;
   }
 
