@@ -6,3 +6,13 @@ import { hash } from "node:crypto";
 export function digestOf(texts: readonly string[]): string {
   return hash("sha256", texts.toSorted().join("\n"), "base64").slice(0, 22);
 }
+
+/** Cached, because many workers have the same config, and all reconnect after a leader change. */
+const digests = new WeakMap<object, string>();
+
+/** The digest of an immutable value's JSON. The leader and the workers must compute the same digest. */
+export function digestOfJson(value: object): string {
+  const digest = digests.get(value) ?? digestOf([JSON.stringify(value)]);
+  digests.set(value, digest);
+  return digest;
+}

@@ -1,4 +1,4 @@
-import { digestOf } from "../../base/io/digest.ts";
+import { digestOfJson } from "../../base/io/digest.ts";
 import { limits } from "../../base/limit.ts";
 import type { AssignmentItem, Assignments, PayloadItem } from "../../model/assignment.ts";
 import { isOwnBucket, type Shelf } from "../../model/shelf.ts";
@@ -118,7 +118,7 @@ export class AssignmentStream {
   #isHeld(key: string, item: AssignmentItem): boolean {
     if (!isOwnBucket(item)) return false;
     if (this.#own !== undefined) return this.#isIncremental && !differs(this.#own.get(key), item);
-    return this.#held.has(key) && this.#held.get(key) === itemDigest(item);
+    return this.#held.has(key) && this.#held.get(key) === digestOfJson(item);
   }
 
   #everything({ own, shared }: Wanted): Delta {
@@ -162,15 +162,6 @@ export class AssignmentStream {
     for (const key of before.keys()) if (!own.has(key)) keys.add(key);
     return { groups, keys, kept: [] };
   }
-}
-
-/** Cached, because many workers have the same config, and all reconnect after a leader change. */
-const itemDigests = new WeakMap<AssignmentItem, string>();
-
-function itemDigest(item: AssignmentItem): string {
-  const digest = itemDigests.get(item) ?? digestOf([JSON.stringify(item)]);
-  itemDigests.set(item, digest);
-  return digest;
 }
 
 function differs(before: AssignmentItem | undefined, after: AssignmentItem): boolean {

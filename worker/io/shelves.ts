@@ -1,5 +1,5 @@
-import { digestOf } from "../../base/io/digest.ts";
-import type { AssignmentItem, Assignments } from "../../model/assignment.ts";
+import { digestOf, digestOfJson } from "../../base/io/digest.ts";
+import type { Assignments } from "../../model/assignment.ts";
 import { isOwnBucket, type Shelf, shelfOf } from "../../model/shelf.ts";
 
 /**
@@ -15,19 +15,12 @@ export function shelvesOf(assignments: Assignments): readonly Shelf[] {
 /** The digests of shared buckets, tasks, secrets and configs. The leader sends again what exceeds `inventoryLengthMax`. */
 export function inventoryOf(assignments: Assignments): readonly Shelf[] {
   const own = [...assignments].filter(([, item]) => isOwnBucket(item));
-  const buckets = own.map(([name, item]) => ({ name, digest: itemDigest(item) }));
+  const buckets = own.map(([name, item]) => ({ name, digest: digestOfJson(item) }));
   return [...buckets, ...shelvesOf(assignments)].slice(0, inventoryLengthMax);
 }
 
 /** Keeps an inventory below the size limit of a worker's message. */
 const inventoryLengthMax = 100_000;
-const itemDigests = new WeakMap<AssignmentItem, string>();
-
-function itemDigest(item: AssignmentItem): string {
-  const digest = itemDigests.get(item) ?? digestOf([JSON.stringify(item)]);
-  itemDigests.set(item, digest);
-  return digest;
-}
 
 /** Cached, because a search for the leader sends the same shelves to one manager after the other. */
 const made = new WeakMap<Assignments, readonly Shelf[]>();
