@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { nextRun, scheduleOf } from "./schedule.ts";
+import { nextRun, scheduleOf, validateSchedule } from "./schedule.ts";
 
 function nextRuns(expression: string, timezone: string, after: string, count: number): readonly string[] {
   const schedule = scheduleOf({ "skein.schedule": expression, "skein.schedule.timezone": timezone });
@@ -8,6 +8,25 @@ function nextRuns(expression: string, timezone: string, after: string, count: nu
   for (let run = 0; run < count; run += 1) times.push(nextRun(schedule, times.at(-1) ?? 0) ?? Number.NaN);
   return times.slice(1).map((time) => new Date(time).toISOString().slice(0, 16));
 }
+
+describe("steps with a start value", () => {
+  test.each([
+    ["0/5 * * * *", ["2026-01-01T00:05", "2026-01-01T00:10", "2026-01-01T00:15"]],
+    ["7,50/5 * * * *", ["2026-01-01T00:07", "2026-01-01T00:50", "2026-01-01T00:55"]],
+    ["10-20/10 3/12 * * *", ["2026-01-01T03:10", "2026-01-01T03:20", "2026-01-01T15:10"]],
+    ["0 0 29/2 * ?", ["2026-01-29T00:00", "2026-01-31T00:00", "2026-03-29T00:00"]],
+    ["0 0 1 feb/5 *", ["2026-02-01T00:00", "2026-07-01T00:00", "2026-12-01T00:00"]],
+    ["0 0 * * MON/2", ["2026-01-02T00:00", "2026-01-05T00:00", "2026-01-07T00:00"]],
+    ["0 0 * * 7/2", ["2026-01-04T00:00", "2026-01-11T00:00", "2026-01-18T00:00"]],
+  ])("%s runs from the start value to the end of the field's range", (expression, expected) => {
+    validateSchedule({ "skein.schedule": expression }, true);
+    expect(nextRuns(expression, "UTC", "2026-01-01T00:00:00Z", 3)).toEqual(expected);
+  });
+
+  test.each(["60/5 * * * *", "0/0 * * * *", "0 0 0/2 * *", "0 0 * * 8/2"])("rejects %s", (expression) => {
+    expect(() => validateSchedule({ "skein.schedule": expression }, true)).toThrow(`'${expression}' is no cron`);
+  });
+});
 
 describe("daylight saving", () => {
   test("a time that the clock jumps over runs right after the jump, and only once", () => {

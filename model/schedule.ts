@@ -90,7 +90,22 @@ const shape = /^(\S+\s+\S+\s+\S+\s+\S+\s+\S+|@(hourly|daily|midnight|weekly|mont
 
 /** Without a function and paused, it only computes times. */
 function cronOf({ expression, timezone }: Schedule): Cron {
-  return new Cron(expression, { paused: true, mode: "5-part", timezone });
+  return new Cron(withExplicitRanges(expression), { paused: true, mode: "5-part", timezone });
+}
+
+/** The highest minute, hour, day of the month, month and day of the week. */
+const fieldMax: readonly number[] = [59, 23, 31, 12, 6];
+
+/** Rewrites a step from a start value, `0/5`, as `0-59/5`. Most cron implementations accept both; croner needs the range. */
+function withExplicitRanges(expression: string): string {
+  const fields = expression.split(/\s+/).map((field, index) =>
+    field.replace(/(?<=^|,)(\d+|[a-z]{3})(?=\/)/gi, (start) => {
+      // Sunday can also be written as 7.
+      const end = Math.max(fieldMax[index] ?? 0, Number(start) || 0);
+      return `${start}-${end}`;
+    }),
+  );
+  return fields.join(" ");
 }
 
 /** The first of `words` is the default. */
