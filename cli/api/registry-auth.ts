@@ -1,63 +1,114 @@
 import { execFile } from "node:child_process";
-import { readFile } from "node:fs/promises";
-import { join } from "node:path";
+import { constants } from "node:fs";
+import { access, readFile } from "node:fs/promises";
+import { homedir } from "node:os";
+import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
+import { messageOf } from "../../base/error.ts";
 import { CliFailure } from "../failure.ts";
 import { registryOf } from "../text/image.ts";
 import { cut } from "../text/words.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
+interface Credentials {
+  /** `USER:PASSWORD` in base64. */
+  readonly auth?: string;
+  readonly username?: string;
+  readonly password?: string;
+  readonly identitytoken?: string;
+  readonly registrytoken?: string;
+  readonly serveraddress?: string;
+}
+
 interface DockerConfig {
-  readonly auths?: Readonly<Record<string, { readonly auth?: string; readonly identitytoken?: string }>>;
-  readonly credsStore?: string;
-  readonly credHelpers?: Readonly<Record<string, string>>;
+  readonly auths?: Readonly<Record<string, Credentials | null>> | null;
+  readonly credsStore?: string | null;
+  readonly credHelpers?: Readonly<Record<string, string>> | null;
 }
 
-/** The X-Registry-Auth header for an image, from `docker login`'s files; an empty login if there is none. */
+/**
+ * Returns the X-Registry-Auth header for an image, with empty credentials if there are none. Searches in the docker CLI's
+ * order: DOCKER_AUTH_CONFIG, the registry's credential helper, the credential store, and `auths` in config.json.
+ */
 export async function registryAuth(image: string, environment: Environment): Promise<string> {
-  const registry = registryOf(image);
-  const config = await dockerConfig(environment);
-  const helper = config.credHelpers?.[registry] ?? config.credsStore;
-  const login = helper === undefined ? fromFile(config, registry) : await fromHelper(helper, registry);
-  return Buffer.from(JSON.stringify(login)).toString("base64url");
+  const json = JSON.stringify(await findCredentials(registryOf(image), environment));
+  // Engines need the padding, which Node's "base64url" omits. Without it they ignore the header.
+  return Buffer.from(json).toString("base64").replaceAll("+", "-").replaceAll("/", "_");
 }
 
-async function dockerConfig(environment: Environment): Promise<DockerConfig> {
-  const folder = environment["DOCKER_CONFIG"] ?? join(environment["HOME"] ?? "/", ".docker");
-  const file = join(folder, "config.json");
-  let content: string;
+async function findCredentials(registry: string, environment: Environment): Promise<Credentials> {
+  const variable = "DOCKER_AUTH_CONFIG";
+  const fromVariable = findInAuths(parseConfig(environment[variable] ?? "", variable), registry, variable);
+  if (fromVariable !== undefined) return fromVariable;
+  const file = join(environment["DOCKER_CONFIG"] || join(environment["HOME"] || homedir(), ".docker"), "config.json");
+  const config = parseConfig(await readIfPresent(file), file);
+  // An empty name selects the file, even as a registry's exception from `credsStore`.
+  const helper =
+    config.credHelpers?.[registry] ?? (config.credsStore || (await detectDefaultStore(config, environment)));
+  return helper === "" ? (findInAuths(config, registry, file) ?? {}) : runHelper(helper, registry, environment);
+}
+
+async function readIfPresent(file: string): Promise<string> {
   try {
-    content = await readFile(file, "utf8");
-  } catch {
-    return {}; // Nobody has logged in: public images need no login.
+    return await readFile(file, "utf8");
+  } catch (error) {
+    if (error instanceof Error && "code" in error && error.code === "ENOENT") return "";
+    throw new CliFailure(`failed to read registry credentials: ${messageOf(error)}`);
   }
+}
+
+function parseConfig(content: string, source: string): DockerConfig {
   try {
-    return JSON.parse(content) as DockerConfig; // Docker's own file; unknown keys are ignored.
+    return (JSON.parse(content.trim() || "{}") as DockerConfig | null) ?? {}; // Docker's format; unknown keys are ignored.
   } catch {
-    throw new CliFailure(`${file} is not JSON`);
+    throw new CliFailure(`${source} is not JSON`); // The parser's message would quote the credentials.
   }
 }
 
-function fromFile(config: DockerConfig, registry: string): object {
-  const found = config.auths?.[registry] ?? config.auths?.[`https://${registry}`];
-  if (found?.auth === undefined) return {};
-  const { key, value } = cut(Buffer.from(found.auth, "base64").toString("utf8"), ":");
-  const token = found.identitytoken === undefined ? {} : { identitytoken: found.identitytoken };
-  return { username: key, password: value ?? "", serveraddress: registry, ...token };
+/** Keys can be URLs, such as `https://registry.example/v1/`. An exact key takes precedence. */
+function findInAuths({ auths }: DockerConfig, registry: string, source: string): Credentials | undefined {
+  const hostOf = (key: string): string => key.replace(/^\w+:\/\//, "").split("/", 1)[0] ?? "";
+  const entries = Object.entries(auths ?? {});
+  const [key, entry] =
+    entries.find(([name]) => name === registry) ?? entries.find(([name]) => hostOf(name) === hostOf(registry)) ?? [];
+  if (key === undefined || !entry) return undefined;
+  const { auth, ...fields } = entry;
+  if (!auth) return Object.values(fields).some(Boolean) ? { ...fields, serveraddress: registry } : undefined;
+  const { key: username, value: password } = cut(Buffer.from(auth, "base64").toString("utf8"), ":");
+  if (username === "" || password === undefined)
+    throw new CliFailure(`invalid auth for ${key} in ${source}: expected USER:PASSWORD in base64`);
+  return { ...fields, username, password: password.replace(/^\0+|\0+$/g, ""), serveraddress: registry };
 }
 
-async function fromHelper(helper: string, registry: string): Promise<object> {
-  const running = promisify(execFile)(`docker-credential-${helper}`, ["get"]);
-  running.child.stdin?.end(registry);
+/** Without any credential settings, docker uses the platform's store if its helper is installed. Returns "" otherwise. */
+async function detectDefaultStore({ auths, credHelpers }: DockerConfig, environment: Environment): Promise<string> {
+  if (Object.keys({ ...auths, ...credHelpers }).length > 0) return "";
+  const linuxStore = (await isOnPath("pass", environment)) ? "pass" : "secretservice";
+  const store = process.platform === "darwin" ? "osxkeychain" : linuxStore;
+  return (await isOnPath(`docker-credential-${store}`, environment)) ? store : "";
+}
+
+async function isOnPath(command: string, environment: Environment): Promise<boolean> {
+  const directories = (environment["PATH"] ?? "").split(delimiter).filter((directory) => directory !== "");
+  const checks = await Promise.allSettled(directories.map((path) => access(join(path, command), constants.X_OK)));
+  return checks.some(({ status }) => status === "fulfilled");
+}
+
+async function runHelper(helper: string, registry: string, env: Environment): Promise<Credentials> {
+  const command = `docker-credential-${helper}`;
+  const running = promisify(execFile)(command, ["get"], { env });
+  // A helper may exit without reading its input; its exit status is reported below.
+  running.child.stdin?.on("error", () => undefined).end(registry);
   try {
     const { stdout } = await running;
     const login = JSON.parse(stdout) as { readonly Username: string; readonly Secret: string }; // The helpers' protocol.
     if (login.Username === "<token>") return { identitytoken: login.Secret, serveraddress: registry };
-    return { username: login.Username, password: login.Secret, serveraddress: registry };
+    return login.Secret ? { username: login.Username, password: login.Secret, serveraddress: registry } : {};
   } catch (error) {
-    const words = error instanceof Error && "stdout" in error ? String(error.stdout) : "";
-    if (words.includes("credentials not found")) return {};
-    throw new CliFailure(`docker-credential-${helper} did not answer: ${words.trim() || String(error)}`);
+    const output = error instanceof Error && "stdout" in error ? String(error.stdout).trim() : "";
+    if (output.includes("credentials not found")) return {};
+    const reason = error instanceof SyntaxError ? "its output is not JSON" : output || messageOf(error);
+    throw new CliFailure(`failed to get credentials for ${registry} from ${command}: ${reason}`);
   }
 }
