@@ -1,6 +1,4 @@
-import http from "node:http";
-import https from "node:https";
-import tls from "node:tls";
+import { postOutbound } from "../../../base/io/outbound-request.ts";
 
 interface PostOptions {
   /** The client's certificate and key (PEM), if it has one. */
@@ -15,38 +13,17 @@ const answerBytesMax = 1024 * 1024;
 
 /** Posts a JSON document and returns the JSON answer, whatever its status. Follows no redirects. */
 export async function postJson(url: string, body: unknown, options: PostOptions): Promise<unknown> {
-  const { certificate, key, root, timeoutMs } = options;
-  const secure = (): https.RequestOptions => ({
-    cert: certificate,
-    key,
-    ca: [...tls.getCACertificates(), ...(root === undefined ? [] : [root])],
-  });
-  const { promise, resolve, reject } = Promise.withResolvers<string>();
-  const settings = {
-    method: "POST",
-    headers: { "content-type": "application/json" },
-    agent: false,
-    signal: AbortSignal.timeout(timeoutMs),
-  } as const;
-  const answered = (response: http.IncomingMessage): void => {
-    const parts: Buffer[] = [];
-    let bytes = 0;
-    response.on("data", (part: Buffer) => {
-      bytes += part.length;
-      if (bytes > answerBytesMax) response.destroy(new Error("the answer is too long"));
-      else parts.push(part);
-    });
-    response.on("end", () => resolve(Buffer.concat(parts).toString("utf8")));
-    response.on("error", reject);
-  };
-  const request = url.startsWith("https:")
-    ? https.request(url, { ...settings, ...secure() }, answered)
-    : http.request(url, settings, answered);
-  request.on("error", (error) => {
-    reject(error.name === "AbortError" ? new Error(`it does not answer within ${timeoutMs / 1000} s`) : error);
-  });
-  request.end(JSON.stringify(body));
-  const text = await promise;
+  const { root, ...connection } = options;
+  const headers = { "content-type": "application/json" };
+  const response = await postOutbound(url, { ...connection, extraCa: root, headers, body: JSON.stringify(body) });
+  const parts: Buffer[] = [];
+  let bytes = 0;
+  for await (const part of response as AsyncIterable<Buffer>) {
+    bytes += part.length;
+    if (bytes > answerBytesMax) throw new Error("the answer is too long");
+    parts.push(part);
+  }
+  const text = Buffer.concat(parts).toString("utf8");
   try {
     return JSON.parse(text);
   } catch (error) {

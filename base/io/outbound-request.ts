@@ -1,0 +1,57 @@
+import http from "node:http";
+import https from "node:https";
+import tls from "node:tls";
+import { version } from "../version.ts";
+import { abortable } from "./abortable.ts";
+import { selectProxy } from "./proxy.ts";
+
+export interface OutboundPost {
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: string;
+  /** Covers the whole exchange, including the response body. */
+  readonly timeoutMs: number;
+  readonly signal?: AbortSignal;
+  /** The client certificate and its key, in PEM format. */
+  readonly certificate?: string | undefined;
+  readonly key?: string | undefined;
+  /** A CA certificate to trust in addition to the host's. */
+  readonly extraCa?: string | undefined;
+}
+
+/**
+ * Sends a POST request to a server outside the cluster, on its own connection. Uses the proxy in the environment and
+ * trusts the host's CA store. The caller must consume the response.
+ */
+export async function postOutbound(url: string, post: OutboundPost): Promise<http.IncomingMessage> {
+  const { body, timeoutMs, certificate: cert, key, extraCa } = post;
+  const target = new URL(url);
+  const proxy = selectProxy(target, process.env);
+  const deadline = AbortSignal.timeout(timeoutMs);
+  const signal = post.signal === undefined ? deadline : AbortSignal.any([post.signal, deadline]);
+  const headers = { "user-agent": `Skein/${version}`, ...post.headers, "content-length": Buffer.byteLength(body) };
+  // Node ignores the signal while it waits for a proxy's response to CONNECT; `timeout` closes that socket.
+  const options = { method: "POST", headers, signal, timeout: timeoutMs };
+  const agent = proxy === undefined ? {} : { proxyEnv: { http_proxy: proxy.href, https_proxy: proxy.href } };
+  const request =
+    target.protocol === "https:"
+      ? https.request(target, { ...options, agent: new https.Agent(agent), ca: trustedCas(extraCa), cert, key })
+      : http.request(target, { ...options, agent: new http.Agent(agent) });
+  const response = new Promise<http.IncomingMessage>((resolve, reject) => {
+    request.once("response", resolve).on("error", reject).end(body);
+  });
+  try {
+    return await abortable(response, signal);
+  } catch (error) {
+    if (!(error instanceof Error)) throw error;
+    const reason = deadline.aborted ? `it does not answer within ${timeoutMs / 1000} s` : error.message;
+    if (proxy === undefined) throw deadline.aborted ? new Error(reason, { cause: error }) : error;
+    // Node's error has the proxy's URL with its password, so it is not kept as the cause.
+    throw new Error(`request through proxy ${proxy.host} failed: ${reason.replaceAll(proxy.href, proxy.origin)}`);
+  }
+}
+
+/** Node's bundled roots, `NODE_EXTRA_CA_CERTS` and the host's store. Node reads each once per process. */
+function trustedCas(extraCa: string | undefined): string[] {
+  const trusted = new Set([...tls.getCACertificates("default"), ...tls.getCACertificates("system")]);
+  return extraCa === undefined ? [...trusted] : [...trusted, extraCa];
+}

@@ -1,0 +1,54 @@
+import { BlockList, isIP } from "node:net";
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
+/**
+ * Returns the URL of the proxy for a request, from `http_proxy`, `https_proxy` and `no_proxy` in lower or upper case.
+ * Node's own matching knows neither CIDR ranges nor subdomains, and both are common in a `no_proxy` written for Docker.
+ */
+export function selectProxy(target: URL, environment: Environment): URL | undefined {
+  const read = (name: string): string => (environment[name] || environment[name.toUpperCase()] || "").trim();
+  const variable = target.protocol === "https:" ? "https_proxy" : "http_proxy";
+  const value = read(variable);
+  if (value === "") return undefined;
+  const exclusions = [
+    ...loopback,
+    ...read("no_proxy")
+      .toLowerCase()
+      .split(/[\s,]+/),
+  ];
+  if (exclusions.some((entry) => matchesExclusion(target, entry))) return undefined;
+  const proxy = URL.parse(value.includes("://") ? value : `http://${value}`);
+  // The value is left out of the error because it may contain a password.
+  if (proxy === null || !["http:", "https:"].includes(proxy.protocol))
+    throw new Error(`invalid ${variable}: expected http://HOST:PORT or https://HOST:PORT`);
+  return proxy;
+}
+
+const loopback: readonly string[] = ["localhost", "127.0.0.0/8", "::1"];
+
+function matchesExclusion(target: URL, entry: string): boolean {
+  if (entry === "*") return true;
+  const port = target.port || (target.protocol === "https:" ? "443" : "80");
+  // The last group of a bare IPv6 address is not a port.
+  const pattern = withoutBrackets(isIP(entry) === 6 ? entry : entry.replace(new RegExp(`:${port}$`), ""));
+  const host = withoutBrackets(target.hostname).replace(/\.$/, "");
+  if (isIP(host) !== 0) return containsAddress(pattern, host);
+  const domain = pattern.replace(/^\*?\./, "");
+  return domain !== "" && (host === domain || host.endsWith(`.${domain}`));
+}
+
+/** `range` is an IP address or a CIDR range; any other string contains no address. */
+function containsAddress(range: string, address: string): boolean {
+  const [, network = "", prefix] = /^([^/]+)(?:\/(\d+))?$/.exec(range) ?? [];
+  const [family, bitsMax] = isIP(address) === 4 ? (["ipv4", 32] as const) : (["ipv6", 128] as const);
+  const bits = Number(prefix ?? bitsMax);
+  if (isIP(network) !== isIP(address) || bits > bitsMax) return false;
+  const list = new BlockList();
+  list.addSubnet(network, bits, family);
+  return list.check(address, family);
+}
+
+function withoutBrackets(host: string): string {
+  return host.replace(/^\[(.*)\]$/, "$1");
+}
