@@ -2,6 +2,7 @@ import { collectDefaultMetrics, Gauge, Registry } from "prom-client";
 import { exhaustedDirectoriesOf } from "../../model/full-disk.ts";
 import { lastRun } from "../../model/job-run.ts";
 import type { Node } from "../../model/node.ts";
+import { findPreviousEntries } from "../../model/node-entries.ts";
 import { modeOf, type Service } from "../../model/service.ts";
 import { isStopped } from "../../model/service-stop.ts";
 import { taskStates } from "../../model/task.ts";
@@ -83,11 +84,15 @@ export class Metrics {
 
   #readCluster(manager: ManagerPort, view: View): void {
     const gauges = this.#gauges;
+    // The previous entry of a rejoined host must not overwrite the samples of the live node.
+    const previous = findPreviousEntries(view.nodes());
+    const nameOf = (node: Node): string => (previous.has(node) ? node.id : (node.description?.hostname ?? node.id));
     for (const [id, { reachable }] of manager.managerStates()) {
-      gauges.reachable.set({ node: view.node(id)?.description?.hostname ?? id }, reachable ? 1 : 0);
+      const node = view.node(id);
+      gauges.reachable.set({ node: node === undefined ? id : nameOf(node) }, reachable ? 1 : 0);
     }
     for (const node of view.nodes()) {
-      const name = node.description?.hostname ?? node.id;
+      const name = nameOf(node);
       for (const directory of exhaustedDirectoriesOf(node)) gauges.diskFull.set({ node: name, directory }, 1);
     }
     const services = servicesOf(view);

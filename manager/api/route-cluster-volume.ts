@@ -1,5 +1,6 @@
 import { SkeinError } from "../../base/error.ts";
 import type { NodeId } from "../../base/id.ts";
+import { findCurrentEntries } from "../../model/node-entries.ts";
 import { parseVolumeUsage } from "../../model/parse/volume-message.ts";
 import { taskName } from "../../model/service.ts";
 import type { View } from "../../model/view.ts";
@@ -29,7 +30,7 @@ async function listVolumes(manager: ManagerPort, { query, signal }: Call): Promi
   const isMeasured = strictFlag(query, "size");
   const all = listCopies(manager.view(), manager.now());
   const node = query.get("node") ?? "";
-  const copies = node === "" ? all : copiesOn(manager.view(), all, node);
+  const copies = node === "" ? all : copiesOnCurrent(manager.view(), all, node);
   const usage = isMeasured ? await requestUsage(manager, copies, { withContainers: false, signal }) : new Map();
   return json(200, convertCopies(manager.view(), copies, usage));
 }
@@ -79,6 +80,12 @@ function requireCopies(manager: ManagerPort, name: string): readonly Volume[] {
   const copies = listCopies(manager.view(), manager.now()).filter((copy) => copy.name === name);
   if (copies.length === 0) throw new SkeinError("NOT_FOUND", { kind: "volume", name });
   return copies;
+}
+
+/** If a member has the hostname, omits the copies of previous nodes with that hostname. */
+function copiesOnCurrent(view: View, copies: readonly Volume[], node: string): readonly Volume[] {
+  const members = new Set(findCurrentEntries(view.nodes(), node).map(({ id }) => id));
+  return members.size === 0 ? copiesOn(view, copies, node) : copies.filter(({ nodeId }) => members.has(nodeId));
 }
 
 /** The node may have been removed, so the copies themselves are searched first. */

@@ -1,5 +1,8 @@
+import { SkeinError } from "../../base/error.ts";
 import type { Node } from "../../model/node.ts";
+import { findPreviousEntries } from "../../model/node-entries.ts";
 import { parseNodeSpec } from "../../model/parse/node-spec.ts";
+import type { View } from "../../model/view.ts";
 import { type Answer, type Call, type ClusterRoute, empty, json, readRoute } from "./call.ts";
 import { convertNode } from "./convert-node.ts";
 import { anyOf, type Filters, filtersOf, hasLabels, wordsOf } from "./filters.ts";
@@ -55,7 +58,17 @@ async function updateNode(manager: ManagerPort, call: Call): Promise<Answer> {
 
 async function removeNode(manager: ManagerPort, { params, query, signal }: Call): Promise<Answer> {
   const force = laxFlag(query, "force");
-  const { id } = findNode(manager.view(), params["id"] ?? "");
-  await manager.submit({ kind: "removeNode", id, force }, signal);
+  const key = params["id"] ?? "";
+  const node = findNode(manager.view(), key);
+  if (!force && node.status.state !== "down") rejectRejoined(manager.view(), node, key);
+  await manager.submit({ kind: "removeNode", id: node.id, force }, signal);
   return empty(200);
+}
+
+/** Users who remove a rejoined host by its hostname mean the previous entry. Docker's error alone would suggest `--force`. */
+function rejectRejoined(view: View, node: Node, hostname: string): void {
+  const previous = [...findPreviousEntries(view.nodes())].filter((entry) => hostnameOf(entry) === hostname);
+  if (previous.length === 0) return;
+  const hint = `to remove the previous entry of ${hostname}, use its id: ${previous.map(({ id }) => id).join(" ")}`;
+  throw new SkeinError("PRECONDITION", { reason: `node ${node.id} is not down and can't be removed; ${hint}` });
 }

@@ -1,6 +1,7 @@
 import { asId } from "../../base/id.ts";
 import type { Network } from "../../model/network.ts";
 import type { Node } from "../../model/node.ts";
+import { findCurrentEntries } from "../../model/node-entries.ts";
 import type { Config, Secret } from "../../model/secret.ts";
 import { type Service, taskName } from "../../model/service.ts";
 import type { Task } from "../../model/task.ts";
@@ -52,7 +53,9 @@ export function findContainer(view: View, key: string): Task {
   );
   if (best !== undefined) return best;
   const rows = /^[0-9a-f]+$/.test(key) ? view.tasks() : [];
-  return findOne(key, { kind: "container", rows, id: (row) => row.status.containerId ?? "", name: () => undefined });
+  // Standalone containers are reached through their own node only.
+  const id = ({ spec, status }: Task): string => (spec.Runtime === "attachment" ? "" : (status.containerId ?? ""));
+  return findOne(key, { kind: "container", rows, id, name: () => undefined });
 }
 
 function nameOf({ serviceName, slot, nodeId, id }: Task): string {
@@ -63,9 +66,13 @@ function isRunning({ status }: Task): boolean {
   return status.state === "running";
 }
 
+/** If a host has left and joined again, its hostname refers to the new entry. */
 export function findNode(view: View, key: string): Node {
   const direct = view.node(asId(key));
-  return direct ?? findOne(key, { kind: "node", rows: view.nodes(), id: (row) => row.id, name: hostnameOf });
+  if (direct !== undefined) return direct;
+  const named = findCurrentEntries(view.nodes(), key);
+  const rows = named.length > 0 ? named : view.nodes();
+  return findOne(key, { kind: "node", rows, id: (row) => row.id, name: hostnameOf });
 }
 
 export function findNetwork(view: View, key: string): Network {

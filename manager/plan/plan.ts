@@ -28,6 +28,7 @@ import { onSchedule } from "./reconcile/on-schedule.ts";
 import { reconcileRebalance } from "./reconcile/rebalance.ts";
 import { reconcileReplicated } from "./reconcile/replicated.ts";
 import { reconcileHalt } from "./reconcile/stop.ts";
+import { findReplacedIds } from "./standalone-containers.ts";
 import { trackVolumes } from "./track-volumes.ts";
 
 /**
@@ -241,7 +242,7 @@ function scopeOf(
   for (const change of changes) {
     if (change.table === "service") services.add(asId(change.id));
     if (change.table === "task" && change.row !== undefined) services.add(change.row.serviceId);
-    if (change.table === "node") nodes.add(asId(change.id));
+    if (change.table === "node") for (const id of [change.id, ...findReplacedIds(draft, change)]) nodes.add(asId(id));
     // A task that ends makes room for the `crowded` tasks on its node.
     const nodeId = change.table === "task" ? change.row?.nodeId : undefined;
     if (nodeId !== undefined && clusterIndex.crowds.has(nodeId)) nodes.add(nodeId);

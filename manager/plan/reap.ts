@@ -9,6 +9,7 @@ import type { PlanTurn } from "./index/plan-turn.ts";
 import { placeOf } from "./index/slot.ts";
 import { homesLeftBy } from "./place/home.ts";
 import { isGivenUpInTime } from "./reconcile/away.ts";
+import { releaseStandaloneContainers } from "./standalone-containers.ts";
 
 /**
  * Drops the rows that a service no longer needs: tasks to be removed that have ended, tasks beyond the history limit,
@@ -52,6 +53,7 @@ export function reapNetworks(draft: Draft): void {
 export function orphanTasks(draft: Draft, nodeId: NodeId, { now, budget }: Pick<PlanTurn, "now" | "budget">): Instant {
   const node = draft.node(nodeId);
   if (node?.status.state !== "down" || node.status.downSince === undefined) return never;
+  if (!releaseStandaloneContainers(draft, node, { now, budget })) return now;
   const dueAt = node.status.downSince + times.orphanMs;
   if (dueAt > now) return dueAt;
   for (const task of draft.tasksOfNode(nodeId)) {

@@ -4,12 +4,14 @@ import { hostnameOf } from "../../../model/description.ts";
 import { lastRun } from "../../../model/job-run.ts";
 import type { Problem } from "../../../model/live.ts";
 import { type Node, versionLabel } from "../../../model/node.ts";
+import { findPreviousEntries } from "../../../model/node-entries.ts";
 import { modeOf, type Service } from "../../../model/service.ts";
 import { isStopped } from "../../../model/service-stop.ts";
 import type { View } from "../../../model/view.ts";
 import { problemsOfCertificates } from "./certificate-problem.ts";
 import { fullDiskOf } from "./full-disk.ts";
 import { problemsOfJob } from "./job-problem.ts";
+import { problemsOfPreviousEntry } from "./previous-entry.ts";
 import { problemsOfTasks } from "./task-problem.ts";
 
 /** What is wrong in the rows that the reader sees, the worst first. */
@@ -26,8 +28,9 @@ export function worstFirst(problems: readonly Problem[]): readonly Problem[] {
 
 export function problemsOfNodes(view: View, now: Instant): readonly Problem[] {
   const nodes = [...view.nodes()];
+  const previous = findPreviousEntries(nodes);
   return [
-    ...nodes.flatMap(ofNode),
+    ...nodes.flatMap((node) => (previous.has(node) ? problemsOfPreviousEntry(node) : ofNode(node))),
     ...ofManagers(nodes, now),
     ...ofVersions(nodes),
     ...problemsOfCertificates(view, now),

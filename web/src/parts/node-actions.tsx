@@ -11,7 +11,7 @@ import { shellWord } from "./text.ts";
 export function NodeActions({ node }: { readonly node: LiveNode }): ReactNode {
   const { id, name, availability } = node;
   const becoming = (Availability: NodeSpec["Availability"]) => ({
-    command: `skein node update --availability ${Availability} ${shellWord(name)}`,
+    command: `skein node update --availability ${Availability} ${nodeArgument(node)}`,
     run: () => change(id, () => ({ Availability })),
   });
   return (
@@ -34,6 +34,11 @@ export function NodeActions({ node }: { readonly node: LiveNode }): ReactNode {
   );
 }
 
+/** The hostname of a node that is down may refer to a newer entry of the same host. */
+function nodeArgument({ id, name, state }: LiveNode): string {
+  return state === "down" ? id : shellWord(name);
+}
+
 function Label({ node }: { readonly node: LiveNode }): ReactNode {
   const [key, setKey] = useState("");
   const [value, setValue] = useState("");
@@ -50,7 +55,7 @@ function Label({ node }: { readonly node: LiveNode }): ReactNode {
       isAdmins
       label="Label"
       explain="Adds, changes or removes a label. Tasks whose constraints no longer hold leave the node."
-      command={`skein node update ${flag} ${shellWord(node.name)}`}
+      command={`skein node update ${flag} ${nodeArgument(node)}`}
       run={run}
       onOpen={() => setUnwanted(false)}
     >

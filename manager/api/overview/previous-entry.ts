@@ -1,0 +1,22 @@
+import { hostnameOf } from "../../../model/description.ts";
+import type { Problem } from "../../../model/live.ts";
+import type { Node } from "../../../model/node.ts";
+
+/** Replaces the error "node is down" for an entry whose hostname refers to another entry. */
+export function problemsOfPreviousEntry(node: Node): readonly Problem[] {
+  const { id, status, spec, meta } = node;
+  if (status.state !== "down") return [];
+  const name = hostnameOf(node);
+  const removal = `skein node rm ${id}`;
+  return [
+    {
+      id: `previous-entry/${id}`,
+      level: "warning",
+      about: { kind: "node", id, name },
+      title: `A previous entry of node ${name} is still listed`,
+      cause: "this entry is down, and another node has the same hostname",
+      since: status.downSince ?? meta.updatedAt,
+      command: spec.Role === "manager" ? `skein node demote ${id} && ${removal}` : removal,
+    },
+  ];
+}

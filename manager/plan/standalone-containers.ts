@@ -1,0 +1,38 @@
+import type { NodeId } from "../../base/id.ts";
+import { hostnameOf } from "../../model/description.ts";
+import type { Node } from "../../model/node.ts";
+import { isRejoinOf } from "../../model/node-entries.ts";
+import { isAssigned, isTerminal, type Task } from "../../model/task.ts";
+import type { Change } from "../../model/view.ts";
+import type { Draft } from "../store/draft.ts";
+import type { PlanTurn } from "./index/plan-turn.ts";
+
+/**
+ * Removes the standalone containers of a down node from DNS until the node reports them again. If the host has joined again under another
+ * id, no such report will come, so their addresses and networks are released too. False if the next turn has to continue.
+ */
+export function releaseStandaloneContainers(draft: Draft, node: Node, turn: Pick<PlanTurn, "now" | "budget">): boolean {
+  const { now, budget } = turn;
+  const tasks = draft
+    .tasksOfNode(node.id)
+    .filter((task) => task.spec.Runtime === "attachment" && isAssigned(task) && !isTerminal(task));
+  if (tasks.length === 0) return true;
+  const hasRejoined = [...draft.nodes()].some((other) => isRejoinOf(other, node));
+  const message = "the node joined the swarm again with another id";
+  for (const task of tasks.filter(({ away }) => hasRejoined || away === undefined)) {
+    if (!budget.spend(task)) return false;
+    const next: Task = hasRejoined
+      ? { ...task, status: { ...task.status, state: "orphaned", timestamp: now, message } }
+      : { ...task, away: node.status.downSince ?? now };
+    draft.put("task", next);
+  }
+  return true;
+}
+
+/** The previous entries of the host, if this change is the first to store the node's hostname and address. */
+export function findReplacedIds(draft: Draft, { id, row }: Change & { table: "node" }): readonly NodeId[] {
+  if (row === undefined) return [];
+  const before = draft.before("node", id);
+  if (before?.dataPathAddress === row.dataPathAddress && hostnameOf(before) === hostnameOf(row)) return [];
+  return [...draft.nodes()].filter((other) => isRejoinOf(row, other)).map((other) => other.id);
+}
