@@ -132,11 +132,16 @@ export interface ServiceItem {
   /** Connections from one client address always reach the same backend. */
   readonly isSticky?: true;
   /** Ready tasks only, sorted by address. */
-  readonly backends: readonly {
-    readonly taskId: TaskId;
-    readonly address: string;
-    readonly names: readonly string[];
-  }[];
+  readonly backends: readonly NamedTask[];
+  /** Tasks that have started but not opened their ports. They have DNS records only. Older versions ignore this field. */
+  readonly starting?: readonly NamedTask[];
+}
+
+export interface NamedTask {
+  readonly taskId: TaskId;
+  readonly address: string;
+  /** Reverse lookups return the first name. */
+  readonly names: readonly string[];
 }
 
 /**
@@ -210,4 +215,8 @@ export interface TaskReport {
   readonly pid?: number;
   readonly exitCode?: number;
   readonly hostPorts?: readonly PortConfig[];
+  /** As in TaskStatus. These three fields may change while the state stays the same. */
+  readonly isStarted?: boolean;
+  readonly hostname?: string;
+  readonly containerName?: string;
 }

@@ -104,6 +104,12 @@ export interface TaskStatus {
   readonly exitCode?: number;
   /** Host-mode ports as bound. */
   readonly hostPorts?: readonly PortConfig[];
+  /** In the state `starting`: the container runs, and the worker waits for the container to open its ports. */
+  readonly isStarted?: boolean;
+  /** The container's hostname with templates expanded, for DNS. Absent if the hostname is the container's short id. */
+  readonly hostname?: string;
+  /** The name of a standalone container, for DNS. */
+  readonly containerName?: string;
   /** When the task was first seen running: update monitoring and restart windows count from here. */
   readonly runningAt?: Instant;
 }

@@ -16,6 +16,7 @@ import { familyOf } from "../model/ip-address.ts";
 import { mtuOption } from "./container-networking.ts";
 import { ipv6In, mtuForIpv6 } from "./dual-stack.ts";
 import { bareAddress } from "./ipv4.ts";
+import { type OwnRecord, ownRecordOf } from "./own-record.ts";
 import { type ReportInvalid, validItems } from "./valid-items.ts";
 import { overlayMtu, tunnelAddress } from "./wireguard.ts";
 
@@ -58,6 +59,7 @@ interface LocalTask {
   readonly hasOtherRoutes?: true;
   /** The service sets DNS servers of its own, for names that the cluster does not know. */
   readonly hasNameservers: boolean;
+  readonly ownRecord?: OwnRecord | undefined;
 }
 
 /** Bytes that VXLAN adds to a packet, by the family of the nodes' addresses. */
@@ -138,6 +140,7 @@ function localTask(task: TaskItem, networks: readonly NetworkItem[]): LocalTask 
     confined: own.length > 0 && own.every((network) => network.internal),
     ...(own.length < task.attachments.length && { hasOtherRoutes: true }),
     hasNameservers: (task.spec.ContainerSpec.DNSConfig?.Nameservers ?? []).length > 0,
+    ownRecord: ownRecordOf(task),
   };
 }
 

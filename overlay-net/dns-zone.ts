@@ -1,8 +1,9 @@
 import type { NetworkId } from "../base/id.ts";
-import type { ServiceItem } from "../model/assignment.ts";
+import type { NamedTask, ServiceItem } from "../model/assignment.ts";
 import type { IpFamily } from "../model/ip-address.ts";
 import type { Desired, DesiredNetwork } from "./desired.ts";
 import { formatAddress6 } from "./ipv6.ts";
+import { findOwnAddress } from "./own-record.ts";
 import { servicesOverIpv6 } from "./services6.ts";
 import { sliceGateway } from "./slice.ts";
 
@@ -23,6 +24,8 @@ interface NetworkNames {
   readonly pointers: ReadonlyMap<string, string>;
   /** The same names with their IPv6 addresses, on a dual-stack network. */
   readonly ipv6?: NetworkNames;
+  /** The network that the names were made from. */
+  readonly source?: DesiredNetwork;
 }
 
 export function zoneOf({ self, tasks, networks }: Desired): Zone {
@@ -33,7 +36,7 @@ export function zoneOf({ self, tasks, networks }: Desired): Zone {
   };
 }
 
-/** The addresses of a name as `client` sees it: [] for a known name without ready tasks, undefined for an unknown name. */
+/** The addresses of a name as `client` sees it: [] for a known name without started tasks, undefined for an unknown name. */
 export function addressesOf(
   zone: Zone,
   client: string,
@@ -43,8 +46,13 @@ export function addressesOf(
   const name = asked.toLowerCase().replace(/\.$/, "");
   const visible = visibleTo(zone, client);
   // One network answers for both families, because the name may be another service's on the next.
-  const on = (network: NetworkNames, key: string): readonly string[] | undefined =>
-    family === 6 && network.addresses.has(key) ? (network.ipv6?.addresses.get(key) ?? []) : network.addresses.get(key);
+  const on = (network: NetworkNames, key: string): readonly string[] | undefined => {
+    if (!network.addresses.has(key)) return undefined;
+    const listed = (family === 6 ? network.ipv6 : network)?.addresses.get(key) ?? [];
+    const record = zone.tasks.get(client)?.ownRecord;
+    const own = record && network.source && findOwnAddress(record, network.source, { name: key, family });
+    return own === undefined || listed.includes(own) ? listed : [...listed, own];
+  };
   const direct = visible.map((network) => on(network, name)).find((addresses) => addresses !== undefined);
   if (direct !== undefined) return direct;
   // NAME.NETWORK, which Docker resolves as well.
@@ -74,36 +82,42 @@ function visibleTo(zone: Zone, client: string): readonly NetworkNames[] {
 }
 
 function bothNamesOf(network: DesiredNetwork): NetworkNames {
-  const names = namesOf(network);
+  const names = { ...namesOf(network), source: network };
   return network.ipv6 === undefined
     ? names
     : { ...names, ipv6: namesOf({ ...network, services: servicesOverIpv6(network) }) };
 }
 
 function namesOf({ name, services }: DesiredNetwork): NetworkNames {
-  const addresses = new Map<string, string[]>();
+  const records = new Map<string, Set<string>>();
   const pointers = new Map<string, string>();
-  // Two services may share an alias, which then resolves to the addresses of both.
+  // Services may share an alias, and tasks may share a hostname. Such a name resolves to all their addresses.
   const add = (key: string, values: readonly string[]): void => {
-    const before = addresses.get(key.toLowerCase()) ?? [];
-    addresses.set(key.toLowerCase(), [...before, ...values.filter((value) => !before.includes(value))]);
+    const addresses = records.get(key.toLowerCase()) ?? new Set();
+    for (const value of values) addresses.add(value);
+    records.set(key.toLowerCase(), addresses);
   };
   for (const service of services) {
-    const ready = service.backends.map((backend) => backend.address);
+    const tasks = tasksOf(service);
+    const started = tasks.map((task) => task.address);
     for (const own of service.names) {
-      add(own, service.virtualIp === undefined ? ready : [service.virtualIp]);
-      add(`tasks.${own}`, ready);
+      add(own, service.virtualIp === undefined ? started : [service.virtualIp]);
+      add(`tasks.${own}`, started);
     }
-    for (const backend of service.backends) for (const own of backend.names) add(own, [backend.address]);
+    for (const task of tasks) for (const own of task.names) add(own, [task.address]);
     for (const [address, own] of pointersOf(service)) pointers.set(address, `${own}.${name}`);
   }
-  return { name, addresses, pointers };
+  return { name, addresses: new Map([...records].map(([key, addresses]) => [key, [...addresses]])), pointers };
+}
+
+function tasksOf({ backends, starting = [] }: ServiceItem): readonly NamedTask[] {
+  return [...backends, ...starting];
 }
 
 function pointersOf(service: ServiceItem): readonly (readonly [string, string])[] {
   const [name] = service.names;
   const own = service.virtualIp === undefined || name === undefined ? [] : [[service.virtualIp, name] as const];
-  const tasks = service.backends.flatMap(({ address, names: [first] }) =>
+  const tasks = tasksOf(service).flatMap(({ address, names: [first] }) =>
     first === undefined ? [] : [[address, first] as const],
   );
   return [...own, ...tasks];

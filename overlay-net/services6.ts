@@ -1,4 +1,4 @@
-import type { ServiceItem } from "../model/assignment.ts";
+import type { NamedTask, ServiceItem } from "../model/assignment.ts";
 import type { DesiredNetwork } from "./desired.ts";
 import { ipv6In } from "./dual-stack.ts";
 
@@ -6,12 +6,18 @@ import { ipv6In } from "./dual-stack.ts";
 export function servicesOverIpv6({ ipv6, services }: DesiredNetwork): readonly ServiceItem[] {
   if (ipv6 === undefined) return [];
   const counterpart = ipv6In(ipv6.addressing);
-  return services.map(({ virtualIp: ipv4, ...service }) => {
-    const virtualIp = ipv4 && counterpart(ipv4);
-    const backends = service.backends.flatMap((backend) => {
-      const address = counterpart(backend.address);
-      return address === undefined ? [] : [{ ...backend, address }];
+  const overIpv6 = (tasks: readonly NamedTask[]): readonly NamedTask[] =>
+    tasks.flatMap((task) => {
+      const address = counterpart(task.address);
+      return address === undefined ? [] : [{ ...task, address }];
     });
-    return { ...service, backends, ...(virtualIp && { virtualIp }) };
+  return services.map(({ virtualIp: ipv4, backends, starting, ...service }) => {
+    const virtualIp = ipv4 && counterpart(ipv4);
+    return {
+      ...service,
+      backends: overIpv6(backends),
+      ...(starting && { starting: overIpv6(starting) }),
+      ...(virtualIp && { virtualIp }),
+    };
   });
 }

@@ -1,5 +1,5 @@
 import { invalid, messageOf } from "../base/error.ts";
-import { type AssignmentItem, type Assignments, keyOf } from "../model/assignment.ts";
+import { type AssignmentItem, type Assignments, keyOf, type NamedTask } from "../model/assignment.ts";
 import { isWireguardKey, vniOf } from "../model/encryption.ts";
 import { familyOf, type IpFamily } from "../model/ip-address.ts";
 import { mtuOption } from "./container-networking.ts";
@@ -98,8 +98,9 @@ function withValidParts(item: AssignmentItem, isValid: IsValid): AssignmentItem 
       return isUsable ? item : { ...item, options };
     }
     case "service": {
-      const backends = item.backends.filter(({ address }) => isValid("a task of ", () => word.address(address)));
-      return { ...item, backends };
+      const isUsable = ({ address }: NamedTask): boolean => isValid("a task of ", () => word.address(address));
+      const starting = item.starting?.filter(isUsable);
+      return { ...item, backends: item.backends.filter(isUsable), ...(starting && { starting }) };
     }
     case "port": {
       const places = item.on?.filter((place) =>

@@ -4,6 +4,8 @@ import type { Labels } from "../model/meta.ts";
 export interface ContainerStatus {
   readonly id: string;
   readonly name: string;
+  /** Absent until the container has been inspected. */
+  readonly hostname?: string;
   readonly labels: Labels;
   readonly state: ContainerState;
   /** 0 unless the container runs. */

@@ -130,7 +130,16 @@ describe("from assignment to running", () => {
     ["runs", { state: "starting", container: running }, "running: started"],
     ["runs, not yet healthy", { state: "starting", container: aContainer({ health: "starting" }) }, "rest"],
     ["runs, healthy", { state: "starting", container: aContainer({ health: "healthy" }) }, "running: started"],
-    ["runs, its port not yet open", { item: published, state: "starting", container: running }, "listen"],
+    [
+      "runs, its start not yet reported",
+      { item: published, state: "starting", container: running },
+      "starting: starting",
+    ],
+    [
+      "runs, its port not yet open",
+      { item: published, report: reported("starting", { isStarted: true }), container: running },
+      "listen",
+    ],
     [
       "runs, its port open or waited for",
       { item: published, state: "starting", container: running, listens: true },

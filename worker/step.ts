@@ -6,6 +6,7 @@ import { drainTimeoutMs } from "../model/drain.ts";
 import { type TaskState, taskStates } from "../model/task.ts";
 import { type AwaitedPorts, awaitedPorts } from "./awaited-ports.ts";
 import type { ContainerStatus } from "./container.ts";
+import { findReportedNames, hasUnreportedNames } from "./reported-names.ts";
 
 /** All that a worker knows of one task. */
 export interface TaskFacts {
@@ -122,7 +123,7 @@ function attachment(facts: TaskFacts, { desiredState }: TaskItem, now: SteadyTim
   const { report, reportedAt, container } = facts;
   if (state !== "running" && !facts.path.ready) return waitForPath(facts, now);
   const isNews = state !== "running" || (container !== undefined && container.id !== report?.containerId);
-  if (isNews) return say(facts, { state: "running", message: "attached" });
+  if (isNews || hasUnreportedNames(facts)) return say(facts, { state: "running", message: "attached" });
   if (container !== undefined) return rest;
   const until = report?.containerId === undefined ? reportedAt + makingMs : now;
   return now < until ? { do: "wait", until } : say(facts, { state: "complete", message: "detached" });
@@ -164,7 +165,10 @@ function begin(facts: TaskFacts, now: SteadyTime): Step {
   if (container.health === "starting") return rest;
   // A running task is sent requests. A health check says more about them than open ports do.
   const ports = facts.item && awaitedPorts(facts.item, container);
-  if (container.health === "none" && ports !== undefined && facts.listens !== true) return { do: "listen", ports };
+  if (container.health === "none" && ports !== undefined && facts.listens !== true) {
+    // DNS records must not wait for the ports: clustered applications resolve their own name and their peers before they listen.
+    return facts.report?.isStarted === true ? { do: "listen", ports } : say(facts, { ...starting, isStarted: true });
+  }
   return say(facts, { state: "running", message: "started" });
 }
 
@@ -174,7 +178,8 @@ function keep(facts: TaskFacts, now: SteadyTime): Step {
   if (container.state !== "running") return ended(facts, container);
   // A stop that has begun goes on, whatever the container's health is meanwhile.
   const unwell = container.health === "unhealthy" || facts.stop !== undefined;
-  return unwell ? stopping(facts, now, "unhealthy") : rest;
+  if (unwell) return stopping(facts, now, "unhealthy");
+  return hasUnreportedNames(facts) ? say(facts, { state: "running", message: "started" }) : rest;
 }
 
 function shutDown(facts: TaskFacts, now: SteadyTime): Step {
@@ -268,7 +273,7 @@ function graceMs(facts: TaskFacts): number {
   return nanos === undefined ? times.stopGraceMs : nanos / nanosPerMs;
 }
 
-type Said = Pick<TaskReport, "state" | "message" | "error">;
+type Said = Pick<TaskReport, "state" | "message" | "error" | "isStarted">;
 
 /** The reported error of a task whose container cannot be ended. */
 export const unkillable = "the engine cannot end this container: it still runs long after it was killed";
@@ -280,7 +285,8 @@ function say(facts: TaskFacts, said: Said): Step {
   return { do: "report", report: reportOf(facts, said) };
 }
 
-function reportOf({ item, container, report }: TaskFacts, said: Said): NewReport {
+function reportOf(facts: TaskFacts, said: Said): NewReport {
+  const { item, container, report } = facts;
   const hostPorts = item?.ports.filter((port) => port.PublishMode === "host") ?? [];
   const containerId = container?.id ?? report?.containerId;
   return {
@@ -290,5 +296,6 @@ function reportOf({ item, container, report }: TaskFacts, said: Said): NewReport
     ...(container?.state === "running" && { pid: container.pid }),
     ...(container?.state === "exited" && { exitCode: container.exitCode }),
     ...(hostPorts.length > 0 && { hostPorts }),
+    ...findReportedNames(facts),
   };
 }

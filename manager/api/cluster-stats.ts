@@ -69,6 +69,7 @@ function isListFor(events: Call, { opensConnection, query, headers, caller }: Ca
 
 function runsElsewhere(task: Task, { node }: Here, caller: Caller): boolean {
   const { status, away, nodeId } = task;
+  if (task.spec.Runtime === "attachment") return false;
   if (status.state !== "running" || status.containerId === undefined || away !== undefined) return false;
   return nodeId !== node.state().nodeId && (caller.role === "admin" || isVisible(caller, "task", task));
 }

@@ -1,5 +1,11 @@
 import type { NetworkId, NodeId, ServiceId, TaskId } from "../../base/id.ts";
-import { type AssignmentItem, type Assignments, keyOf, type PortItem } from "../../model/assignment.ts";
+import {
+  type AssignmentItem,
+  type Assignments,
+  keyOf,
+  type PortItem,
+  type ServiceItem,
+} from "../../model/assignment.ts";
 import { isMeshEncrypted } from "../../model/encryption.ts";
 import type { Service } from "../../model/service.ts";
 import { isTerminal, type Task } from "../../model/task.ts";
@@ -298,9 +304,11 @@ function put(part: SharedPart, key: string, item: AssignmentItem | undefined): v
 function canWait(before: AssignmentItem | undefined, after: AssignmentItem | undefined): boolean {
   if (after === undefined) return before?.kind === "endpoint";
   if (before?.kind !== "service" || after.kind !== "service" || before.backends.length === 0) return false;
-  const known = new Set(after.backends.map((backend) => JSON.stringify(backend)));
+  const known = new Set([...after.backends, ...(after.starting ?? [])].map((task) => JSON.stringify(task)));
+  const withoutTasks = ({ backends: _backends, starting: _starting, ...rest }: ServiceItem): string =>
+    JSON.stringify(rest);
   return (
-    before.backends.every((backend) => known.has(JSON.stringify(backend))) &&
-    JSON.stringify({ ...before, backends: [] }) === JSON.stringify({ ...after, backends: [] })
+    [...before.backends, ...(before.starting ?? [])].every((task) => known.has(JSON.stringify(task))) &&
+    withoutTasks(before) === withoutTasks(after)
   );
 }

@@ -1,5 +1,6 @@
 import { asId, type NetworkId, type NodeId, type ServiceId, type TaskId } from "../../base/id.ts";
 import type { Cluster } from "../../model/cluster.ts";
+import { containerDnsNames, isAwaitingPorts } from "../../model/dns-names.ts";
 import { type Node, pathMtuOf } from "../../model/node.ts";
 import { trustedRoots } from "../../model/root.ts";
 import { isSame } from "../../model/same.ts";
@@ -110,7 +111,7 @@ export class AssignmentChanges {
       isAlike === false && before !== undefined && isThere(before) && !isSame(task.attachments, before.attachments);
     if (isReconnected) this.#endpoint(before);
     if (isReconnected || isThere(row) !== isThere(before)) this.#endpoint(task);
-    if (!isReconnected && serves(row) === serves(before)) return;
+    if (!isReconnected && recordsOf(row) === recordsOf(before)) return;
     this.#tell(
       task.serviceId,
       task.attachments.map(({ networkId }) => networkId),
@@ -159,8 +160,10 @@ function ingressKeysOf(service: Service | undefined): readonly string[] {
   return ports.map((port) => `port/${port.Protocol}/${port.PublishedPort ?? 0}`);
 }
 
-function serves(task: Task | undefined): boolean {
-  return task !== undefined && isBackend(task);
+/** The task's part in its service's items: load balancing and DNS records. */
+function recordsOf(task: Task | undefined): string {
+  if (task === undefined || !(isBackend(task) || isAwaitingPorts(task))) return "";
+  return JSON.stringify([isBackend(task), containerDnsNames(task)]);
 }
 
 /** Whether other nodes know an endpoint of the task. */

@@ -1,10 +1,11 @@
 import type { NetworkId } from "../../base/id.ts";
 import { moreSubnetsOf } from "../../model/addressing.ts";
-import type { EndpointItem, NetworkItem, PeerItem, PortItem, ServiceItem } from "../../model/assignment.ts";
+import type { EndpointItem, NamedTask, NetworkItem, PeerItem, PortItem, ServiceItem } from "../../model/assignment.ts";
+import { containerDnsNames, isAwaitingPorts } from "../../model/dns-names.ts";
 import { isExclusive } from "../../model/local-network.ts";
 import type { Network } from "../../model/network.ts";
 import { type Node, pathMtuOf } from "../../model/node.ts";
-import { type Service, taskName } from "../../model/service.ts";
+import type { Service } from "../../model/service.ts";
 import { settingsOf } from "../../model/service-settings.ts";
 import { isAssigned, isTerminal, isWanted, type Task } from "../../model/task.ts";
 import type { View } from "../../model/view.ts";
@@ -75,12 +76,10 @@ export function serviceItem(view: View, networkId: NetworkId, service: Service):
   if (network === undefined || service.removedAt !== undefined) return undefined;
   const names = [...new Set([service.spec.Name, ...(network.Aliases ?? [])].map((name) => name.toLowerCase()))];
   const virtualIp = service.endpoint.virtualIps.find((ip) => ip.networkId === networkId);
-  const backends = [...view.tasksOfService(service.id)].flatMap((task) => {
-    const leg = task.attachments.find((attachment) => attachment.networkId === networkId);
-    if (leg === undefined || !isBackend(task)) return [];
-    const name = taskName(task.serviceName, task.slot, task.nodeId, task.id).toLowerCase();
-    return [{ taskId: task.id, address: bareAddress(leg.address), names: [name] }];
-  });
+  const tasks = [...view.tasksOfService(service.id)];
+  const named = (selected: readonly Task[]): readonly NamedTask[] =>
+    selected.flatMap((task) => namedTask(task, networkId, names) ?? []).sort(byAddress);
+  const starting = named(tasks.filter(isAwaitingPorts));
   return {
     kind: "service",
     networkId,
@@ -88,8 +87,18 @@ export function serviceItem(view: View, networkId: NetworkId, service: Service):
     names,
     ...(virtualIp === undefined ? {} : { virtualIp: bareAddress(virtualIp.address) }),
     ...(waysTo(service).isSticky === true && { isSticky: true }),
-    backends: backends.sort(byAddress),
+    backends: named(tasks.filter(isBackend)),
+    ...(starting.length > 0 && { starting }),
   };
+}
+
+function namedTask(task: Task, networkId: NetworkId, serviceNames: readonly string[]): NamedTask | undefined {
+  const attachment = task.attachments.find((candidate) => candidate.networkId === networkId);
+  if (attachment === undefined) return undefined;
+  const [name, ...others] = containerDnsNames(task);
+  // With `hostname: db` in the service db, clients of db must still get the virtual IP alone, or they would bypass the load balancer.
+  const names = [name, ...others.filter((other) => !serviceNames.includes(other.toLowerCase()))];
+  return { taskId: task.id, address: bareAddress(attachment.address), names };
 }
 
 /**

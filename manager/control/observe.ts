@@ -6,6 +6,7 @@ import type { Observation } from "../../model/observation.ts";
 import { compareStates, isTerminal, type Task, type TaskStatus } from "../../model/task.ts";
 import type { Draft } from "../store/draft.ts";
 import type { Context } from "./context.ts";
+import { withReportedNames } from "./observe-names.ts";
 
 /**
  * Writes what a node has reported, or that its reports have stopped. A node can report only about its own tasks, and a task's state only
@@ -43,11 +44,12 @@ function observeReport(draft: Draft, nodeId: NodeId, report: TaskReport, now: In
   if (task === undefined || task.nodeId !== nodeId) return;
   const { away, ...present } = task; // A report about the task means that its node is back.
   if (isForward(task, report)) {
-    const status = statusFrom(task, report, now);
+    const status = withReportedNames(statusFrom(task, report, now), report);
     // A task that ended while its node was away keeps the mark, because the node and not the task was at fault.
     draft.put("task", isTerminal({ status }) ? { ...task, status } : { ...present, status });
   } else if (report.state === task.status.state) {
-    const status = isTrouble(task, report) ? { ...task.status, error: report.error } : task.status;
+    const named = withReportedNames(task.status, report);
+    const status = isTrouble(task, report) ? { ...named, error: report.error } : named;
     if (away !== undefined || status !== task.status) draft.put("task", { ...present, status });
   }
 }

@@ -20,7 +20,8 @@ export function splitReports(view: View, observation: Observation): readonly Obs
     groups.at(-1)?.push(report);
     const task = view.task(report.taskId);
     if (task !== undefined) size.addTask(task);
-    size.addBytes(textBytes(report.message) + textBytes(report.error) + textBytes(report.containerId));
+    const { message, error, containerId, hostname, containerName } = report;
+    for (const text of [message, error, containerId, hostname, containerName]) size.addBytes(textBytes(text));
   }
   return groups.map((reports) => ({ ...observation, reports }));
 }

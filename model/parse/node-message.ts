@@ -191,6 +191,9 @@ const report: Field<TaskReport> = shape<TaskReport>(
     pid: count,
     exitCode: kept(whole),
     hostPorts: list(boundPort),
+    isStarted: flag,
+    hostname: words,
+    containerName: words,
   },
   { defaults: { taskId: "" as TaskReport["taskId"], state: "new", timestamp: 0, message: "" } },
 );

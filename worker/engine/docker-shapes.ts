@@ -12,6 +12,7 @@ export interface InspectAnswer {
   readonly Name: string;
   readonly Config: {
     readonly Labels: Readonly<Record<string, string>> | null;
+    readonly Hostname?: string;
     readonly StopSignal?: string;
     readonly Tty?: boolean;
     /** By port and protocol: "80/tcp". */
@@ -86,6 +87,7 @@ export function containerStatus(answer: InspectAnswer): ContainerStatus {
   return {
     id: Id,
     name: Name.replace(/^\//, ""),
+    ...(Config.Hostname !== undefined && { hostname: Config.Hostname }),
     labels: Config.Labels ?? {},
     state: containerState(State),
     pid: State.Pid,

@@ -59,9 +59,9 @@ const sleepMsMax = 60_000;
  * How long reports are collected before they are sent. Managers wait for the `awaited` ones. An intermediate state is
  * reported only if the task stays in it, because each report costs every manager a row. Tasks that run while
  * several others still start wait as long, and for a single other one they wait to be reported `together`, because
- * each message costs every manager an entry.
+ * each message costs every manager an entry. A container that opens its ports within the delay `started` costs one report instead of two.
  */
-const flushMs = { awaited: 10, together: 500, all: 2_000 } as const;
+const flushMs = { awaited: 10, started: 50, together: 500, all: 2_000 } as const;
 type Flush = keyof typeof flushMs;
 
 /**
@@ -158,7 +158,9 @@ export class Session {
   report(report: TaskReport, { starting = 0 }: { readonly starting?: number } = {}): void {
     if (this.#current === undefined) return; // A session begins with the current report of every task.
     this.#outbox.add(report);
-    if (starting > 0 && report.state === "running") this.#flushSoon(starting === 1 ? "together" : "all");
+    const isStarted = report.isStarted === true;
+    if (starting > 0 && (isStarted || report.state === "running")) this.#flushSoon(starting === 1 ? "together" : "all");
+    else if (isStarted) this.#flushSoon("started");
     else this.#flushSoon(isAwaited(report) ? "awaited" : "all");
   }
 
@@ -366,8 +368,8 @@ export class Session {
 
 /**
  * Whether managers wait for this report: the task runs, has ended, or is prepared and stays so until the task that it
- * replaces is gone.
+ * replaces is gone. DNS records wait for the report that a container has started.
  */
-function isAwaited({ state }: TaskReport): boolean {
-  return state === "ready" || taskStates[state] >= taskStates.running;
+function isAwaited({ state, isStarted }: TaskReport): boolean {
+  return isStarted === true || state === "ready" || taskStates[state] >= taskStates.running;
 }

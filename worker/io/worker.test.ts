@@ -166,6 +166,11 @@ describe("a task that publishes a port", () => {
     await world.untilState("t1", "running");
   });
 
+  test("is reported as started before it listens", async () => {
+    await until("the start is reported", () => world.leader.lastOf("t1")?.isStarted === true);
+    expect(world.leader.lastOf("t1")?.state).toBe("starting");
+  });
+
   test("runs after a while if it never listens", async () => {
     await world.untilState("t1", "starting");
     world.clock.passedMs = listenMs;

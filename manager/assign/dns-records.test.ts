@@ -1,0 +1,193 @@
+import { beforeEach, describe, expect, test } from "vitest";
+import { present } from "../../base/assert.ts";
+import { asId } from "../../base/id.ts";
+import type { TaskReport } from "../../model/assignment.ts";
+import { parseReport } from "../../model/parse/node-message.ts";
+import { parseServiceSpec } from "../../model/parse/service-spec.ts";
+import type { Task } from "../../model/task.ts";
+import { type Desired, desiredOf } from "../../overlay-net/desired.ts";
+import { addressesOf, pointerOf, zoneOf } from "../../overlay-net/dns-zone.ts";
+import { bareAddress } from "../../overlay-net/ipv4.ts";
+import { Script } from "../plan/scenario/script.ts";
+import { joining, nodeStatus } from "../plan/scenario/world.ts";
+import { Assigner } from "./assigner.ts";
+
+/* From a report of w1, through the planner and the incrementally updated assignments, to the DNS answers of a client on m1. */
+
+const containerId = "0123456789ab".padEnd(64, "f");
+let script: Script;
+let assigner: Assigner;
+
+beforeEach(() => {
+  script = new Script();
+  assigner = new Assigner(() => script.world.state);
+  script.world.onApplied = (changes) => {
+    assigner.committed(changes);
+    assigner.wantedOf(asId("m1"));
+  };
+  run("nodes w1", "network app attachable", "create client network=app constraint=node.hostname==m1", "work");
+});
+
+describe("a task that has started but not opened its ports", () => {
+  test.each(["vip", "dnsrr"])("has DNS records and gets no load-balanced traffic in the mode %s", (mode) => {
+    const task = create(`endpoint=${mode} port=8080:80${mode === "vip" ? "" : ":host"}`);
+    report(task, { state: "starting" });
+    expect(resolve("tasks.pg")).toEqual([]);
+    report(task, { state: "starting", isStarted: true, hostname: "peer1" });
+    const names = ["tasks.pg", "peer1", `pg.1.${task.id}`, ...(mode === "dnsrr" ? ["pg"] : [])];
+    expect(names.map(resolve)).toEqual(names.map(() => [addressOf(task)]));
+    expect(reverse(task)).toBe(`pg.1.${task.id}.app`);
+    expect(balancedTasks()).not.toContain(task.id);
+    report(task, { state: "running", hostname: "peer1" });
+    expect(resolve("tasks.pg")).toEqual([addressOf(task)]);
+    expect(balancedTasks()).toContain(task.id);
+  });
+
+  test.each(["kill w1", "scale pg 0", "report pg.1a=failed:1"])("leaves DNS after %s", (event) => {
+    report(create(), { state: "starting", isStarted: true });
+    run(event);
+    expect(resolve("tasks.pg")).toEqual([]);
+  });
+});
+
+describe("a task whose start has not reached the leader", () => {
+  test("finds its own address under the names that list its service's tasks", () => {
+    run("rm client", "work", "create pg network=app endpoint=dnsrr constraint=node.hostname==m1");
+    const own = [addressOf(present(script.world.state.tasksOfNode(asId("m1"))[0], "the task"))];
+    expect(["tasks.pg", "pg", "tasks.pg.app"].map(resolve)).toEqual([own, own, own]);
+    run("scale pg 0");
+    expect(resolve("tasks.pg")).toEqual([]);
+  });
+
+  test.each([
+    [["CMD", "true"], 0],
+    [["NONE"], 1],
+  ])("with the health check %j finds %i addresses", (Test, count) => {
+    run("rm client", "work");
+    const TaskTemplate = {
+      ContainerSpec: { Image: "pg", Healthcheck: { Test } },
+      Networks: [{ Target: "app" }],
+      Placement: { Constraints: ["node.hostname==m1"] },
+    };
+    script.world.must({ kind: "createService", spec: parseServiceSpec({ Name: "pg", TaskTemplate }) });
+    expect(resolve("tasks.pg")).toHaveLength(count);
+    expect(resolve("pg")).toHaveLength(1);
+  });
+});
+
+describe("container names", () => {
+  test("the hostname and the short id of a task resolve, also with the network's name and after a leader change", () => {
+    const task = create();
+    report(task, { state: "running", hostname: "Peer1.example" });
+    run("leader");
+    const names = ["peer1.example", "PEER1.example.app", "0123456789ab"];
+    expect(names.map(resolve)).toEqual(names.map(() => [addressOf(task)]));
+  });
+
+  test("a hostname that tasks share resolves to all of them", () => {
+    create("replicas=2");
+    const tasks = tasksOnW1();
+    for (const task of tasks) report(task, { state: "running", hostname: "peer" });
+    expect(resolve("peer")).toEqual(tasks.map(addressOf).sort());
+  });
+
+  test("the service's name resolves to the virtual IP alone when it is also the hostname", () => {
+    const task = create();
+    const virtualIp = resolve("pg");
+    report(task, { state: "running", hostname: "PG" });
+    expect(resolve("pg")).toEqual(virtualIp);
+  });
+
+  test("names that are reported while a standalone container runs replace the previous names", () => {
+    const task = attach();
+    expect(["ledger", "0123456789ab", "brave_Turing"].map(resolve)).toEqual(Array(3).fill([addressOf(task)]));
+    expect(reverse(task)).toBe("brave_Turing.app");
+    report(task, { state: "running", containerName: "renamed" });
+    expect([resolve("brave_turing"), reverse(task)]).toEqual([undefined, "renamed.app"]);
+  });
+});
+
+describe("a standalone container on a node that is down", () => {
+  test("leaves DNS until its node reports it again", () => {
+    const task = attach();
+    run("kill w1");
+    expect([resolve("box"), resolve("ledger"), reverse(task)]).toEqual([[], undefined, undefined]);
+    run("back w1");
+    expect(resolve("box")).toEqual([addressOf(task)]);
+  });
+
+  test.each(["before", "after"])(
+    "is released when the host joins again %s its previous entry is marked down",
+    (order) => {
+      attach();
+      if (order === "after") run("kill w1");
+      script.world.now += 1;
+      script.world.must({ ...joining("w1", "worker"), nodeId: asId("rejoined") });
+      script.world.observe(nodeStatus(asId("rejoined"), "ready"));
+      if (order === "before") run("kill w1");
+      expect([resolve("box"), tasksOnW1()]).toEqual([undefined, []]);
+    },
+  );
+
+  test("keeps its address when another host with the same hostname joins", () => {
+    attach();
+    run("kill w1");
+    script.world.now += 1;
+    script.world.must({ ...joining("w1", "worker"), nodeId: asId("other"), dataPathAddress: "192.168.1.99" });
+    expect(tasksOnW1()).toMatchObject([{ status: { state: "running" } }]);
+  });
+});
+
+function run(...lines: readonly string[]): void {
+  for (const line of lines) script.run(line);
+}
+
+function tasksOnW1(): readonly Task[] {
+  return script.world.state.tasksOfNode(asId("w1"));
+}
+
+function create(options = ""): Task {
+  run(`create pg network=app constraint=node.hostname==w1 ${options}`.trim());
+  return present(tasksOnW1()[0], "the task");
+}
+
+function attach(): Task {
+  run("attach w1 app box", "work");
+  const task = present(tasksOnW1()[0], "the standalone container's task");
+  report(task, { state: "running", hostname: "ledger", containerName: "brave_Turing" });
+  return task;
+}
+
+function report({ id }: Task, fields: Partial<TaskReport>): void {
+  const json = JSON.stringify({ taskId: id, containerId, ...fields });
+  script.world.observe({ kind: "reports", nodeId: asId("w1"), reports: [parseReport(Buffer.from(json))] });
+}
+
+function addressOf({ attachments }: Task): string {
+  return bareAddress(attachments[0]?.address ?? "");
+}
+
+function desiredOnM1(): Desired {
+  const { own, shared } = present(assigner.wantedOf(asId("m1")), "the assignments");
+  const items = shared.flatMap((part) =>
+    [...part.keys()].map((key) => [key, present(part.get(key), key).item] as const),
+  );
+  return present(desiredOf(new Map([...items, ...own]), 1500), "the desired state");
+}
+
+function resolve(name: string): readonly string[] | undefined {
+  const desired = desiredOnM1();
+  return addressesOf(zoneOf(desired), desired.tasks[0]?.gatewayAddress ?? "", name);
+}
+
+function reverse(task: Task): string | undefined {
+  const desired = desiredOnM1();
+  const name = `${addressOf(task).split(".").reverse().join(".")}.in-addr.arpa`;
+  return pointerOf(zoneOf(desired), desired.tasks[0]?.gatewayAddress ?? "", name);
+}
+
+function balancedTasks(): readonly string[] {
+  const { networks, ports } = desiredOnM1();
+  const items = [...ports, ...[...networks.values()].flatMap(({ services }) => services)];
+  return items.flatMap(({ backends }) => backends.map(({ taskId }) => taskId));
+}

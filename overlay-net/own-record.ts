@@ -1,0 +1,40 @@
+import type { NetworkId, ServiceId } from "../base/id.ts";
+import type { TaskItem } from "../model/assignment.ts";
+import type { IpFamily } from "../model/ip-address.ts";
+import type { DesiredNetwork } from "./desired.ts";
+import { ipv6In } from "./dual-stack.ts";
+import { bareAddress } from "./ipv4.ts";
+
+/*
+ * A task's DNS record travels through the leader, and arrives some time after the container's start. Applications that resolve `tasks.NAME`
+ * first thing would find no address, and many exit then. A query from a task proves that the task has started, so the resolver adds the
+ * task's own address to the response.
+ */
+
+export interface OwnRecord {
+  readonly serviceId: ServiceId;
+  readonly addresses: Readonly<Record<NetworkId, string>>;
+}
+
+/** Undefined for a task that is stopping, whose records wait for a health check, or that stands for a standalone container. */
+export function ownRecordOf({ serviceId, spec, desiredState, attachments }: TaskItem): OwnRecord | undefined {
+  const [test = "NONE"] = spec.ContainerSpec.Healthcheck?.Test ?? [];
+  const isStarting = desiredState === "running" || desiredState === "complete";
+  if (!isStarting || test !== "NONE" || spec.Runtime === "attachment") return undefined;
+  const addresses = attachments.map(({ networkId, address }) => [networkId, bareAddress(address)] as const);
+  return { serviceId, addresses: Object.fromEntries(addresses) };
+}
+
+/** The task's address on the network, if `name` resolves to the tasks of its service there. */
+export function findOwnAddress(
+  { serviceId, addresses }: OwnRecord,
+  network: DesiredNetwork,
+  { name, family }: { readonly name: string; readonly family: IpFamily },
+): string | undefined {
+  const service = network.services.find((candidate) => candidate.serviceId === serviceId);
+  const isListing = (own: string): boolean =>
+    name === `tasks.${own}` || (name === own && service?.virtualIp === undefined);
+  const address = addresses[network.id];
+  if (address === undefined || service?.names.some(isListing) !== true) return undefined;
+  return family === 4 ? address : network.ipv6 && ipv6In(network.ipv6.addressing)(address);
+}

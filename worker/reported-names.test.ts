@@ -1,0 +1,49 @@
+import { expect, test } from "vitest";
+import { asId } from "../base/id.ts";
+import type { TaskItem, TaskReport } from "../model/assignment.ts";
+import type { ContainerStatus } from "./container.ts";
+import { aContainer, aTask } from "./sample.ts";
+import { type NewReport, step } from "./step.ts";
+
+const task = aTask("t1", { attachments: [{ networkId: asId("n1"), address: "10.0.1.3/24", aliases: [] }] });
+const standalone: TaskItem = { ...task, spec: { ...task.spec, Runtime: "attachment" } };
+
+test("reports the start and the hostname before the ports are open", () => {
+  const container = { hostname: "peer1", exposedPorts: [80] };
+  expect(reportsOf(task, container, { state: "starting" })).toMatchObject([
+    { state: "starting", isStarted: true, hostname: "peer1" },
+  ]);
+});
+
+test("does not report the start while the health check has not passed", () => {
+  expect(reportsOf(task, { health: "starting", exposedPorts: [80] }, { state: "starting" })).toEqual([]);
+});
+
+test("reports the hostname of a running task once when an older version reported none", () => {
+  expect(reportsOf(task, { hostname: "peer1" })).toMatchObject([{ state: "running", hostname: "peer1" }]);
+});
+
+test("sends no report when the hostname is the short id, is unknown, or has no network to resolve on", () => {
+  expect(reportsOf(task, { hostname: "c1" })).toEqual([]);
+  expect(reportsOf(task, {}, { hostname: "peer1" })).toEqual([]);
+  expect(reportsOf(aTask("t1"), { hostname: "peer1" })).toEqual([]);
+});
+
+test("reports the new name of a standalone container once", () => {
+  const reports = reportsOf(standalone, { name: "new", hostname: "ledger" }, { containerName: "old" });
+  expect(reports).toMatchObject([{ state: "running", containerName: "new", hostname: "ledger" }]);
+});
+
+/** The reports that the worker makes, after the `last` report, before it waits or acts. */
+function reportsOf(item: TaskItem, container: Partial<ContainerStatus>, last: Partial<TaskReport> = {}): NewReport[] {
+  const path = { ready: true, since: 0 };
+  const facts = { item, container: aContainer(container), path, gone: false, imageReady: true, containerReady: true };
+  const first: NewReport = { taskId: item.id, state: "running", message: "", containerId: "c1", ...last };
+  const reports: NewReport[] = [];
+  while (reports.length < 5) {
+    const next = step({ ...facts, reportedAt: 0, report: { ...(reports.at(-1) ?? first), timestamp: 0 } }, 0);
+    if (next.do !== "report") break;
+    reports.push(next.report);
+  }
+  return reports;
+}

@@ -1,0 +1,28 @@
+import { shortContainerId } from "../model/dns-names.ts";
+import type { TaskFacts } from "./step.ts";
+
+interface ReportedNames {
+  readonly hostname?: string;
+  readonly containerName?: string;
+}
+
+/** The container's DNS names that managers cannot derive from the task and the container's id. */
+export function findReportedNames({ item, container, report }: TaskFacts): ReportedNames {
+  const isStandalone = item?.spec.Runtime === "attachment";
+  if (!isStandalone && item?.attachments.some(({ address }) => address !== "") !== true) return {};
+  // The hostname is missing while the engine cannot inspect the container. The last reported names still apply then.
+  const { hostname, containerName } =
+    container?.hostname === undefined
+      ? (report ?? {})
+      : {
+          hostname: container.hostname === shortContainerId(container.id) ? "" : container.hostname,
+          containerName: isStandalone ? container.name : "",
+        };
+  return { ...(hostname && { hostname }), ...(containerName && { containerName }) };
+}
+
+/** True after a rename, and for a container whose last report was made by a version that reported no names. */
+export function hasUnreportedNames(facts: TaskFacts): boolean {
+  const { hostname, containerName } = findReportedNames(facts);
+  return hostname !== facts.report?.hostname || containerName !== facts.report?.containerName;
+}
