@@ -60,7 +60,7 @@ interface Assignment {
 function assignmentsIn({ name, text }: NamedText, effort: Effort): readonly Assignment[] {
   if (text.length > fileLengthMax) throw new CliFailure(`${name}: has more than ${fileLengthMax} characters`);
   spend(effort, text.length);
-  const lines = text.replace(/^\uFEFF/, "").split(/\r?\n/);
+  const lines = text.replace(/^\uFEFF/, "").split(/\r\n?|\n/);
   const found: Assignment[] = [];
   for (let at = 0; at < lines.length; at += 1) {
     const [, key, rest = ""] = /^\s*(?:export\s+)?([A-Za-z_][\w.-]*)\s*[=:](.*)$/s.exec(lines[at] ?? "") ?? [];

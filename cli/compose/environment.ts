@@ -51,7 +51,7 @@ const fileLines: Shape<readonly string[]> = (value, place) => {
  * keep the numbers of the lines, for messages.
  */
 function byLength(content: string): { readonly single: string; readonly long: string } {
-  const single = content.split(/\r?\n/);
+  const single = content.split(/\r\n?|\n/);
   const long = single.map(() => "");
   for (let at = 0; at < single.length; at += 1) {
     const [, raw] = /^\s*[A-Za-z_][\w.-]*=(["'].*)$/s.exec(single[at] ?? "") ?? [];

@@ -61,7 +61,9 @@ function pieceAt(text: string, dollar: number, report: Report): Piece {
   if (plain !== undefined) {
     return { kind: "variable", name: plain, operator: "", operand: "", end: dollar + 1 + plain.length };
   }
-  const closing = rest.startsWith("{") ? closingBrace(rest) : -1;
+  // The Compose Specification keeps a dollar that starts no variable, as in $(date), $? and $1.
+  if (!rest.startsWith("{")) return { kind: "dollar", end: dollar + 1 };
+  const closing = closingBrace(rest);
   const body = rest.slice(1, Math.max(closing, 1));
   const [, name, operator = "", operand = ""] = /^([_a-zA-Z][_a-zA-Z0-9]*)(?:(:?[-?+])([\s\S]*))?$/.exec(body) ?? [];
   if (name === undefined)

@@ -88,7 +88,7 @@ describe("problems", () => {
     ["serwices: {}", "compose.yml:1:1 serwices: unknown key (did you mean services?)"],
     ["name: [x]", "compose.yml:1:1 name: must be a text, not a list"],
     ["a: b: c", "compose.yml:1:4 not valid YAML"],
-    ["", "must be a mapping, not nothing"],
+    ["", "the file is empty"],
   ])("at the top: %s", (text, message) => {
     expect(problems(text)[0]).toContain(message);
   });

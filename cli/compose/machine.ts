@@ -43,10 +43,15 @@ const request = record({
 });
 
 /** Reserved devices, of which only graphics cards are supported: "all", or how many. */
-export const cards: Shape<string | undefined> = (value, place) => {
+export const cards: Shape<string | undefined> = (value, place) => countCards(value, place, []);
+
+function countCards(value: unknown, place: Place, impliedCapabilities: readonly string[]): string | undefined {
   const counts = listOf((item, at) => {
     const { count: given = "all", device_ids: ids, capabilities = [], driver = "", options: more } = request(item, at);
-    if (!capabilities.includes("gpu")) fail(inside(at, "capabilities"), "not supported: only gpu is");
+    if (![...impliedCapabilities, ...capabilities].includes("gpu")) {
+      const why = capabilities.length === 0 ? "is required: add capabilities: [gpu]" : "not supported: only gpu is";
+      fail(inside(at, "capabilities"), why);
+    }
     if (ids !== undefined) fail(inside(at, "device_ids"), "not supported: say count, or reserve generic_resources");
     if (!["", "nvidia"].includes(driver))
       fail(inside(at, "driver"), `"${driver}" is not supported by services: only nvidia is`);
@@ -66,11 +71,11 @@ export const cards: Shape<string | undefined> = (value, place) => {
   })(value, place);
   if (counts.length > 1) fail(place, "not supported: one entry says how many cards");
   return counts[0];
-};
+}
 
-/** `gpus`: "all", or the long form of reserved devices. */
+/** `gpus`: "all", or the long form of reserved devices, in which the capability gpu is implied. */
 export const gpus: Shape<string | undefined> = (value, place) =>
-  typeof value === "string" ? oneOfTexts("all")(value, place) : cards(value, place);
+  typeof value === "string" ? oneOfTexts("all")(value, place) : countCards(value, place, ["gpu"]);
 
 /** The same as a compose file has it. */
 export function writtenCards(asked: string) {

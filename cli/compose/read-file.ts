@@ -1,4 +1,5 @@
 import { dirname, join, relative } from "node:path/posix";
+import { CliFailure } from "../failure.ts";
 import { interpolate } from "./interpolate.ts";
 import { attempt, fail, inside, type Place, type Setting, type Source, warn } from "./place.ts";
 import { type Read, readYaml } from "./read-yaml.ts";
@@ -10,6 +11,11 @@ const filledSections = ["name", "include", "services", "volumes", "networks", "s
 /** A whole file in long form. The files and services that it extends and includes are only named. */
 export function readFile(file: Read): Compose {
   const top: Place = { path: [], source: file.source };
+  if (file.value === null || file.value === undefined) {
+    throw new CliFailure(
+      `${file.source.file}:1:1 the file is empty or has only comments: a compose file needs a services section`,
+    );
+  }
   const read = attempt(top, () => compose(withVariables(file), top)) ?? {};
   checkVersion(read.version, top);
   return read;

@@ -1,9 +1,10 @@
-import { type Document, isNode, isPair, LineCounter, parseDocument, type ScalarTag } from "yaml";
+import { type Document, isMap, isNode, isPair, LineCounter, parseDocument, type ScalarTag } from "yaml";
 import { CliFailure } from "../failure.ts";
 import { spend } from "./effort.ts";
 import { type Notes, nameOf, type Path, type Setting, type Source } from "./place.ts";
 import { plainValue, textOfKey } from "./plain-value.ts";
 import { replacedPaths } from "./replace-tag.ts";
+import { findMisreadSpace, findYamlMistake } from "./yaml-mistakes.ts";
 
 export interface Read {
   readonly value: unknown;
@@ -61,6 +62,19 @@ function parsed(text: string, lines: LineCounter, refuse: (offset: number, why: 
       customTags: (tags) => [octal, ...tags],
     });
     const [problem] = document.errors;
+    if (problem === undefined && isMap(document.contents)) {
+      const misread = findMisreadSpace(document, text);
+      return misread === undefined ? document : refuse(misread.offset, misread.message);
+    }
+    // Some mistakes turn the whole file into one valid string or comment.
+    const mistake = findYamlMistake(text, problem?.pos[0] ?? 0);
+    if (mistake !== undefined) return refuse(mistake.offset, `not valid YAML: ${mistake.message}`);
+    if (problem?.code === "MULTIPLE_DOCS") {
+      return refuse(
+        problem.pos[0],
+        "the file has several YAML documents: remove this --- line, or pass each document with its own -c",
+      );
+    }
     return problem === undefined ? document : refuse(problem.pos[0], `not valid YAML: ${problem.message}`);
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;

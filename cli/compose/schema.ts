@@ -102,6 +102,16 @@ const constraint: Shape<string> = (value, place) => {
   return fail(place, `must have == or !=, as in "node.role == worker", not "${given}"`);
 };
 
+const swarmCondition = wordOf("none", "on-failure", "any");
+/** docker compose passes the condition to the engine, so it also accepts the engine's restart policies. */
+const conditionAliases: ReadonlyMap<string, string> = new Map([
+  ["always", "any"],
+  ["unless-stopped", "any"],
+  ["no", "none"],
+]);
+const restartCondition: typeof swarmCondition = (value, place) =>
+  swarmCondition(conditionAliases.get(String(value).toLowerCase()) ?? value, place);
+
 const deploy = record({
   mode: oneOfTexts("replicated", "global", "replicated-job", "global-job"),
   endpoint_mode: wordOf("vip", "dnsrr"),
@@ -114,7 +124,7 @@ const deploy = record({
     reservations: record({ cpus, memory, generic_resources: generic, devices: cards }),
   }),
   restart_policy: record({
-    condition: wordOf("none", "on-failure", "any"),
+    condition: restartCondition,
     delay: duration,
     max_attempts: count,
     window: duration,

@@ -9,19 +9,20 @@ import type {
 import { CliFailure } from "../failure.ts";
 import { commaFields, cut } from "../text/words.ts";
 
-/** --network: a name, or "name=web,alias=www,driver-opt=key=value". `Target` is still the name. */
+/** --network: a name, or "name=web,alias=www,driver-opt=key=value". `Target` is still the name. Values keep their letter case. */
 export function parseNetwork(text: string): NetworkAttachment {
   if (!/\w=\w/.test(text)) return { Target: text };
   const aliases: string[] = [];
   const options: Record<string, string> = {};
   let target = "";
-  for (const field of commaFields(text.toLowerCase())) {
+  for (const field of commaFields(text)) {
     const { key, value } = cut(field, "=");
     const given = (value ?? "").trim();
     if (value === undefined || key === "") throw new CliFailure(`invalid field ${field}`);
-    if (key.trim() === "name") target = given;
-    else if (key.trim() === "alias") aliases.push(given);
-    else if (key.trim() === "driver-opt") Object.assign(options, pairOf(given));
+    const name = key.trim().toLowerCase();
+    if (name === "name") target = given;
+    else if (name === "alias") aliases.push(given);
+    else if (name === "driver-opt") Object.assign(options, pairOf(given));
     else throw new CliFailure(`invalid field key ${key}: services know name, alias and driver-opt`);
   }
   if (target === "") throw new CliFailure("network name/id is not specified");

@@ -8,6 +8,7 @@ import type { Variables } from "../compose/place.ts";
 import { CliFailure } from "../failure.ts";
 import { list, type Values } from "../flag.ts";
 import { readStdin, readWhole } from "../read-whole.ts";
+import { decodeText } from "../text/decode.ts";
 
 /** Flags that say which compose files to read, and how. */
 export const composeFlags = {
@@ -45,7 +46,7 @@ export async function loadFiles(
   const files: { name: string; path: string; text: string }[] = [];
   for (const name of names) {
     const path = resolve(directory, name);
-    const text = name === "-" ? (await readStdin()).toString("utf8") : readText(path);
+    const text = name === "-" ? decodeText(await readStdin()) : readText(path);
     if (text === undefined) throw new CliFailure(`${name}: there is no such file`);
     files.push({ name: name === "-" ? "stdin" : name, path, text });
   }
@@ -111,7 +112,8 @@ export function dataReader(directory: string): (path: string) => string {
 }
 
 function readText(path: string): string | undefined {
-  return contentOf(path, path)?.toString("utf8");
+  const content = contentOf(path, path);
+  return content && decodeText(content);
 }
 
 /**

@@ -5,6 +5,7 @@ import { loadCompose } from "../../../cli/compose/load.ts";
 import { CliFailure } from "../../../cli/failure.ts";
 import type { StackRequest } from "../../../cli/stack/deploy-stack.ts";
 import { base64Of } from "../../../cli/text/base64.ts";
+import { decodeText } from "../../../cli/text/decode.ts";
 import { registryOf } from "../../../cli/text/image.ts";
 import { shellWord } from "../parts/text.ts";
 
@@ -55,7 +56,10 @@ export function readDraft(draft: Draft): { readonly request: StackRequest; reado
     variables,
     profiles: (variables["COMPOSE_PROFILES"] ?? "").split(",").map((name) => name.trim()),
     stack: draft.stack || undefined,
-    readText: (path) => read(path) && new TextDecoder().decode(read(path)),
+    readText: (path) => {
+      const bytes = read(path);
+      return bytes && decodeText(bytes);
+    },
   });
   const { compose, disabled } = loaded;
   const stack = draft.stack || compose.name;
@@ -101,7 +105,9 @@ function loginOf({ registry, username, password }: Draft, image: string): string
 export async function withFiles(draft: Draft, dropped: readonly File[]): Promise<Partial<Draft>> {
   const large = dropped.find(({ size }) => size > fileBytesMax);
   if (large !== undefined) throw new Error(`${large.name} is larger than 1 MiB, which no file of a stack may be.`);
-  const texts = await Promise.all(dropped.map(async (file) => ({ file, text: await file.text() })));
+  const texts = await Promise.all(
+    dropped.map(async (file) => ({ file, text: decodeText(new Uint8Array(await file.arrayBuffer())) })),
+  );
   // A file with services may also be one that another includes or extends.
   const isNamed = ({ name }: File): boolean =>
     [draft, ...texts].some(({ text }) => text.replace(/#.*/g, "").includes(name));

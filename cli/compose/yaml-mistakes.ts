@@ -1,0 +1,77 @@
+import { type Document, visit } from "yaml";
+
+/* Mistakes that come from pasting or saving a file. The YAML parser reports only their consequences, often on another line. */
+
+export interface YamlMistake {
+  readonly offset: number;
+  readonly message: string;
+}
+
+/** Spaces other than U+0020, and invisible characters. YAML reads all of them as letters. */
+const unusualSpace = /[\u00a0\u1680\u2000-\u200b\u202f\u205f\u2060\u3000]/;
+
+const mistakes: readonly (readonly [RegExp, (found: string) => string])[] = [
+  [/\0/, () => "the file contains NUL bytes, so it is binary or UTF-16: save it as UTF-8"],
+  [/\r(?!\n)/, () => "the line ends with a carriage return (CR) only: save the file with LF or CRLF line endings"],
+  [
+    /(?<=^\uFEFF?)(?:```|~~~)/m,
+    (fence) => `found a Markdown code fence: remove the ${fence} lines and any text outside them`,
+  ],
+  [/^(?:<{7} |>{7} )/m, () => "found a Git merge conflict marker: resolve the conflict"],
+];
+
+/** Finds the usual cause of a syntax error. Call it only for invalid YAML: a valid file may contain these patterns in a string. */
+export function findYamlMistake(text: string, errorOffset: number): YamlMistake | undefined {
+  for (const [pattern, describe] of mistakes) {
+    const found = pattern.exec(text);
+    if (found !== null) return { offset: found.index, message: describe(found[0]) };
+  }
+  return findTabIndentation(text, errorOffset) ?? findUnusualSeparator(text);
+}
+
+function findTabIndentation(text: string, errorOffset: number): YamlMistake | undefined {
+  const start = text.lastIndexOf("\n", errorOffset) + 1;
+  const found = /^ *\t/.exec(text.slice(start));
+  if (found === null) return undefined;
+  return { offset: start + found[0].length - 1, message: "the line is indented with a tab: indent with spaces" };
+}
+
+const separator = new RegExp(`^ *(?:- +)?(?:-|[\\w.-]+:)?(?=${unusualSpace.source})`, "m");
+
+/** Finds an unusual space in the indentation of a line, or after its `-` or `key:`. */
+function findUnusualSeparator(text: string): YamlMistake | undefined {
+  const found = separator.exec(text);
+  if (found === null) return undefined;
+  const offset = found.index + found[0].length;
+  return { offset, message: describeSpace(text.charAt(offset)) };
+}
+
+/**
+ * Finds an unusual space that leaves the YAML valid but changes its meaning: in an unquoted key, at the start of an unquoted value, or
+ * after the colon of what was meant as `key: value`.
+ */
+export function findMisreadSpace(document: Document, text: string): YamlMistake | undefined {
+  if (!unusualSpace.test(text)) return undefined;
+  let mistake: YamlMistake | undefined;
+  visit(document, {
+    Scalar: (role, { type, range }) => {
+      if (type !== "PLAIN" || range == null) return undefined;
+      const [start, end] = range;
+      const source = text.slice(start, end);
+      const startsLine = /(?:^|\n) *$/.test(text.slice(Math.max(0, start - 200), start));
+      const index = source.search(unusualSpace);
+      const isSeparator = startsLine && /^(?:-|[\w.-]+:)$/.test(source.slice(0, index));
+      if (index < 0 || !(role === "key" || index === 0 || isSeparator)) return undefined;
+      mistake = { offset: start + index, message: describeSpace(source.charAt(index)) };
+      return visit.BREAK;
+    },
+  });
+  return mistake;
+}
+
+function describeSpace(character: string): string {
+  const code = `U+${character.charCodeAt(0).toString(16).toUpperCase().padStart(4, "0")}`;
+  if (/[\u200b\u2060]/.test(character)) return `found an invisible zero-width character (${code}): remove it`;
+  const name = /[\u00a0\u2007\u202f]/.test(character) ? "no-break space" : "Unicode space";
+  return `found a ${name} (${code}), which YAML does not treat as a space: replace it with a normal space`;
+}
