@@ -4,6 +4,7 @@ import { ipv4PoolsOf } from "../../model/addressing.ts";
 import type { Cluster } from "../../model/cluster.ts";
 import type { CommandResult } from "../../model/command.ts";
 import { networksOfMachine } from "../../model/description.ts";
+import type { Network } from "../../model/network.ts";
 import type { Rows, TableName } from "../../model/view.ts";
 import { parseSubnet } from "../../overlay-net/ipv4.ts";
 import type { Draft } from "../store/draft.ts";
@@ -42,7 +43,16 @@ export function clusterOf(draft: Draft): Cluster {
 
 /** The subnets of all networks, including those that are being removed. */
 export function subnetsOf(draft: Draft): readonly string[] {
-  return [...draft.networks()].flatMap(ipv4PoolsOf).flatMap(({ subnet }) => (isSubnet(subnet) ? [subnet] : []));
+  return subnetsOfNetworks([...draft.networks()]);
+}
+
+/** The networks that have not been removed. A user may request the subnet or VXLAN ID of a removed network at once. */
+export function activeNetworks(draft: Draft): readonly Network[] {
+  return [...draft.networks()].filter(({ removedAt }) => removedAt === undefined);
+}
+
+export function subnetsOfNetworks(networks: readonly Network[]): readonly string[] {
+  return networks.flatMap(ipv4PoolsOf).flatMap(({ subnet }) => (isSubnet(subnet) ? [subnet] : []));
 }
 
 /** The networks that the nodes' machines are on, without duplicates. */

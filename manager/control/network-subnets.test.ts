@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { present } from "../../base/assert.ts";
 import { SkeinError } from "../../base/error.ts";
+import { asId } from "../../base/id.ts";
 import type { Command } from "../../model/command.ts";
 import type { Network, NetworkSpec } from "../../model/network.ts";
 import { networkNeedsOf, unmetNeeds } from "../../model/network-needs.ts";
@@ -156,4 +157,17 @@ test.each([
   const node = present(world.state.get("node", "m1"), "the node");
   const description = { ...present(node.description, "a description"), pathMtu };
   expect(unmetNeeds(needs, { ...node, dataPathAddress, description })).toEqual(lacks);
+});
+
+test("reuses all requested subnets of a removed network that still has tasks, but does not choose them automatically", () => {
+  const world = upgraded();
+  const Config = [{ Subnet: "10.0.1.0/24" }, { Subnet: "10.84.2.0/24" }, { Subnet: "fd00:84::/64" }];
+  const removed = create(world, Config);
+  const service = submit(world, { kind: "createService", spec: serviceSpec("web", ["network=net"]) });
+  submit(world, { kind: "removeService", id: asId(service) });
+  submit(world, { kind: "removeNetwork", id: removed.id });
+  expect(create(world, [], { Name: "automatic" }).subnet).toBe("10.0.2.0/24");
+  const { subnet, morePools, ipv6 } = removed;
+  expect(create(world, Config)).toMatchObject({ subnet, morePools, ipv6 });
+  expect(world.state.network(removed.id)).toBeDefined();
 });

@@ -2,7 +2,7 @@ import { invalid } from "../../base/error.ts";
 import { type Addressing, asksForIpv6, configsOf, hasSeveralSubnets, type Pool } from "../../model/addressing.ts";
 import { hostnameOf, networksOfMachine } from "../../model/description.ts";
 import { isIpv6 } from "../../model/ip-address.ts";
-import type { NetworkSpec } from "../../model/network.ts";
+import type { Network, NetworkSpec } from "../../model/network.ts";
 import type { Node } from "../../model/node.ts";
 import { contains, overlaps, parseSubnet, sizeOf } from "../../overlay-net/ipv4.ts";
 import { contains6, parseAddress6, parseSubnet6 } from "../../overlay-net/ipv6.ts";
@@ -10,7 +10,7 @@ import { blocksInUse } from "../../overlay-net/slice.ts";
 import { allocateSubnet, gatewayOf } from "../../overlay-net/subnet.ts";
 import { allocateIpv6Pool } from "../../overlay-net/subnet6.ts";
 import type { Draft } from "../store/draft.ts";
-import { clusterOf, machineNetworksOf, precondition, subnetsOf } from "./check.ts";
+import { activeNetworks, clusterOf, machineNetworksOf, precondition, subnetsOfNetworks } from "./check.ts";
 
 /** The subnets and gateways of a new overlay network. */
 export function allocateSubnets(draft: Draft, spec: NetworkSpec): Addressing {
@@ -26,7 +26,7 @@ export function allocateSubnets(draft: Draft, spec: NetworkSpec): Addressing {
     clusterId: clusterOf(draft).id,
     config: configsOf(spec, 6)[0] ?? {},
     size: pools.reduce((sum, { subnet }) => sum + sizeOf(parseSubnet(subnet)), 0),
-    taken: [...draft.networks()].flatMap((network) => network.ipv6?.subnet ?? []),
+    taken: competingNetworks(draft, configsOf(spec, 6)[0]?.Subnet).flatMap((network) => network.ipv6?.subnet ?? []),
   });
   refuseNodeAddress(draft, ipv6.subnet);
   return { ...ipv4, ipv6 };
@@ -51,7 +51,11 @@ function ipv4Pool(draft: Draft, config: NetworkSpec["IPAM"]["Config"][number], b
   const subnet = allocateSubnet({
     pools: cluster.defaultAddressPool,
     size: cluster.subnetSize,
-    taken: [...blocksInUse(cluster.meshPool, hasNodes), ...subnetsOf(draft), ...before.map((pool) => pool.subnet)],
+    taken: [
+      ...blocksInUse(cluster.meshPool, hasNodes),
+      ...subnetsOfNetworks(competingNetworks(draft, config.Subnet)),
+      ...before.map((pool) => pool.subnet),
+    ],
     avoided: machineNetworksOf(draft),
     ...(config.Subnet === undefined || config.Subnet === "" ? {} : { requested: config.Subnet }),
   });
@@ -59,6 +63,11 @@ function ipv4Pool(draft: Draft, config: NetworkSpec["IPAM"]["Config"][number], b
   const gateway = gatewayOf(subnet, config.Gateway);
   refuseForeignRange(subnet, config.IPRange ?? "");
   return { subnet, gateway };
+}
+
+/** An automatically chosen subnet also avoids removed networks, so that tasks need not wait. */
+function competingNetworks(draft: Draft, requestedSubnet = ""): readonly Network[] {
+  return requestedSubnet === "" ? [...draft.networks()] : activeNetworks(draft);
 }
 
 function refuseNodeAddress(draft: Draft, subnet: string): void {

@@ -16,7 +16,15 @@ import { allocateSubnet, gatewayOf } from "../../overlay-net/subnet.ts";
 import { allocateVni, ingressVni, meshVni } from "../../overlay-net/vni.ts";
 import type { Draft } from "../store/draft.ts";
 import { nameKey } from "../store/index.ts";
-import { clusterOf, done, notImplemented, precondition, requireRow, subnetsOf } from "./check.ts";
+import {
+  activeNetworks,
+  clusterOf,
+  done,
+  notImplemented,
+  precondition,
+  requireRow,
+  subnetsOfNetworks,
+} from "./check.ts";
 import type { Context } from "./context.ts";
 import { clearTextWarnings, updateEncryption, withSwarmEncryption } from "./encryption.ts";
 import { allocateSubnets, refuseForeignRange, refuseMachineNetwork } from "./network-subnets.ts";
@@ -42,7 +50,7 @@ export function createNetwork(draft: Draft, asked: NetworkSpec, context: Context
   }
   const subnets = allocateSubnets(draft, spec);
   const id = context.mint<"network">();
-  const free = vniFor(spec, new Set([...draft.networks()].map(vniOf)));
+  const free = vniFor(draft, spec);
   const vni = asksEncryption(spec.Options) ? -free : free;
   const kind = spec.Ingress ? "ingress" : "overlay";
   draft.put("network", { id, meta: newMeta(context.now), spec, kind, vni, ...subnets, nextHost: 2 });
@@ -143,7 +151,12 @@ function createLocalNetwork(draft: Draft, spec: NetworkSpec, context: Context): 
   }
   const { meshPool, subnetSize: size } = clusterOf(draft);
   const mesh = blocksInUse(meshPool, (block) => draft.has("node", "block", `${block}`));
-  const subnet = allocateSubnet({ pools: [], size, taken: [...mesh, ...subnetsOf(draft)], requested: Subnet });
+  const subnet = allocateSubnet({
+    pools: [],
+    size,
+    taken: [...mesh, ...subnetsOfNetworks(activeNetworks(draft))],
+    requested: Subnet,
+  });
   if (spec.Driver === "bridge") refuseMachineNetwork(draft, subnet);
   refuseForeignRange(subnet, IPRange);
   draft.put("network", { ...row, subnet, gateway: gatewayOf(subnet, Gateway) });
@@ -175,14 +188,14 @@ function unusedOptions({ Ingress, Options }: NetworkSpec): readonly string[] {
 }
 
 /** The VXLAN identifier that the user has chosen, or the next free one. */
-function vniFor(spec: NetworkSpec, taken: ReadonlySet<number>): number {
+function vniFor(draft: Draft, spec: NetworkSpec): number {
   const asked = spec.Options[vniOption];
   if (spec.Ingress) return ingressVni;
-  if (asked === undefined || asked === "") return allocateVni(taken);
+  if (asked === undefined || asked === "") return allocateVni(new Set([...draft.networks()].map(vniOf)));
   const vni = Number.parseInt(asked, 10);
   const usable = asked.split(",").every((one) => /^\d+$/.test(one)) && vni >= 1 && vni < 2 ** 24;
   if (!usable) throw invalid(`vxlanid_list "${asked}" is not one free VXLAN identifier from 1 to ${2 ** 24 - 1}`);
-  if (vni === meshVni || vni === ingressVni || taken.has(vni))
+  if (vni === meshVni || vni === ingressVni || activeNetworks(draft).some((network) => vniOf(network) === vni))
     throw invalid(`VXLAN identifier ${vni} is used by another network`);
   return vni;
 }

@@ -96,6 +96,8 @@ export class ClusterIndex {
     this.queue.change(before, after);
     this.#slotIndexes.get(task.serviceId)?.change(before, after);
     if (before !== undefined && frees(before, after)) this.addressFreed();
+    // Tasks that reuse a removed network's subnet do not wait for a task that its node failed to kill.
+    if (after?.desiredState === "remove" && after.status.error !== before?.status.error) this.mayAddress = true;
   }
 
   addressFreed(): void {
@@ -104,6 +106,8 @@ export class ClusterIndex {
   }
 
   changeNode(id: NodeId, after: Node | undefined): void {
+    // Tasks that reuse a removed network's subnet do not wait for a down node.
+    if (after === undefined || after.status.state === "down") this.mayAddress = true;
     if (this.fleet.setNode(id, after)) this.#hasMoved = true;
     else this.#touch(this.fleet.get(id));
   }

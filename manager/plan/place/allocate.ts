@@ -13,6 +13,7 @@ import { networksOf, portKey } from "../../store/index.ts";
 import { isPortTaken } from "../../store/published-ports.ts";
 import { isAddressTaken } from "../../store/reads.ts";
 import { withBlocked } from "./blocked.ts";
+import { findNetworkReuseWait } from "./network-reuse.ts";
 
 /**
  * Gives a service the ports and virtual addresses that its spec asks for, and keeps those it has. Returns the service's
@@ -73,6 +74,9 @@ function allocateAttachments(
  * that are known to be `full` are not searched, and those that turn out to be are added.
  */
 export function withAttachments(draft: Draft, service: Service, task: Task, full: Set<NetworkId>): Task {
+  const wait = findNetworkReuseWait(draft, service);
+  if (wait !== undefined)
+    return task.status.error === wait ? task : { ...task, status: { ...task.status, error: wait } };
   const allocated = allocateAttachments(draft, service, task, full);
   if ("full" in allocated) {
     const { id: networkId, spec } = allocated.full;

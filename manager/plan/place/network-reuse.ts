@@ -1,0 +1,45 @@
+import { ipv4PoolsOf } from "../../../model/addressing.ts";
+import { vniOf } from "../../../model/encryption.ts";
+import type { Network } from "../../../model/network.ts";
+import type { Service } from "../../../model/service.ts";
+import { isAssigned, isTerminal, isWanted, type Task } from "../../../model/task.ts";
+import { overlaps, parseSubnet } from "../../../overlay-net/ipv4.ts";
+import type { Draft } from "../../store/draft.ts";
+import { networksOf } from "../../store/index.ts";
+
+/*
+ * A new network may take the subnet or the VXLAN ID of a removed network whose tasks are still stopping. New tasks wait for those tasks,
+ * because a node has one interface per VXLAN ID, Docker Engine rejects overlapping macvlan pools, and two macvlan containers must not
+ * share an address.
+ */
+
+/** The reason why the service's new tasks must wait for a removed network; undefined if they need not wait. */
+export function findNetworkReuseWait(draft: Draft, service: Service): string | undefined {
+  for (const removed of draft.find("network", "removed", "yes")) {
+    for (const { Target } of networksOf(service)) {
+      const network = draft.get("network", Target);
+      if (network === undefined || network.removedAt !== undefined) continue;
+      const shared = findSharedResource(network, removed, service);
+      if (shared === undefined || !draft.find("task", "network", removed.id).some((task) => isStopping(draft, task)))
+        continue;
+      return `waiting for the tasks of removed network ${removed.spec.Name} to stop: network ${network.spec.Name} reuses its ${shared}`;
+    }
+  }
+  return undefined;
+}
+
+function findSharedResource(network: Network, removed: Network, service: Service): string | undefined {
+  if (network.vni !== 0 && vniOf(network) === vniOf(removed)) return "VXLAN ID";
+  // `docker run` cannot wait, and need not wait on overlays, which are isolated from each other.
+  if (service.attachedTo !== undefined && network.kind !== "local") return undefined;
+  const subnetsOf = (row: Network) => ipv4PoolsOf(row).map(({ subnet }) => parseSubnet(subnet));
+  const isShared = subnetsOf(network).some((subnet) => subnetsOf(removed).some((other) => overlaps(subnet, other)));
+  return isShared ? "subnet" : undefined;
+}
+
+/** A task on a down node, or a task that its node failed to kill, may never stop, so nothing waits for it. */
+function isStopping(draft: Draft, task: Task): boolean {
+  if (task.nodeId === undefined || !isAssigned(task) || isTerminal(task)) return false;
+  const isUnkillable = !isWanted(task) && task.status.error !== undefined;
+  return !isUnkillable && (draft.node(task.nodeId)?.status.state ?? "down") !== "down";
+}
