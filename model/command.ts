@@ -45,6 +45,8 @@ type CommandKind =
        * both ask for the same.
        */
       readonly overwrite?: boolean;
+      /** Runs a job again even if its spec is unchanged. */
+      readonly rerunsJob?: boolean;
     }
   | { readonly kind: "removeService"; readonly id: ServiceId }
   /** Sets or clears the label `skein.stopped`. */

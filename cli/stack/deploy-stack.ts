@@ -3,6 +3,7 @@ import type { Context } from "../command.ts";
 import { namespaceLabel } from "../compose/plan.ts";
 import { waitForServices } from "../service/wait.ts";
 import { checkExternal } from "./networks.ts";
+import { pruneObjects } from "./prune.ts";
 import { stackServices } from "./put-services.ts";
 import { putStack, type Request } from "./put-stack.ts";
 import { removeIfThere } from "./remove.ts";
@@ -27,7 +28,10 @@ export async function deployStack(context: Context, request: StackRequest): Prom
   await checkExternal(api, plan.externalNetworks);
   const awaited = await putStack(context, request);
   if (awaited === undefined) return 1;
-  return options.detach === true ? 0 : waitForServices(context, awaited, options);
+  const exitCode = options.detach === true ? 0 : await waitForServices(context, awaited, options);
+  // After a failed deploy, a rollback may need the objects of the previous compose file.
+  if (exitCode === 0 && options.prune === true) await pruneObjects(context, request);
+  return exitCode;
 }
 
 /** Services that are no longer in the file. Those of other profiles still are, as for docker compose's --remove-orphans. */

@@ -16,7 +16,7 @@ const flags = {
   ...waitFlags,
   ...composeFlags,
   "dry-run": present("Print what would be created, changed, restarted and removed, and do none of it"),
-  prune: present("Remove services that are no longer in the file; those of other profiles stay"),
+  prune: present("Remove the stack's services, networks, secrets and configs that the file no longer needs"),
   "resolve-image": text('When to ask the registry for digests: "always", "changed", "never" (default "always")'),
   "with-registry-auth": present("Hand your registry login to the nodes that pull the images"),
 };
@@ -29,7 +29,7 @@ export const deploy = command({
     "run and stay up; the exit code says whether they do. Unlike docker's, which returns before anything runs; -d does that. " +
     "Without -c it takes compose.yaml (or compose.yml, docker-compose.yaml, docker-compose.yml) and its .override file from " +
     "this folder, without STACK the file's own name. Variables come from the shell and from a .env file beside the compose " +
-    "file. Deploying an unchanged file restarts nothing; where the file of a secret or config has changed, the services that " +
+    "file. Deploying an unchanged file restarts nothing but failed jobs; where the file of a secret or config has changed, the services that " +
     "use it are updated.",
   examples: [
     ["skein stack deploy -c compose.yml shop", "deploy, and wait until it runs"],

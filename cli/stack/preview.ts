@@ -9,7 +9,9 @@ import { CliFailure } from "../failure.ts";
 import type { WantedFile } from "../service/attachment.ts";
 import { fileReferences } from "../service/look-up.ts";
 import { orphansOf, type StackRequest } from "./deploy-stack.ts";
+import { hasFailedRun } from "./failed-job.ts";
 import { checkExternal, differingKeys, findNetwork } from "./networks.ts";
+import { findUnusedObjects } from "./prune.ts";
 import { specToSend, stackServices } from "./put-services.ts";
 import { type FilePreview, previewFile } from "./store-file.ts";
 
@@ -40,7 +42,13 @@ export async function previewStack(context: Context, request: StackRequest): Pro
     const auth = await request.loginFor?.(spec.TaskTemplate.ContainerSpec.Image);
     const sent = await specToSend(context, before, { spec, auth, resolve: options["resolve-image"] ?? "always" });
     const change = serviceChange(before?.Spec, await withNetworkIds(api, sent));
-    services.push({ kind: "service", name: spec.Name, ...change, ...resumed(before, change) });
+    services.push({
+      kind: "service",
+      name: spec.Name,
+      ...change,
+      ...resumed(before, change),
+      ...(await rerun(api, before, change)),
+    });
   }
   return [
     ...services,
@@ -50,7 +58,24 @@ export async function previewStack(context: Context, request: StackRequest): Pro
     ...(await Promise.all(plan.networks.map((network) => networkChange(api, network)))),
     ...fileChanges("secret", files.secret),
     ...fileChanges("config", files.config),
+    ...(options.prune === true ? await pruneChanges(api, request, existing) : []),
   ];
+}
+
+async function pruneChanges(
+  api: Api,
+  request: StackRequest,
+  existing: readonly Service[],
+): Promise<readonly StackChange[]> {
+  const deployed = Object.keys(request.compose.services ?? {}).map((key) => `${request.stack}_${key}`);
+  const replaced = new Set([...deployed, ...orphansOf(existing, request).map(({ Spec }) => Spec.Name)]);
+  const unused = await findUnusedObjects(api, request, ({ Spec }) => !replaced.has(Spec.Name));
+  return unused.map(({ kind, name }) => plain(kind, name, "remove", "unused"));
+}
+
+async function rerun(api: Api, before: Service | undefined, { effect }: ServiceChange): Promise<Partial<StackChange>> {
+  const isRerun = effect === "keep" && before !== undefined && (await hasFailedRun(api, before));
+  return isRerun ? { effect: "restart", details: ["the last run failed"] } : {};
 }
 
 async function networkChange(api: Api, wanted: NetworkRequest): Promise<StackChange> {

@@ -16,6 +16,7 @@ import { sendSpec } from "../service/send-spec.ts";
 import { type WaitOptions, waitForServices } from "../service/wait.ts";
 import { withTag } from "../text/image.ts";
 import { quoted } from "../text/visible.ts";
+import { hasFailedRun } from "./failed-job.ts";
 import { newestOf, type Stock } from "./store-file.ts";
 
 /** How far a deploy has come. */
@@ -151,7 +152,9 @@ async function updateService(context: Context, before: Service, update: Update):
   terminal.printLine(`Updating service ${spec.Name} (id: ${before.ID})`);
   const body = await specToSend(context, before, update);
   try {
-    const sent = await sendSpec(api, before, body, { auth, query: queryOf(update) });
+    const keepsRun = before.JobStatus !== undefined && !(await hasFailedRun(api, before));
+    const query = { ...queryOf(update), ...(keepsRun && { rerun: "false" }) };
+    const sent = await sendSpec(api, before, body, { auth, query });
     for (const warning of sent.warnings) terminal.warn(`${warning}\n`);
     return { id: before.ID, olderUpdate: sent.before.UpdateStatus?.StartedAt };
   } catch (error) {

@@ -63,14 +63,15 @@ export async function removeStack(context: Context, stack: string): Promise<"rem
   return "failed";
 }
 
-interface StackObject {
-  readonly kind: string;
+export interface StackObject {
+  readonly kind: "service" | "secret" | "config" | "network";
   readonly id: string;
   readonly name: string;
+  readonly labels: Labels;
 }
 
 /** The stack's objects, services first: managers do not remove what is in use. */
-async function objectsOf(api: Api, stack: string): Promise<readonly StackObject[]> {
+export async function objectsOf(api: Api, stack: string): Promise<readonly StackObject[]> {
   const filters = filtersOf([], { label: [`${namespaceLabel}=${stack}`] });
   // Checked again here: a daemon or proxy that overlooks the filter must not cost somebody else's objects.
   const isOwn = (labels: Labels | null | undefined): boolean => labels?.[namespaceLabel] === stack;
@@ -80,14 +81,18 @@ async function objectsOf(api: Api, stack: string): Promise<readonly StackObject[
   const networks = (await api.get<readonly Network[]>("/networks", { filters })).filter(({ Labels }) => isOwn(Labels));
   const secrets = (await api.get<readonly Stored[]>("/secrets", { filters })).filter(({ Spec }) => isOwn(Spec.Labels));
   const configs = (await api.get<readonly Stored[]>("/configs", { filters })).filter(({ Spec }) => isOwn(Spec.Labels));
-  const objectOf = (kind: string, id: string, name: string): StackObject => ({ kind, id, name });
+  const objectOf = (
+    kind: StackObject["kind"],
+    id: string,
+    spec: { Name: string; Labels: Labels | null },
+  ): StackObject => ({ kind, id, name: spec.Name, labels: spec.Labels ?? {} });
   return [
     ...services
       .toSorted((left, right) => byText(left.Spec.Name, right.Spec.Name))
-      .map(({ ID, Spec }) => objectOf("service", ID, Spec.Name)),
-    ...secrets.map(({ ID, Spec }) => objectOf("secret", ID, Spec.Name)),
-    ...configs.map(({ ID, Spec }) => objectOf("config", ID, Spec.Name)),
-    ...networks.map(({ Id, Name }) => objectOf("network", Id, Name)),
+      .map(({ ID, Spec }) => objectOf("service", ID, Spec)),
+    ...secrets.map(({ ID, Spec }) => objectOf("secret", ID, Spec)),
+    ...configs.map(({ ID, Spec }) => objectOf("config", ID, Spec)),
+    ...networks.map((network) => objectOf("network", network.Id, network)),
   ];
 }
 

@@ -11,7 +11,7 @@ import { removeIfThere } from "./remove.ts";
 type Kind = "secret" | "config";
 
 /** The label of all later versions of a secret or config. Its value is the first version's name. */
-const versionLabel = "skein.version-of";
+export const versionLabel = "skein.version-of";
 
 /** The secrets or configs of a stack as they are stored now. */
 export interface Stock {

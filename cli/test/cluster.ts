@@ -56,6 +56,11 @@ export class Cluster {
     for (const line of ["work", "wait 60000", "work"]) this.#script.run(line);
   }
 
+  /** Runs one command of the planner's scenario language. */
+  play(command: string): void {
+    this.#script.run(command);
+  }
+
   /** From now on nothing starts until `work`. Resolves when there is a service of that name. */
   async restingWith(service: string): Promise<void> {
     this.#isWorking = false;

@@ -86,6 +86,10 @@ async function updateService(manager: ManagerPort, call: Call): Promise<Answer> 
       ...(registryAuth !== undefined && { registryAuth }),
       registryAuthFrom,
       rollback,
+      // Swarm runs a job again on every update. `skein stack deploy` opts out unless the job has failed.
+      ...((spec.Mode.ReplicatedJob ?? spec.Mode.GlobalJob) !== undefined && {
+        rerunsJob: call.query.get("rerun") !== "false",
+      }),
       ...overwriteOf(call),
     },
     call.signal,

@@ -38,6 +38,13 @@ export function updatedJob(before: Service, spec: ServiceSpec, now: Instant): Jo
   return { jobIteration: iteration, jobLastExecution: now, runs: { ...runs, history } };
 }
 
+/** The job's part after an update that leaves the spec unchanged; undefined if the service is not a job that runs on demand. */
+export function repeatedJob(service: Service, now: Instant): JobPart | undefined {
+  const { spec } = service;
+  if (!isJob(spec) || isStopped(spec) || scheduleOf(spec.Labels) !== undefined) return undefined;
+  return updatedJob(service, spec, now);
+}
+
 /** The job's part after a rollback: the job runs again. One with a schedule only waits for its next run. */
 export function rolledBackJob(before: Service, spec: ServiceSpec, now: Instant): JobPart {
   const { ForceUpdate } = before.spec.TaskTemplate;

@@ -16,6 +16,7 @@ import { validateSchedule } from "../../model/schedule.ts";
 import { modeOf, type Service } from "../../model/service.ts";
 import type { ServiceSpec } from "../../model/service-spec.ts";
 import { startOf } from "../../model/service-stop.ts";
+import { isTerminal } from "../../model/task.ts";
 import { validateTaskCount } from "../../model/task-count.ts";
 import { validateVolumeAffinity } from "../../model/volume-affinity.ts";
 import { parseConstraints } from "../../scheduler/constraint.ts";
@@ -25,7 +26,7 @@ import { resolvedSpec } from "../store/references.ts";
 import { done, isInSequence, notImplemented, precondition, requireInSequence, requireRow } from "./check.ts";
 import type { Context } from "./context.ts";
 import { withForcedRestart } from "./force-update.ts";
-import { isJob, newJob, rolledBackJob, updatedJob } from "./job.ts";
+import { isJob, newJob, repeatedJob, rolledBackJob, updatedJob } from "./job.ts";
 import { deployedSpec } from "./stack.ts";
 import { volumeWarnings } from "./volume.ts";
 
@@ -70,9 +71,20 @@ export function updateService(
   const deployed = command.rollback ? undefined : deployedSpec(draft, service, command.spec);
   if (deployed === undefined) requireInSequence(draft, "service", service, command.version);
   if (command.rollback) return rollBack(draft, service, { now: context.now, by: command.by });
-  if (deployed === undefined || isInSequence(draft, "service", service, command.version))
-    return replaceSpec(draft, service, command, context);
-  return replaceUnseen(draft, service, { ...command, spec: deployed }, context);
+  if (deployed !== undefined && !isInSequence(draft, "service", service, command.version))
+    return replaceUnseen(draft, service, { ...command, spec: deployed }, context);
+  const reruns = command.rerunsJob === true && !hasUnseenRun(draft, service, command.version);
+  const result = replaceSpec(draft, service, command, context);
+  const updated = requireRow(draft, "service", service.id);
+  const run = reruns && updated.spec === service.spec ? repeatedJob(updated, context.now) : undefined;
+  if (run !== undefined) draft.put("service", { ...updated, ...run });
+  return result;
+}
+
+/** Whether a concurrent deploy may have started the job after the caller read it. That run must not be interrupted. */
+function hasUnseenRun(draft: Draft, service: Service, version: number): boolean {
+  if (draft.before("service", service.id)?.jobIteration !== service.jobIteration) return true;
+  return version < service.meta.version && [...draft.tasksOfService(service.id)].some((task) => !isTerminal(task));
 }
 
 /**

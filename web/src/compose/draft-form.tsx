@@ -51,7 +51,7 @@ export function DraftForm({ draft, hasError }: { readonly draft: Draft; readonly
         </label>
         <Files files={draft.files} />
         <Check
-          label="Remove services that are not in the file"
+          label="Remove services that are not in the file, and unused networks, secrets and configs"
           value={draft.prunes}
           set={(prunes) => deployment.edit({ prunes })}
         />

@@ -1,0 +1,175 @@
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { Cluster, docker } from "../test/cluster.ts";
+import { skein } from "../test/session.ts";
+
+/* Deploying a stack again, against the real API and planner. */
+
+let cluster: Cluster;
+let directory: string;
+beforeEach(async () => {
+  cluster = await Cluster.start();
+  directory = mkdtempSync(join(tmpdir(), "skein-redeploy-"));
+});
+afterEach(async () => {
+  await cluster.stop();
+  rmSync(directory, { recursive: true });
+});
+
+type Client = "skein" | "docker";
+
+async function run(client: Client, ...words: string[]): Promise<string> {
+  const outcome = await (client === "skein"
+    ? skein(words, { host: cluster.host, directory })
+    : cluster.docker(words, directory));
+  if (outcome.exitCode !== 0) throw new Error(outcome.stderr);
+  return outcome.stdout.replace(/ +/g, " ");
+}
+
+function deploy(client: Client, file: object, ...flags: string[]): Promise<string> {
+  writeFileSync(join(directory, "compose.yml"), JSON.stringify(file));
+  return run(client, "stack", "deploy", "-d", "--resolve-image=never", "-c", "compose.yml", ...flags, "shop");
+}
+
+const hasDocker = existsSync(docker);
+
+describe.each(["replicated-job", "global-job"])("an unchanged %s", (mode) => {
+  const file = (labels: object = {}): object => ({
+    services: { migrate: { image: "app:1", deploy: { mode, labels, restart_policy: { condition: "none" } } } },
+  });
+  const iteration = (): number | undefined => cluster.world.state.serviceByName("shop_migrate")?.jobIteration;
+  const deployUntil = async (client: Client, state: string): Promise<void> => {
+    const created = cluster.restingWith("shop_migrate");
+    await deploy(client, file());
+    await created;
+    cluster.play(`report shop_migrate.m1a=${state}`);
+  };
+
+  test.each([
+    ["failed:1", 1],
+    ["rejected", 1],
+    ["complete", 0],
+    ["running", 0],
+  ])("after the task state %s, skein stack deploy starts %i runs", async (state, runs) => {
+    await deployUntil("skein", state);
+    const plan = await deploy("skein", file(), "--dry-run");
+    expect(plan).toContain(
+      runs === 1 ? "restart service shop_migrate: the last run failed" : "keep service shop_migrate",
+    );
+    await deploy("skein", file());
+    expect(iteration()).toBe(runs);
+    expect([...cluster.world.state.tasks()]).toHaveLength(1 + runs);
+  });
+
+  test.runIf(hasDocker).each(["failed:1", "complete", "running"])(
+    "runs again on docker stack deploy after the task state %s, as in Swarm",
+    async (state) => {
+      await deployUntil("docker", state);
+      await deploy("docker", file());
+      expect(iteration()).toBe(1);
+    },
+  );
+
+  test.runIf(hasDocker)("runs again only once when two deploys overlap", async () => {
+    await deployUntil("docker", "failed:1");
+    const words = ["stack", "deploy", "-d", "--resolve-image=never", "-c", "compose.yml", "shop"];
+    const outcomes = await cluster.together([1, 2].map(() => () => cluster.docker(words, directory)));
+    expect(outcomes.map(({ exitCode }) => exitCode)).toEqual([0, 0]);
+    expect(iteration()).toBe(1);
+  });
+
+  test.runIf(hasDocker).each([{ "skein.schedule": "@yearly" }, { "skein.stopped": "true" }])(
+    "does not run with the label %o",
+    async (labels) => {
+      await deploy("docker", file(labels));
+      await deploy("docker", file(labels));
+      expect(iteration()).toBe(0);
+    },
+  );
+});
+
+describe("a deploy right after stack rm", () => {
+  const networks = [
+    ["a fixed subnet", { ipam: { config: [{ subnet: "10.84.1.0/24" }] } }],
+    ["a fixed VXLAN ID", { driver_opts: { "com.docker.network.driver.overlay.vxlanid_list": "5000" } }],
+  ] as const;
+
+  describe.each(["skein", "docker"] as const)("with %s", (client) => {
+    test.runIf(client === "skein" || hasDocker).each(networks)(
+      "starts tasks on a network with %s after the old tasks stop",
+      async (_, network) => {
+        const file = { services: { web: { image: "web:1" } }, networks: { default: network } };
+        const states = (): string[] => [...cluster.world.state.tasks()].map(({ status }) => status.state);
+        await deploy(client, file);
+        await cluster.restingWith("shop_web");
+        await run(client, "stack", "rm", "shop");
+        await deploy(client, file);
+        expect(states()).toEqual(["running", "new"]);
+        cluster.work();
+        expect(states()).toEqual(["running"]);
+      },
+    );
+  });
+});
+
+describe("--prune", () => {
+  const before = {
+    services: { web: { image: "web:1", networks: ["front", "back"], secrets: ["key"], configs: ["site", "extra"] } },
+    networks: { front: {}, back: {} },
+    secrets: { key: { file: "compose.yml" } },
+    configs: { site: { content: "a" }, extra: { content: "b" } },
+  };
+  const after = {
+    services: { web: { image: "web:1", networks: ["front"], configs: ["site"] } },
+    networks: { front: {}, back: {} },
+    configs: { site: { content: "changed" } },
+  };
+  const names = (): string[] => {
+    const { state } = cluster.world;
+    const networks = [...state.networks()].filter(({ removedAt }) => removedAt === undefined);
+    return [...networks, ...state.secrets(), ...state.configs()]
+      .map(({ spec }) => spec.Name)
+      .filter((name) => name.startsWith("shop"))
+      .sort();
+  };
+  const all = ["shop_back", "shop_extra", "shop_front", "shop_key", "shop_site", "shop_site.2"];
+
+  test("removes unused networks, secrets and configs, as --dry-run predicts", async () => {
+    await deploy("skein", before);
+    const plan = await deploy("skein", after, "--prune", "--dry-run");
+    expect(plan.match(/^remove .*/gm)).toEqual([
+      "remove secret shop_key: unused",
+      "remove config shop_extra: unused",
+      "remove network shop_back: unused",
+    ]);
+    await deploy("skein", after, "--prune");
+    expect(names()).toEqual(["shop_front", "shop_site", "shop_site.2"]);
+  });
+
+  test("is required for the removal", async () => {
+    await deploy("skein", before);
+    await deploy("skein", after);
+    expect(names()).toEqual(all);
+  });
+
+  test("keeps objects that another service uses, that are external now, or that belong to no stack", async () => {
+    await deploy("skein", before);
+    await run("skein", "network", "create", "-d", "overlay", "shop_manual");
+    await run(
+      "skein",
+      "service",
+      "create",
+      "-d",
+      "--no-resolve-image",
+      "--network=shop_back",
+      "--config=shop_extra",
+      "other:1",
+    );
+    const file = { ...after, secrets: { key: { external: true, name: "shop_key" } } };
+    expect(await deploy("skein", file, "--prune", "--dry-run")).not.toContain("remove");
+    await deploy("skein", file, "--prune");
+    expect(names()).toEqual([...all, "shop_manual"].sort());
+  });
+});
