@@ -1,18 +1,19 @@
+import type { Architecture } from "./architecture.ts";
+
 export interface PackageFacts {
   readonly version: string;
-  /** The processor as Node names it: "x64". */
-  readonly processor: string;
+  readonly architecture: Architecture;
   readonly installedKb: number;
   /** "Name <address>". */
   readonly maintainer: string;
 }
 
 /** The content of Debian's control file. */
-export function controlFile({ version, processor, installedKb, maintainer }: PackageFacts): string {
+export function controlFile({ version, architecture, installedKb, maintainer }: PackageFacts): string {
   return [
     "Package: skein",
     `Version: ${version}`,
-    `Architecture: ${{ x64: "amd64" }[processor] ?? processor}`,
+    `Architecture: ${architecture.deb}`,
     `Maintainer: ${maintainer}`,
     `Installed-Size: ${installedKb}`,
     // Node.js needs the first three.

@@ -1,107 +1,81 @@
-import { chmodSync, cpSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { hostname, userInfo } from "node:os";
-import { dirname } from "node:path";
-import { fileURLToPath } from "node:url";
-import { gzipSync } from "node:zlib";
-import { notices } from "../build/notices.ts";
+import { parseArgs } from "node:util";
+import { messageOf } from "../../base/error.ts";
+import { version } from "../../base/version.ts";
+import { repositoryRoot } from "../lab/plan.ts";
 import { attempt, run } from "../tools/command.ts";
-import { debianChangelog } from "./changelog.ts";
-import { controlFile } from "./control.ts";
-import { copyrightFile } from "./copyright.ts";
-import { manPage } from "./man-page.ts";
+import { architectures, parseArchitecture } from "./architecture.ts";
+import { buildDeb } from "./deb.ts";
+import { buildRpm } from "./rpm.ts";
+import { type Release, stagePackage } from "./staging.ts";
 
-/*
- * npm run package: writes dist/skein_VERSION_PROCESSOR.deb, which contains everything that a node needs, including Node.js. Needs dpkg-deb
- * and no network.
- */
+const usage = `Usage: npm run package -- [--format deb|rpm] [--arch amd64|arm64] [--all]
 
-const root = fileURLToPath(new URL("../../", import.meta.url)).replace(/\/$/, "");
-const { version } = JSON.parse(readFileSync(`${root}/package.json`, "utf8")) as { version: string }; // The shape of npm's package.json.
-const node = `node_modules/node-linux-${process.arch}`;
-/** The foreign-function library by which skeind calls the kernel. */
-const koffi = `node_modules/@koromix/koffi-linux-${process.arch}`;
-const built = `${root}/dist/skein`;
-const staged = `${root}/dist/deb`;
-const units = "usr/lib/systemd/system";
-const summaries = { skein: "run containers on a cluster of machines", skeind: "one node of a Skein cluster" };
+Writes packages with everything that a node needs, including Node.js, into dist/, and prints their paths.
+The default is the Debian package for this host's architecture. --format and --arch can be repeated.
+--all builds every format for every architecture. Another architecture's Node.js is downloaded with npm.
+`;
 
-rmSync(staged, { recursive: true, force: true });
+const formats = [
+  { name: "deb", build: buildDeb, tool: "dpkg-deb", fix: "install the package dpkg" },
+  { name: "rpm", build: buildRpm, tool: "rpmbuild", fix: "install the package rpm (Debian) or rpm-build (RHEL)" },
+] as const;
+type Format = (typeof formats)[number];
+
+const dist = `${repositoryRoot}/dist`;
+
 try {
-  await run([process.execPath, `${root}/deploy/build/main.ts`]);
-  for (const folder of readdirSync(built))
-    if (!/LICENSE/.test(folder)) copy(`${built}/${folder}`, `usr/lib/skein/${folder}`);
-  chmodSync(`${staged}/usr/lib/skein/bin/find-node`, 0o644); // The other scripts read this one, and nobody runs it.
-  copy(`${root}/${node}/bin/node`, `usr/lib/skein/${node}/bin/node`);
-  for (const part of ["package.json", "index.js", `linux_${process.arch}`])
-    copy(`${root}/${koffi}/${part}`, `usr/lib/skein/${koffi}/${part}`);
-  copy(`${root}/deploy/systemd`, units);
-  // Wanted without being enabled, because it matters most where skeind is disabled.
-  link("../skeind-stopped.socket", `${units}/sockets.target.wants/skeind-stopped.socket`);
-  copy(`${root}/deploy/package/debian/lintian-overrides`, "usr/share/lintian/overrides/skein");
-  // The low number lets the files of administrators and other packages override it.
-  copy(`${root}/deploy/package/debian/sysctl.conf`, "usr/lib/sysctl.d/30-skein.conf");
-  for (const [name, summary] of Object.entries(summaries)) {
-    link(`../lib/skein/bin/${name}`, `usr/bin/${name}`);
-    const { stdout: help } = await run([`${built}/bin/${name}`, "--help"]);
-    write(`usr/share/man/man1/${name}.1.gz`, gzipped(manPage({ name, summary, help })));
-  }
-  const licences = [`${built}/THIRD-PARTY-LICENSES`, `${root}/${node}/LICENSE`];
-  const ofKoffi = notices([{ manifest: readFileSync(`${root}/${koffi}/package.json`, "utf8"), licenses: [] }]);
-  write(
-    "usr/share/doc/skein/copyright",
-    copyrightFile([...licences.map((path) => readFileSync(path, "utf8")), ofKoffi]),
-  );
-  process.stdout.write(`${await packed()}\n`);
-} finally {
-  rmSync(staged, { recursive: true, force: true });
+  await main();
+} catch (error) {
+  process.stderr.write(`failed to build the package: ${messageOf(error)}\n`);
+  process.exitCode = 1;
 }
 
-async function packed(): Promise<string> {
-  const { maintainer, date } = await origin();
-  const changelog = debianChangelog(readFileSync(`${root}/CHANGELOG.md`, "utf8"), { version, maintainer, date });
-  write("usr/share/doc/skein/changelog.gz", gzipped(changelog));
-  // The builder's umask may have removed read permissions for others.
-  await run(["chmod", "--recursive", "u=rwX,go=rX", staged]);
-  const installedKb = Number((await run(["du", "-sk", staged])).stdout.split("\t")[0]);
-  const sums = await run(["sh", "-c", "find usr -type f -print0 | sort -z | xargs -0 md5sum"], { directory: staged });
-  write("DEBIAN/md5sums", sums.stdout);
-  write("DEBIAN/control", controlFile({ version, processor: process.arch, installedKb, maintainer }));
-  for (const name of ["preinst", "postinst", "prerm", "postrm"]) {
-    copy(`${root}/deploy/package/debian/${name}`, `DEBIAN/${name}`);
-    chmodSync(`${staged}/DEBIAN/${name}`, 0o755);
+async function main(): Promise<void> {
+  const { values } = parseArgs({
+    options: {
+      format: { type: "string", multiple: true, default: ["deb"] },
+      arch: { type: "string", multiple: true, default: [process.arch] },
+      all: { type: "boolean" },
+      help: { type: "boolean", short: "h" },
+    },
+  });
+  if (values.help === true) {
+    process.stdout.write(usage);
+    return;
   }
-  // gzip takes a tenth of the time of xz, the default, and needs a third more space.
-  const { stdout } = await run(["dpkg-deb", "--root-owner-group", "-Zgzip", "--build", staged, `${root}/dist`]);
-  return /'([^']+\.deb)'/.exec(stdout)?.[1] ?? stdout;
+  const chosenFormats = values.all === true ? formats : values.format.map(parseFormat);
+  const chosenArchitectures = values.all === true ? architectures : values.arch.map(parseArchitecture);
+  for (const { tool, fix } of chosenFormats) {
+    if ((await attempt([tool, "--version"])).code !== 0) throw new Error(`${tool} is missing: ${fix}`);
+  }
+  await run([process.execPath, `${repositoryRoot}/deploy/build/main.ts`]);
+  const release = await describeRelease();
+  for (const { build } of chosenFormats) {
+    for (const architecture of chosenArchitectures) {
+      const root = mkdtempSync(`${dist}/staged-`);
+      try {
+        process.stdout.write(`${await build(await stagePackage(root, architecture, release), dist)}\n`);
+      } finally {
+        rmSync(root, { recursive: true, force: true });
+      }
+    }
+  }
 }
 
-/**
- * The package's maintainer and date: from Debian's variables if they are set, otherwise from the last commit, otherwise the current user.
- */
-async function origin(): Promise<{ readonly maintainer: string; readonly date: string }> {
-  const commit = await attempt(["git", "-C", root, "log", "-1", "--format=%an <%ae>%n%aD"]);
+function parseFormat(name: string): Format {
+  const found = formats.find((format) => format.name === name);
+  if (found === undefined) throw new Error(`unsupported format "${name}": use --format deb or --format rpm`);
+  return found;
+}
+
+/** Takes the maintainer from Debian's environment variables, or else from the last commit, or else the current user. */
+async function describeRelease(): Promise<Release> {
+  const commit = await attempt(["git", "-C", repositoryRoot, "log", "-1", "--format=%an <%ae>%n%aD"]);
   const { username } = userInfo();
   const here = [`${username} <${username}@${hostname()}>`, (await run(["date", "-R"])).stdout.trim()];
   const [author = "", date = ""] = commit.code === 0 ? commit.stdout.trim().split("\n") : here;
   const { DEBEMAIL: address, DEBFULLNAME: name = username } = process.env;
-  return { maintainer: address === undefined ? author : `${name} <${address}>`, date };
-}
-
-function copy(from: string, to: string): void {
-  mkdirSync(dirname(`${staged}/${to}`), { recursive: true });
-  cpSync(from, `${staged}/${to}`, { recursive: true });
-}
-
-function write(path: string, content: string | Uint8Array): void {
-  mkdirSync(dirname(`${staged}/${path}`), { recursive: true });
-  writeFileSync(`${staged}/${path}`, content);
-}
-
-function link(target: string, path: string): void {
-  mkdirSync(dirname(`${staged}/${path}`), { recursive: true });
-  symlinkSync(target, `${staged}/${path}`);
-}
-
-function gzipped(text: string): Uint8Array {
-  return gzipSync(text, { level: 9 });
+  return { version, maintainer: address === undefined ? author : `${name} <${address}>`, date };
 }

@@ -1,18 +1,30 @@
 import { expect, test } from "vitest";
+import { parseArchitecture } from "./architecture.ts";
 import { debianChangelog } from "./changelog.ts";
 import { controlFile } from "./control.ts";
 import { copyrightFile } from "./copyright.ts";
 import { manPage } from "./man-page.ts";
 
-const facts = { version: "1.2.3", processor: "x64", installedKb: 7, maintainer: "A B <a@b.example>" };
+const facts = {
+  version: "1.2.3",
+  architecture: parseArchitecture("x64"),
+  installedKb: 7,
+  maintainer: "A B <a@b.example>",
+};
 
 test.each([
   ["x64", "amd64"],
+  ["x86_64", "amd64"],
   ["arm64", "arm64"],
-])("a package for %s says %s", (processor, architecture) => {
-  const text = controlFile({ ...facts, processor });
+  ["aarch64", "arm64"],
+])("the control file for %s names the architecture %s", (name, architecture) => {
+  const text = controlFile({ ...facts, architecture: parseArchitecture(name) });
   expect(text).toContain(`\nVersion: 1.2.3\nArchitecture: ${architecture}\nMaintainer: A B <a@b.example>\n`);
   expect(text.endsWith("\n")).toBe(true);
+});
+
+test("rejects a 32-bit architecture", () => {
+  expect(() => parseArchitecture("armhf")).toThrow('unsupported architecture "armhf"');
 });
 
 test("the programs that the data path calls come with it", () => {

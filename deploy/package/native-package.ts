@@ -1,0 +1,40 @@
+import { createHash } from "node:crypto";
+import { existsSync } from "node:fs";
+import { mkdir, mkdtemp, readFile, rename, rm } from "node:fs/promises";
+import { cacheDirectory } from "../images/cache.ts";
+import { repositoryRoot } from "../lab/plan.ts";
+import { run } from "../tools/command.ts";
+
+interface LockFile {
+  readonly packages: Readonly<Record<string, { readonly version: string; readonly integrity: string }>>;
+}
+
+/**
+ * Returns the directory of an npm package with binaries. npm installs only the packages for the builder's architecture, so the others are
+ * downloaded into the cache, and verified against package-lock.json.
+ */
+export async function nativePackage(name: string): Promise<string> {
+  const installed = `${repositoryRoot}/node_modules/${name}`;
+  if (existsSync(`${installed}/package.json`)) return installed;
+  const lockFile = JSON.parse(await readFile(`${repositoryRoot}/package-lock.json`, "utf8")) as LockFile; // npm's format.
+  const locked = lockFile.packages[`node_modules/${name}`];
+  if (locked === undefined) throw new Error(`failed to find ${name} in package-lock.json`);
+  const cached = `${cacheDirectory}/npm/${name.replace("/", "+")}-${locked.version}`;
+  if (existsSync(cached)) return cached;
+
+  await mkdir(`${cacheDirectory}/npm`, { recursive: true });
+  const directory = await mkdtemp(`${cached}.`);
+  try {
+    const { stdout } = await run(["npm", "pack", "--loglevel=error", `${name}@${locked.version}`], { directory });
+    const tarball = `${directory}/${stdout.trim()}`;
+    const hash = createHash("sha512").update(await readFile(tarball));
+    if (`sha512-${hash.digest("base64")}` !== locked.integrity) {
+      throw new Error(`failed to download ${name}: its checksum differs from package-lock.json`);
+    }
+    await run(["tar", "--extract", "--no-same-owner", "--file", tarball], { directory });
+    await rename(`${directory}/package`, cached);
+  } finally {
+    await rm(directory, { recursive: true, force: true });
+  }
+  return cached;
+}

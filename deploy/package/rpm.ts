@@ -1,0 +1,32 @@
+import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { repositoryRoot } from "../lab/plan.ts";
+import { run } from "../tools/command.ts";
+import type { StagedPackage } from "./staging.ts";
+
+/** Writes the RPM into `directory`, and returns its path. */
+export async function buildRpm(staged: StagedPackage, directory: string): Promise<string> {
+  const { tree, architecture, licenses } = staged;
+  tree.copy(`${repositoryRoot}/LICENSE`, "usr/share/licenses/skein/LICENSE");
+  tree.write("usr/share/licenses/skein/THIRD-PARTY-LICENSES", licenses.join(`\n${"=".repeat(80)}\n\n`));
+  await tree.normalizeModes();
+
+  // RPM versions cannot contain "-". Like that character in npm, "~" marks a prerelease.
+  const version = staged.version.replaceAll("-", "~");
+  const name = `skein-${version}-1.${architecture.rpm}.rpm`;
+  const work = mkdtempSync(`${tmpdir()}/skein-rpm-`);
+  try {
+    const prerm = readFileSync(`${import.meta.dirname}/debian/prerm`, "utf8");
+    writeFileSync(`${work}/prerm`, prerm.replaceAll("%", "%%"));
+    const macros = { _topdir: work, _dbpath: `${work}/db`, skein_version: version, skein_prerm: `${work}/prerm` };
+    const defines = Object.entries(macros).map(([macro, value]) => `--define=${macro} ${value}`);
+    const spec = `${import.meta.dirname}/rpm/skein.spec`;
+    await run(["rpmbuild", "-bb", `--target=${architecture.rpm}-linux`, ...defines, spec], {
+      env: { SKEIN_STAGED: tree.root },
+    });
+    copyFileSync(`${work}/RPMS/${architecture.rpm}/${name}`, `${directory}/${name}`);
+  } finally {
+    rmSync(work, { recursive: true, force: true });
+  }
+  return `${directory}/${name}`;
+}

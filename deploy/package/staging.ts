@@ -1,0 +1,92 @@
+import { chmodSync, cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
+import { gzipSync } from "node:zlib";
+import { notices } from "../build/notices.ts";
+import { repositoryRoot } from "../lab/plan.ts";
+import { run } from "../tools/command.ts";
+import type { Architecture } from "./architecture.ts";
+import { manPage } from "./man-page.ts";
+import { nativePackage } from "./native-package.ts";
+
+export interface Release {
+  readonly version: string;
+  /** "Name <address>". */
+  readonly maintainer: string;
+  /** In the format of RFC 2822. */
+  readonly date: string;
+}
+
+/** The files that the Debian package and the RPM have in common. */
+export interface StagedPackage extends Release {
+  readonly tree: FileTree;
+  readonly architecture: Architecture;
+  /** The licenses of the bundled software. */
+  readonly licenses: readonly string[];
+}
+
+/** A directory that becomes the root of a package. */
+export class FileTree {
+  readonly root: string;
+
+  constructor(root: string) {
+    this.root = root;
+  }
+
+  copy(from: string, path: string): void {
+    cpSync(from, this.#prepare(path), { recursive: true });
+  }
+
+  write(path: string, text: string): void {
+    writeFileSync(this.#prepare(path), path.endsWith(".gz") ? gzipSync(text, { level: 9 }) : text);
+  }
+
+  link(target: string, path: string): void {
+    symlinkSync(target, this.#prepare(path));
+  }
+
+  /** The builder's umask may have removed read permissions for others. */
+  async normalizeModes(): Promise<void> {
+    await run(["chmod", "--recursive", "u=rwX,go=rX", this.root]);
+  }
+
+  #prepare(path: string): string {
+    mkdirSync(dirname(`${this.root}/${path}`), { recursive: true });
+    return `${this.root}/${path}`;
+  }
+}
+
+const built = `${repositoryRoot}/dist/skein`;
+const units = "usr/lib/systemd/system";
+const summaries = { skein: "run containers on a cluster of machines", skeind: "one node of a Skein cluster" };
+
+/** Copies the build in dist/skein, Node.js and the systemd units into `root`. */
+export async function stagePackage(root: string, architecture: Architecture, release: Release): Promise<StagedPackage> {
+  const tree = new FileTree(root);
+  for (const name of readdirSync(built)) {
+    if (!/LICENSE|^deploy$/.test(name)) tree.copy(`${built}/${name}`, `usr/lib/skein/${name}`);
+  }
+  chmodSync(`${root}/usr/lib/skein/bin/find-node`, 0o644); // Only sourced by the other scripts.
+
+  const [nodeName, koffiName] = [`node-linux-${architecture.node}`, `@koromix/koffi-linux-${architecture.node}`];
+  const [node, koffi] = await Promise.all([nativePackage(nodeName), nativePackage(koffiName)]);
+  tree.copy(`${node}/bin/node`, `usr/lib/skein/node_modules/${nodeName}/bin/node`);
+  for (const name of ["package.json", "index.js", `linux_${architecture.node}`]) {
+    tree.copy(`${koffi}/${name}`, `usr/lib/skein/node_modules/${koffiName}/${name}`);
+  }
+
+  tree.copy(`${repositoryRoot}/deploy/systemd`, units);
+  // Wanted without being enabled, because it matters most where skeind is disabled.
+  tree.link("../skeind-stopped.socket", `${units}/sockets.target.wants/skeind-stopped.socket`);
+  // The low number lets the files of administrators and other packages override it.
+  tree.copy(`${repositoryRoot}/deploy/package/debian/sysctl.conf`, "usr/lib/sysctl.d/30-skein.conf");
+  for (const [name, summary] of Object.entries(summaries)) {
+    tree.link(`../lib/skein/bin/${name}`, `usr/bin/${name}`);
+    const { stdout: help } = await run([`${built}/bin/${name}`, "--help"]);
+    tree.write(`usr/share/man/man1/${name}.1.gz`, manPage({ name, summary, help }));
+  }
+  const licenses = [
+    ...[`${built}/THIRD-PARTY-LICENSES`, `${node}/LICENSE`].map((path) => readFileSync(path, "utf8")),
+    notices([{ manifest: readFileSync(`${koffi}/package.json`, "utf8"), licenses: [] }]),
+  ];
+  return { ...release, tree, architecture, licenses };
+}
