@@ -24,6 +24,7 @@ export interface Settings extends RemoteSettings {
 export type Parsed =
   | { readonly kind: "run"; readonly settings: Settings }
   | { readonly kind: "clear"; readonly settings: Settings }
+  | { readonly kind: "install-systemd" }
   | { readonly kind: "say"; readonly text: string };
 
 interface Flag {
@@ -120,6 +121,10 @@ export function parseFlags(argv: readonly string[], environment: Environment): P
   const values = readArguments(argv);
   if (values["help"] === true) return { kind: "say", text: helpText() };
   if (values["version"] === true) return { kind: "say", text: `Skein version ${version}\n` };
+  if (values["install-systemd"] === true) {
+    if (argv.length === 1) return { kind: "install-systemd" };
+    throw refuse("--install-systemd takes no other flags: put settings into /etc/default/skeind");
+  }
   const chosen = (flag: Flag): Chosen => chosenOf(flag, values[flag.name], environment);
   const given = ({ name }: Flag): { source: string; values: readonly string[] } => {
     const [said, variable] = [values[name], variableOf(name)];
@@ -177,7 +182,7 @@ type Value = string | boolean | (string | boolean)[] | undefined;
 
 function readArguments(argv: readonly string[]): Readonly<Record<string, Value>> {
   const orders = { clear: { type: "boolean" }, version: { type: "boolean" } } as const;
-  const words = { ...orders, help: { type: "boolean", short: "h" } } as const;
+  const words = { ...orders, "install-systemd": { type: "boolean" }, help: { type: "boolean", short: "h" } } as const;
   const options = Object.fromEntries(allFlags.map(({ name }) => [name, { type: "string" } as const]));
   const host = { type: "string", short: "H", multiple: true } as const;
   // A flag with a value to parseArgs, because Docker's users also write --tlsverify=true.
@@ -230,6 +235,7 @@ Usage: skeind [flags]
 ${rows.join("\n")}
   --clear            stop and remove what the swarm runs on this machine, and end; it stays the
                      same node. For when skeind is uninstalled, or the engine is to do without it
+  --install-systemd  install, enable and start the systemd units, after an installation with npm
   -h, --help           this text
   --version            the version of this program
 

@@ -1,10 +1,11 @@
 import { enableCompileCache, flushCompileCache } from "node:module";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { messageOf, SkeinError } from "../base/error.ts";
 import { createDurableDirectory } from "../base/io/durable-directory.ts";
 import { wait } from "../base/io/wait.ts";
 import { ActivatedSocket } from "./activated-socket.ts";
 import { parseFlags, unknownVariables } from "./flags.ts";
+import { checkPlatform } from "./install/platform.ts";
 import { createLogger, type Logger } from "./log.ts";
 import { refuseAll } from "./refusal-server.ts";
 import type { Daemon } from "./start.ts";
@@ -16,6 +17,13 @@ async function main(): Promise<void> {
   const parsed = parseFlags(process.argv.slice(2), process.env);
   if (parsed.kind === "say") {
     process.stdout.write(parsed.text);
+    return;
+  }
+  checkPlatform(process);
+  if (parsed.kind === "install-systemd") {
+    const { installSystemdUnits } = await import("./install/systemd.ts");
+    // The entry point is ROOT/daemon/main.ts, or main.cjs in a build.
+    installSystemdUnits(dirname(dirname(process.argv[1] ?? "")), (line) => process.stdout.write(`${line}\n`));
     return;
   }
   const { settings } = parsed;

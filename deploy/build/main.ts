@@ -20,7 +20,11 @@ try {
   const bundled = new Set<string>();
   for (const program of ["cli", "daemon"]) for (const file of await bundle(program)) bundled.add(file);
   for (const file of await pages()) bundled.add(file);
-  for (const name of ["find-node", "skein", "skeind"]) copyScript(`bin/${name}`);
+  for (const name of ["apply-sysctl", "find-node", "skein", "skeind"]) copyScript(`bin/${name}`);
+  // For `skeind --install-systemd`, at the same paths as in a clone.
+  for (const path of ["deploy/systemd", "deploy/package/debian/sysctl.conf"]) {
+    cpSync(`${root}/${path}`, `${scratch}/${path}`, { recursive: true });
+  }
   cpSync(`${root}/LICENSE`, `${scratch}/LICENSE`);
   writeFileSync(`${scratch}/THIRD-PARTY-LICENSES`, notices(packageFolders(bundled).map(readPackage)));
   rmSync(target, { recursive: true, force: true });

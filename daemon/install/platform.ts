@@ -1,0 +1,19 @@
+import { createRequire } from "node:module";
+import { SkeinError } from "../../base/error.ts";
+
+/** Throws if skeind cannot run here: the data plane calls the kernel through koffi, which is a prebuilt binary. */
+export function checkPlatform({ platform, arch }: { readonly platform: string; readonly arch: string }): void {
+  if (platform !== "linux" || (arch !== "x64" && arch !== "arm64")) {
+    throw new SkeinError("NOT_IMPLEMENTED", {
+      reason: `unsupported platform ${platform}/${arch}: install a 64-bit Linux for x86-64 or arm64 on this host`,
+    });
+  }
+  const name = `@koromix/koffi-linux-${arch}`;
+  try {
+    createRequire(import.meta.url).resolve(name);
+  } catch {
+    throw new SkeinError("NOT_IMPLEMENTED", {
+      reason: `the npm package ${name} is missing: reinstall Skein on this host without --omit=optional`,
+    });
+  }
+}

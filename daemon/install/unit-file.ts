@@ -1,0 +1,34 @@
+import { SkeinError } from "../../base/error.ts";
+
+export interface Installation {
+  /** The absolute path of the `skeind` script. */
+  readonly program: string;
+  /** The directory of a Node.js that is not bundled. systemd's own PATH may not contain it. */
+  readonly nodeDirectory?: string;
+}
+
+const packagedProgram = "/usr/bin/skeind";
+const systemPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+const header = '# Written by "skeind --install-systemd", which overwrites changes. Use "systemctl edit" instead.\n';
+
+/** Adapts a unit file of deploy/systemd to an installation outside /usr/bin. */
+export function renderUnit(template: string, { program, nodeDirectory }: Installation): string {
+  const path = escapePath(program);
+  const environment =
+    nodeDirectory === undefined ? "" : `Environment="PATH=${escapePath(nodeDirectory)}:${systemPath}"\n`;
+  const unit = template
+    .replace(`ConditionFileIsExecutable=${packagedProgram}`, () => `ConditionFileIsExecutable=${path}`)
+    .replace(`ExecStart=${packagedProgram}`, () => `${environment}ExecStart="${path}"`)
+    .replace(/^Documentation=man:.*\n/m, ""); // npm installs no manual pages.
+  return header + unit;
+}
+
+/** systemd expands specifiers such as %h, and rejects programs with quotes, backslashes or control characters in their paths. */
+function escapePath(path: string): string {
+  if (/["'\\\p{Cc}]/u.test(path)) {
+    throw new SkeinError("BAD_REQUEST", {
+      reason: `systemd cannot run programs from ${JSON.stringify(path)}: install into a path without quotes, backslashes or control characters`,
+    });
+  }
+  return path.replaceAll("%", "%%");
+}
