@@ -97,18 +97,18 @@ export interface AttachedNetwork extends Meta {
   readonly Spec: {
     readonly Name: string;
     readonly Labels: Labels;
-    readonly DriverConfiguration: { readonly Name: string };
+    readonly DriverConfiguration: { readonly Name: string; readonly Options?: Labels };
     readonly Ingress?: true;
     readonly Attachable?: true;
     readonly Internal?: true;
     readonly IPv6Enabled?: true;
-    readonly IPAMOptions: { readonly Driver: { readonly Name: string } };
+    readonly IPAMOptions: AttachedNetwork["IPAMOptions"];
     readonly Scope: "swarm";
   };
   readonly DriverState: { readonly Name: string; readonly Options?: Labels };
   readonly IPAMOptions: {
     readonly Driver: { readonly Name: string };
-    readonly Configs?: readonly { readonly Subnet: string; readonly Gateway: string }[];
+    readonly Configs?: readonly { readonly Subnet: string; readonly Range?: string; readonly Gateway: string }[];
   };
 }
 

@@ -294,7 +294,9 @@ function reportOf(facts: TaskFacts, said: Said): NewReport {
     ...said,
     ...(containerId !== undefined && { containerId }),
     ...(container?.state === "running" && { pid: container.pid }),
-    ...(container?.state === "exited" && { exitCode: container.exitCode }),
+    // After a failed start, the container stays "created" and has an exit code, such as 127 for a missing command.
+    ...(container !== undefined &&
+      (container.state === "exited" || container.exitCode !== 0) && { exitCode: container.exitCode }),
     ...(hostPorts.length > 0 && { hostPorts }),
     ...findReportedNames(facts),
   };

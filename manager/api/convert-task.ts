@@ -64,7 +64,8 @@ export function shownDesired({ desiredState, away, status, serviceLabels }: Task
 
 function convertStatus(task: Task, now: Instant): answer.TaskStatus {
   const { status } = task;
-  const { hostPorts = [] } = status;
+  // A task that has exited holds no process id and no ports, although its row keeps the values of its last report.
+  const { hostPorts = [], pid = 0 } = isTerminal(task) ? {} : status;
   const error = retryText(task, now) ?? ((status.error ?? "") === "" ? waitOf(task, now) : status.error);
   const hasContainer = status.containerId !== undefined || status.exitCode !== undefined;
   return answerOf<answer.TaskStatus>({
@@ -73,7 +74,7 @@ function convertStatus(task: Task, now: Instant): answer.TaskStatus {
     Message: status.message,
     Err: error,
     ContainerStatus: hasContainer
-      ? { ContainerID: status.containerId ?? "", PID: status.pid ?? 0, ExitCode: status.exitCode ?? 0 }
+      ? { ContainerID: status.containerId ?? "", PID: pid, ExitCode: status.exitCode ?? 0 }
       : undefined,
     PortStatus: hostPorts.length === 0 ? {} : { Ports: hostPorts },
   });
@@ -105,17 +106,24 @@ function waitOf(
 function convertAttached(network: Network): answer.AttachedNetwork {
   const { spec } = network;
   const configs = poolsOf(network).map(({ subnet, gateway }) => ({ Subnet: subnet, Gateway: gateway }));
+  // Like Swarm, the spec shows the allocated gateway for a subnet that was requested without a gateway.
+  const requested = spec.IPAM.Config.flatMap(({ Subnet, IPRange }) =>
+    configs.filter((pool) => pool.Subnet === Subnet).map((pool) => ({ ...pool, ...(IPRange && { Range: IPRange }) })),
+  );
   return {
     ...convertMeta(network.id, network.meta),
     Spec: {
       Name: spec.Name,
       Labels: spec.Labels,
-      DriverConfiguration: { Name: spec.Driver },
+      DriverConfiguration: {
+        Name: spec.Driver,
+        ...(Object.keys(spec.Options).length > 0 && { Options: spec.Options }),
+      },
       ...(spec.Ingress && { Ingress: true }),
       ...(spec.Attachable && { Attachable: true }),
       ...(spec.Internal && { Internal: true }),
       ...(network.ipv6 !== undefined && { IPv6Enabled: true }),
-      IPAMOptions: { Driver: { Name: "default" } },
+      IPAMOptions: { Driver: { Name: "default" }, ...(requested.length > 0 && { Configs: requested }) },
       Scope: "swarm",
     },
     DriverState: {

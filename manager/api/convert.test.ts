@@ -197,17 +197,42 @@ describe("a task", () => {
     expect(shown["NetworksAttachments"]).toEqual([{ Network: expect.objectContaining({ ID: "net1" }) }]);
   });
 
-  test("of a global service has no slot; before it is placed, no node; failed, its error and host ports", () => {
-    const ports = [{ Protocol: "tcp", TargetPort: 80, PublishedPort: 32768, PublishMode: "host" }] as const;
+  test("of a global service has no slot; before it is placed, no node; failed, its error and exit code", () => {
     const { nodeId: _, ...unplaced } = sample.task("t1", web, {
       slot: 0,
-      status: { state: "failed", timestamp: 0, message: "started", error: "boom", exitCode: 3, hostPorts: ports },
+      status: { state: "failed", timestamp: 0, message: "started", error: "boom", exitCode: 3 },
     });
     const shown = convertTask(unplaced, { networkOf: () => undefined, now: sample.at });
     expect(shown).not.toHaveProperty("Slot");
     expect(shown).not.toHaveProperty("NodeID");
     expect(shown).toMatchObject({
-      Status: { Err: "boom", ContainerStatus: { ContainerID: "", ExitCode: 3 }, PortStatus: { Ports: ports } },
+      Status: { Err: "boom", ContainerStatus: { ContainerID: "", ExitCode: 3 } },
+    });
+  });
+
+  test.each(["running", "complete", "failed", "shutdown"] as const)(
+    "has a process id and host ports only while it runs: %s",
+    (state) => {
+      const hostPorts = [{ Protocol: "tcp", TargetPort: 80, PublishedPort: 32768, PublishMode: "host" }] as const;
+      const status = { state, timestamp: 0, message: "", containerId: "c0ffee", pid: 42, hostPorts };
+      const { Status } = convertTask(sample.task("t1", web, { status }), {
+        networkOf: () => undefined,
+        now: sample.at,
+      });
+      expect([Status.ContainerStatus?.PID, Status.PortStatus]).toEqual(
+        state === "running" ? [42, { Ports: hostPorts }] : [0, {}],
+      );
+    },
+  );
+
+  test("shows the requested subnet and driver options in the spec of its network", () => {
+    const IPAM = { Driver: "default", Config: [{ Subnet: "10.0.1.0/24", IPRange: "10.0.1.128/25" }] };
+    const network = sample.network("net1", "shop", { spec: { IPAM, Options: { encrypted: "" } } });
+    const attachments = [{ networkId: network.id, address: "10.0.1.130/24", aliases: [] }];
+    const shown = convertTask(sample.task("t1", web, { attachments }), { networkOf: () => network, now: sample.at });
+    expect(shown.NetworksAttachments?.[0]?.Network.Spec).toMatchObject({
+      DriverConfiguration: { Name: "overlay", Options: { encrypted: "" } },
+      IPAMOptions: { Configs: [{ Subnet: "10.0.1.0/24", Range: "10.0.1.128/25", Gateway: "10.0.1.1" }] },
     });
   });
 });

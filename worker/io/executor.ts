@@ -244,6 +244,8 @@ export class Executor {
     }
     log("warn", `${deed.do} failed`, { task: record.id, reason });
     const text = deed.do === "start" ? `starting container failed: ${withCause(reason)}` : reason;
+    // The engine sets an exit code for a failed start. If the inspection fails too, the report has no exit code.
+    if (deed.do === "start") await record.refresh().catch(() => undefined);
     this.report(failure(this.#factsOf(record), text));
   }
 
