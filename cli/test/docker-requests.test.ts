@@ -67,7 +67,10 @@ describe("skein sends what docker was seen to send", () => {
       const outcome = await skein(words, { host: stub.host, directory, environment });
       expect(outcome).toMatchObject({ exitCode: 0 });
     });
-    expect(sent).toEqual(golden[name]);
+    // Unlike docker, skein also prunes networks, secrets and configs: see cli/stack/redeploy.test.ts.
+    const isPruned = ({ call }: Recorded): boolean =>
+      line.words.includes("--prune") && /^DELETE \/(?:networks|secrets|configs)\//.test(call);
+    expect(sent.filter((request) => !isPruned(request))).toEqual(golden[name]);
   });
 });
 
