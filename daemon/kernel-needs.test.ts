@@ -17,20 +17,20 @@ test("a machine that has everything lacks nothing", () => {
 test("what the kernel cannot do is named, with its version and the option", () => {
   const output = [
     "vxlan\tError: Unknown device type.",
-    "egress\tError: Could not process rule: Operation not supported",
-    "kernel\tLinux 5.10.0-32-amd64",
+    "earlyRefusals\tError: Could not process rule: Operation not supported",
+    "kernel\tLinux 5.4.0-200-generic",
     "nft-version\tnftables v1.0.6 (Lester Gooch #5)",
   ];
   const remedy = "or install its missing modules; after an upgrade of the kernel, restart the machine";
   expect(shortfallsIn(output.join("\n"))).toEqual([
     {
-      text: `this machine lacks VXLAN in the kernel; found: Linux 5.10.0-32-amd64; remedy: start a kernel with CONFIG_VXLAN, ${remedy}`,
+      text: `this machine lacks VXLAN in the kernel; found: Linux 5.4.0-200-generic; remedy: start a kernel with CONFIG_VXLAN, ${remedy}`,
       isVital: true,
     },
     {
       text:
-        "this machine lacks the egress hook of nftables in the kernel; found: Linux 5.10.0-32-amd64; remedy: start a kernel with " +
-        `CONFIG_NETFILTER_EGRESS, which Linux has since 5.16, ${remedy}`,
+        "this machine lacks the reject statement in the prerouting hook in the kernel; found: Linux 5.4.0-200-generic; remedy: start a kernel with " +
+        `CONFIG_NFT_REJECT of Linux 5.10 or newer, ${remedy}`,
       isVital: true,
     },
   ]);
@@ -67,7 +67,7 @@ describe.runIf(isRoot)("with programs of its own, a machine", () => {
     have("ip");
     vi.stubEnv("PATH", folder);
     const reason =
-      "this machine lacks the program nft, version 1.0.1 or newer; found: none; remedy: install or upgrade nftables";
+      "this machine lacks the program nft, version 0.9.8 or newer; found: none; remedy: install or upgrade nftables";
     await expect(checkMachine(log, false)).rejects.toThrow(reason);
     expect(lines).toEqual([reason, expect.stringContaining("lacks the program iptables")]);
     await checkMachine(log, true);
@@ -76,12 +76,14 @@ describe.runIf(isRoot)("with programs of its own, a machine", () => {
 
   test("with an old nft is told so, and not that its kernel is old", async () => {
     have("ip", "iptables");
-    const old = `[ "$1" = --version ] && echo "nftables v0.9.8 (E.D.S.)" && exit
-      case $1 in *egress*) echo "Error: syntax error, unexpected string, expecting ingress" >&2; exit 1 ;; esac`;
+    const old = `[ "$1" = --version ] && echo "nftables v0.9.0 (Fearless Fosdick)" && exit
+      case $1 in */24*) echo "Error: syntax error, unexpected /" >&2; exit 1 ;; esac`;
     writeFileSync(join(folder, "nft"), `#!/bin/sh\n${old}\n`);
     chmodSync(join(folder, "nft"), 0o755);
     vi.stubEnv("PATH", folder);
-    await expect(checkMachine(log, false)).rejects.toThrow("version 1.0.1 or newer; found: nftables v0.9.8 (E.D.S.);");
+    await expect(checkMachine(log, false)).rejects.toThrow(
+      "version 0.9.8 or newer; found: nftables v0.9.0 (Fearless Fosdick);",
+    );
     expect(lines).toHaveLength(1);
   });
 

@@ -25,7 +25,7 @@ const programs = {
   nft: {
     probe: "nft --version",
     found: "nft --version",
-    lacks: "the program nft, version 1.0.1 or newer",
+    lacks: "the program nft, version 0.9.8 or newer",
     remedy: "install or upgrade nftables",
     isVital: true,
   },
@@ -49,6 +49,7 @@ const links = {
   veth: link("veth pairs", "CONFIG_VETH", "lack0 type veth peer name lack1"),
   bridges: link("bridges", "CONFIG_BRIDGE", "lack2 type bridge"),
   vxlan: link("VXLAN", "CONFIG_VXLAN", "lack3 type vxlan id 1 dstport 4789 local 127.0.0.1"),
+  policyRouting: inKernel("policy routing", "CONFIG_IP_MULTIPLE_TABLES", "ip rule add fwmark 1 lookup 1"),
 } as const;
 
 const onOutput = "type filter hook output priority 0;";
@@ -61,11 +62,15 @@ const rules = {
   chance: rule("load balancing by nftables", "CONFIG_NFT_NUMGEN", `${onOutput} numgen random mod 2 0 accept;`),
   shares: rule("sticky load balancing by nftables", "CONFIG_NFT_HASH", `${onOutput} jhash ip saddr mod 2 0 accept;`),
   refusals: rule("refusals by nftables", "CONFIG_NFT_REJECT_IPV4", `${onOutput} reject;`),
-  egress: rule(
-    "the egress hook of nftables",
-    "CONFIG_NETFILTER_EGRESS, which Linux has since 5.16",
-    "type filter hook egress device lo priority 0;",
-    "netdev",
+  ranges: rule(
+    "sets of concatenated ranges in nftables",
+    "CONFIG_NF_TABLES of Linux 5.10 or newer",
+    `${onOutput} ip saddr . ip daddr { 192.0.2.1 . 192.0.2.0/24, 192.0.2.2 . 198.51.100.0/24 } accept;`,
+  ),
+  earlyRefusals: rule(
+    "the reject statement in the prerouting hook",
+    "CONFIG_NFT_REJECT of Linux 5.10 or newer",
+    "type filter hook prerouting priority 0; reject;",
   ),
 } as const;
 
@@ -115,8 +120,8 @@ function link(lacks: string, option: string, added: string): Need {
   return inKernel(lacks, option, `ip link add ${added}`);
 }
 
-function rule(lacks: string, option: string, chain: string, family: "ip" | "netdev" = "ip"): Need & { table: string } {
-  const table = `table ${family} lack { chain lack { ${chain} }; }; delete table ${family} lack`;
+function rule(lacks: string, option: string, chain: string): Need & { table: string } {
+  const table = `table ip lack { chain lack { ${chain} }; }; delete table ip lack`;
   return { ...inKernel(lacks, option, `nft '${table}'`), table };
 }
 

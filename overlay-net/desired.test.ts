@@ -165,7 +165,7 @@ describe("host rules", () => {
   test("a published port is balanced over its tasks' gateway addresses", () => {
     expect(rules).toContain(
       "chain port-tcp-8080 { meta l4proto tcp " +
-        "dnat to numgen random mod 2 map { 0 : 10.200.1.10 . 80, 1 : 10.200.2.10 . 80 }; }",
+        "dnat ip addr . port to numgen random mod 2 map { 0 : 10.200.1.10 . 80, 1 : 10.200.2.10 . 80 }; }",
     );
     expect(rules).toContain("add element ip skein published { tcp . 8080 : goto port-tcp-8080 }");
   });
@@ -183,9 +183,8 @@ describe("host rules", () => {
     expect(rules).not.toContain("port-udp-53");
   });
 
-  test("every other node has a mark and its MAC, once in each direction", () => {
+  test("every other node has a mark and its MAC", () => {
     expect(rules).toContain("elements = { 02:ee:00:00:00:02 : 0x5c020000, 02:ee:00:00:00:fe : 0x5cfe0000 };");
-    expect(rules).toContain("elements = { 0x5c020000 : 02:ee:00:00:00:02, 0x5cfe0000 : 02:ee:00:00:00:fe };");
   });
 
   test("beyond 256 nodes, marks, MACs and the blocks of the mesh follow", () => {
@@ -234,7 +233,7 @@ describe("rules inside a container", () => {
 });
 
 describe("mesh", () => {
-  const nothing = { link: undefined, routes: [], blackholes: [], hasRule: false, hasWayBack: false };
+  const nothing = { link: undefined, routes: [], blackholes: [], rules: [], replyRoutes: [] };
   const vxlan = { vni: 4_095, local: "192.0.2.1", port: 4_789 };
   const route = { isBlackhole: false, table: 254, link: 9, via: undefined };
   const built = {
@@ -244,14 +243,27 @@ describe("mesh", () => {
       { ...route, to: "10.200.254.0/24", via: "10.200.254.1" },
     ],
     blackholes: [{ ...route, to: "10.200.1.0/24", isBlackhole: true }],
-    hasRule: true,
-    hasWayBack: true,
+    rules: [
+      { priority: 5_078, mask: 0xe0000000, table: 0 },
+      { priority: 5_079, mask: 0xffff0000, table: 50_770_002 },
+      { priority: 5_079, mask: 0xffff0000, table: 50_770_254 },
+      { priority: 5_080, mask: 0xe0000000, table: 0 },
+    ],
+    replyRoutes: [
+      { ...route, to: "default", via: "10.200.2.1", table: 50_770_002 },
+      { ...route, to: "default", via: "10.200.254.1", table: 50_770_254 },
+    ],
   };
-  const rule = { do: "addRule", priority: 5_077, mark: 0x40000000, mask: 0xe0000000, table: 5_077 };
-  const wayBack = [
-    { do: "up", link: "mesh0" },
-    { do: "replaceNeighbour", link: "mesh0", address: "10.200.0.0", mac: "02:ee:ff:ff:ff:ff" },
-    { do: "replaceRoute", to: "default", via: "10.200.0.0", link: "mesh0", table: 5_077 },
+  const up = { do: "up", link: "mesh0" };
+  const peerRule = { priority: 5_079, mask: 0xffff0000, family: 4 };
+  const anyReply = { do: "addRule", mark: 0x40000000, mask: 0xe0000000, family: 4 };
+  const replyRouting = [
+    { do: "replaceRoute", to: "default", via: "10.200.2.1", link: "mesh0", table: 50_770_002 },
+    { do: "addRule", ...peerRule, mark: 0x5c020000, table: 50_770_002 },
+    { do: "replaceRoute", to: "default", via: "10.200.254.1", link: "mesh0", table: 50_770_254 },
+    { do: "addRule", ...peerRule, mark: 0x5cfe0000, table: 50_770_254 },
+    { ...anyReply, priority: 5_080, isBlackhole: true },
+    { ...anyReply, priority: 5_078, unmarkedGoto: 5_080 },
   ];
   const toOthers = [
     { do: "replaceRoute", to: "10.200.2.0/24", via: "10.200.2.1", link: "mesh0" },
@@ -262,17 +274,17 @@ describe("mesh", () => {
     expect(meshSetup(desired, 1_450, nothing)).toEqual([
       { do: "addVxlan", link: "mesh0", mac: "02:ee:00:00:00:01", mtu: 1_450, ...vxlan },
       { do: "addAddress", link: "mesh0", address: "10.200.1.1/32" },
-      ...wayBack,
+      up,
       { do: "addBlackhole", to: "10.200.1.0/24" },
       ...toOthers,
-      rule,
+      ...replyRouting,
     ]);
     expect(meshSetup(desired, 1_450, built)).toEqual([]);
   });
 
   test("what a network manager took away comes back, the link's state first", () => {
-    const left = { ...built, routes: [], hasRule: false, hasWayBack: false };
-    expect(meshSetup(desired, 1_450, left)).toEqual([...wayBack, ...toOthers, rule]);
+    const left = { ...built, link: { ...built.link, isUp: false }, routes: [], rules: [], replyRoutes: [] };
+    expect(meshSetup(desired, 1_450, left)).toEqual([up, ...toOthers, ...replyRouting]);
   });
 
   test("a node that left loses its route; another slice's leftovers go", () => {
@@ -287,9 +299,17 @@ describe("mesh", () => {
     ]);
   });
 
-  test("the hop of replies is a neighbour without a tunnel", () => {
-    expect(meshPeers(desired)[0]).toEqual({ address: "10.200.0.0", mac: "02:ee:ff:ff:ff:ff" });
-    expect(meshPeers(desired)[2]).toEqual({ address: "10.200.254.1", mac: "02:ee:00:00:00:fe", tunnel: "192.0.2.3" });
+  test("removes the reply rule and table of a node that left, and no other program's", () => {
+    const left = { ...route, to: "default", via: "10.200.9.1", table: 50_770_009 };
+    const rules = [...built.rules, { ...peerRule, table: left.table }, { ...peerRule, table: 100 }];
+    expect(meshSetup(desired, 1_450, { ...built, rules, replyRoutes: [...built.replyRoutes, left] })).toEqual([
+      { do: "deleteRule", ...peerRule, mark: 0x5c090000, table: left.table },
+      { do: "deleteRoute", to: "default", via: left.via, link: "mesh0", table: left.table },
+    ]);
+  });
+
+  test("makes each peer a neighbour with a tunnel", () => {
+    expect(meshPeers(desired)[1]).toEqual({ address: "10.200.254.1", mac: "02:ee:00:00:00:fe", tunnel: "192.0.2.3" });
   });
 });
 

@@ -27,6 +27,8 @@ export interface Desired {
   readonly networks: ReadonlyMap<NetworkId, DesiredNetwork>;
   readonly ports: readonly PortItem[];
   readonly tasks: readonly LocalTask[];
+  /** The port on which the resolver listens on the host. The data plane adds it once the socket is bound. */
+  readonly resolverPort?: number;
 }
 
 export interface DesiredNetwork {

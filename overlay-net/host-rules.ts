@@ -2,17 +2,19 @@ import type { PortItem } from "../model/assignment.ts";
 import { isMeshEncrypted } from "../model/encryption.ts";
 import { familyOf, type IpFamily } from "../model/ip-address.ts";
 import type { Desired } from "./desired.ts";
-import { familyWords } from "./family-words.ts";
+import { anyAddress, familyWords } from "./family-words.ts";
 import { contains, parseAddress, parseSubnet } from "./ipv4.ts";
-import { gatewayGroup, linkNames, meshMac, replyMac } from "./link-name.ts";
+import { legacyHop } from "./legacy-reply-path.ts";
+import { gatewayGroup, linkNames, meshMac } from "./link-name.ts";
 import { mssClamp } from "./mss-clamp.ts";
 import { replyMark, replyMarkMask, replyMarkRest, replyMarkTag } from "./reply-mark.ts";
+import { resolverRules } from "./resolver-rules.ts";
 import { balance, defineTable, deleteTable, elements, replaceTable } from "./rule-text.ts";
 import { joined, type Script, script, word } from "./script.ts";
 import { blockOf, blocksInUse, sliceGateway, sliceSubnet } from "./slice.ts";
 import { isOverIpv6, type Tunnels, tunnelRules, tunnelTable6 } from "./tunnel-rules.ts";
 
-const tables = { ip: script`ip skein`, ip6: script`ip6 skein`, netdev: script`netdev skein` } as const;
+const tables = { ip: script`ip skein`, ip6: script`ip6 skein` } as const;
 const group = word.number(gatewayGroup);
 
 /**
@@ -38,12 +40,12 @@ function hostTablesWith(desired: Desired, attached: Tunnels["attached"], ofTasks
     ...ofTasks.map(({ name, type, members }) => script`set ${name} { type ${type}; ${elements(members)} }`),
     ...filterChains(desired),
     ...(isMeshEncrypted(desired.self) ? meshOnly(desired) : []),
+    ...resolverRules(desired),
     ...mssClamp,
     ...ports.flatMap((port) => portChain(port, 4)),
     ...translationChains(desired),
   ];
-  const egress = replaceTable(tables.netdev, meshEgress(desired));
-  return joined([replaceTable(tables.ip, body), ...published, egress, ...tunnelTable6({ ...desired, attached })], "\n");
+  return joined([replaceTable(tables.ip, body), ...published, ...tunnelTable6({ ...desired, attached })], "\n");
 }
 
 /**
@@ -128,7 +130,7 @@ export function isMeshAddress(address: string, nodes: Pick<Desired, "self" | "pe
 }
 
 /** The families and names of the tables. */
-export const hostTables = ["ip skein", "netdev skein"] as const;
+export const hostTables = ["ip skein"] as const;
 
 /** The nft script that removes the tables. */
 export const deleteHostTables = joined(Object.values(tables).flatMap(deleteTable), "\n");
@@ -167,12 +169,7 @@ function filterChains(desired: Desired): readonly Script[] {
     // Drops packets with a false source address, because the resolver identifies a task by its address.
     script`  iifgroup ${group} fib saddr . iif oif missing drop`,
     script`}`,
-    // Only tasks of this node may use its resolver.
-    script`chain questions {`,
-    script`  type filter hook input priority -300;`,
-    script`  ip daddr ${gateway} iifgroup != ${group} meta l4proto { tcp, udp } th dport 53 drop`,
-    script`}`,
-    ...connectionChains(4, { slice, gateway }),
+    ...connectionChains(4, { slice, gateway, meshPool: self.meshPool }),
     // Tasks reach each other over shared networks or published ports, not by gateway address.
     script`chain apart {`,
     script`  type filter hook forward priority 0;`,
@@ -184,18 +181,13 @@ function filterChains(desired: Desired): readonly Script[] {
     ...neighbourhoods(desired).map(({ name }) => script`  ip saddr @${name} ip daddr @${name} accept`),
     script`  goto refuse`,
     script`}`,
-    // While the resolver restarts, queries get no "port unreachable": clients repeat a lost query, but give up after a refused one.
-    script`chain patient {`,
-    script`  type filter hook output priority 0;`,
-    script`  oifgroup ${group} ip saddr ${gateway} icmp type destination-unreachable icmp code port-unreachable drop`,
-    script`}`,
   ];
 }
 
 /** The chains that mark connections from the mesh with the node that they came through, and refuse those to tasks that have ended. */
 export function connectionChains(
   family: IpFamily,
-  { slice, gateway }: { readonly slice: Script; readonly gateway: Script },
+  { slice, gateway, meshPool }: { readonly slice: Script; readonly gateway: Script; readonly meshPool: string },
 ): readonly Script[] {
   const { ip, icmp } = familyWords[family];
   const mesh = script`iifname "${linkNames.mesh}"`;
@@ -209,6 +201,11 @@ export function connectionChains(
     // A UDP client may turn to another node with the same socket, which is still the same conversation here.
     script`  ${mesh} meta l4proto udp ct direction original ct mark set ether saddr map @node_by_mac`,
     script`  iifgroup ${group} ct direction reply ${marked} meta mark set ct mark`,
+    script`}`,
+    // The mark has chosen the route, and would now route the VXLAN's outer packet back into the mesh.
+    script`chain unmark {`,
+    script`  type filter hook postrouting priority 300;`,
+    script`  meta mark and ${replyMarkMask} == ${replyMarkTag} oifname "${linkNames.mesh}" rt ${ip} nexthop != ${anyAddress(legacyHop(meshPool, family))} meta mark set meta mark and ${replyMarkRest}`,
     script`}`,
     // Another node may still send to a task that has ended. The reply is a refusal, which goes back through the node that the client
     // connected to, instead of silence.
@@ -272,17 +269,10 @@ function neighbourhoods({ networks, tasks }: Desired): readonly { name: Script; 
 function translationChains({ self, tasks }: Desired): readonly Script[] {
   const slice = word.subnet(sliceSubnet(self.meshPool, self.slice));
   const gateway = word.address(sliceGateway(self.meshPool, self.slice));
-  const publish = [
-    script`ip daddr ${gateway} meta l4proto { tcp, udp } th dport 53 accept`, // Keeps the resolver reachable if a service publishes port 53.
-    script`fib daddr type local meta l4proto . th dport vmap @published`,
-  ];
+  const publish = script`fib daddr type local meta l4proto . th dport vmap @published`;
   return [
-    script`chain translate_in {`,
-    ...[script`type nat hook prerouting priority -100;`, ...publish].map((line) => script`  ${line}`),
-    script`}`,
-    script`chain translate_out {`,
-    ...[script`type nat hook output priority -100;`, ...publish].map((line) => script`  ${line}`),
-    script`}`,
+    script`chain translate_in { type nat hook prerouting priority -100; ${publish}; }`,
+    script`chain translate_out { type nat hook output priority -100; ${publish}; }`,
     script`chain masquerade_out {`,
     script`  type nat hook postrouting priority 100;`,
     // These tasks would answer the client's own address over another interface.
@@ -329,16 +319,4 @@ function onlyChainOf(port: PortItem): Script {
 
 function addressOf(task: Desired["tasks"][number]): Script {
   return word.address(task.gatewayAddress);
-}
-
-function meshEgress({ peers }: Desired): readonly Script[] {
-  const macs = peers.map((peer) => script`${replyMark(peer.slice)} : ${meshMac(peer.slice)}`);
-  return [
-    script`map mac_by_node { type mark : ether_addr; ${elements(macs)} }`,
-    script`chain replies {`,
-    script`  type filter hook egress device "${linkNames.mesh}" priority 0;`,
-    // Clears the mark, which would otherwise route the VXLAN's outer packet back into the mesh.
-    script`  ether daddr ${replyMac} ether daddr set meta mark map @mac_by_node meta mark set meta mark and ${replyMarkRest}`,
-    script`}`,
-  ];
 }

@@ -3,9 +3,9 @@ import type { Desired } from "./desired.ts";
 import { meshSubnet6, onMesh6 } from "./dual-stack.ts";
 import { connectionChains, meshOnlyChain, nodesByMac, portChain, publishedElement } from "./host-rules.ts";
 import { gatewayGroup, linkNames } from "./link-name.ts";
-import { directPorts, ownAddress6, replyAddress6 } from "./mesh6.ts";
+import { directPorts, ownAddress6 } from "./mesh6.ts";
 import { mssClamp } from "./mss-clamp.ts";
-import { replyMarkMask, replyMarkTag } from "./reply-mark.ts";
+import { replyMark, replyMarkMask, replyMarkTag } from "./reply-mark.ts";
 import { elements, replaceTable } from "./rule-text.ts";
 import { joined, type Script, script, word } from "./script.ts";
 import { sliceSubnet } from "./slice.ts";
@@ -29,6 +29,9 @@ export function hostRules6(desired: Desired, guard?: ForwardingGuard): Script {
   const isDual = ({ networks }: Desired["tasks"][number]): boolean =>
     networks.some((id) => desired.networks.get(id)?.ipv6);
   const addresses = tasks.filter(isDual).map((task) => word.address6(onMesh6(task.gatewayAddress)));
+  const peerAddresses = desired.peers.map(
+    (peer) => script`${replyMark(peer.slice)} : ${word.address6(ownAddress6({ ...self, slice: peer.slice }))}`,
+  );
   // Packets with loopback and link-local addresses cannot be forwarded.
   const publish = script`ip6 daddr != { ::1, fe80::/10 } fib daddr type local meta l4proto . th dport vmap @published`;
   const body = [
@@ -36,12 +39,13 @@ export function hostRules6(desired: Desired, guard?: ForwardingGuard): Script {
     script`map published { type inet_proto . inet_service : verdict; }`,
     script`set itself { type ipv6_addr . ipv6_addr; ${elements(addresses.map((one) => script`${one} . ${one}`))} }`,
     script`chain guard { type filter hook prerouting priority -300; iifgroup ${group} fib saddr . iif oif missing drop; }`,
-    ...connectionChains(6, { slice, gateway }),
+    ...connectionChains(6, { slice, gateway, meshPool: self.meshPool }),
     // This machine may itself be the client that another node has sent here, and other nodes do not know its IPv6 addresses. The reply must
     // go back through that node to be translated, but the kernel routes no packet away that is addressed to the machine. A copy can be.
+    script`map address_by_node { type mark : ipv6_addr; ${elements(peerAddresses)} }`,
     script`chain own_replies {`,
     script`  type filter hook input priority -300;`,
-    script`  iifgroup ${group} meta mark and ${replyMarkMask} == ${replyMarkTag} dup to ${word.address6(replyAddress6)} drop`,
+    script`  iifgroup ${group} meta mark and ${replyMarkMask} == ${replyMarkTag} dup to meta mark map @address_by_node drop`,
     script`}`,
     script`chain apart {`,
     script`  type filter hook forward priority 0;`,

@@ -45,9 +45,6 @@ export function exitMac(slice: number): Script {
   return mac(0x02, 0xfd, 0, 0, slice >>> 8, slice);
 }
 
-/** A placeholder that no node has. The egress hook of mesh0 replaces it with the MAC of the node that the client connected to. */
-export const replyMac = mac(0x02, 0xee, 0xff, 0xff, 0xff, 0xff);
-
 function mac(...bytes: readonly number[]): Script {
   return word.mac(bytes.map((byte) => (byte & 255).toString(16).padStart(2, "0")).join(":"));
 }

@@ -1,11 +1,10 @@
 import { isMeshEncrypted } from "../model/encryption.ts";
 import type { Desired } from "./desired.ts";
-import { formatAddress, parseSubnet } from "./ipv4.ts";
-import { linkNames, meshMac, replyMac } from "./link-name.ts";
-import type { KernelChange, MarkRule } from "./netlink/change.ts";
+import { linkNames, meshMac } from "./link-name.ts";
+import type { KernelChange } from "./netlink/change.ts";
 import type { Link, RouteRow, RuleRow } from "./netlink/observed.ts";
 import type { Peer, PeerLinks } from "./peer-table.ts";
-import { replyRule } from "./reply-mark.ts";
+import { type ObservedReplyRouting, replyRoutingSetup, replyRulesRemoval } from "./reply-routes.ts";
 import { isSlice, sliceGateway, sliceSubnet } from "./slice.ts";
 import { meshVni } from "./vni.ts";
 import { isVxlan, resized, type Vxlan } from "./vxlan.ts";
@@ -13,16 +12,12 @@ import { vxlanEnd } from "./wireguard.ts";
 
 export const meshLinks: PeerLinks = { vxlan: linkNames.mesh };
 
-export interface ObservedMesh {
+export interface ObservedMesh extends ObservedReplyRouting {
   readonly link: Link | undefined;
   /** The routes through mesh0 in the main table. */
   readonly routes: readonly RouteRow[];
   /** All blackhole routes. */
   readonly blackholes: readonly RouteRow[];
-  /** Whether the routing rule that leads marked replies to their own table exists. */
-  readonly hasRule: boolean;
-  /** Whether that table has its default route. */
-  readonly hasWayBack: boolean;
 }
 
 const mainTable = 254;
@@ -39,8 +34,8 @@ export function observedMesh(
     link,
     routes: through.filter(({ table }) => table === mainTable),
     blackholes: routes.filter(({ isBlackhole }) => isBlackhole),
-    hasRule: rules.some(({ priority, mask }) => priority === replyRule.priority && mask === replyRule.mask),
-    hasWayBack: through.some(({ table, to }) => table === replyRule.table && to === "default"),
+    rules,
+    replyRoutes: through.filter(({ table }) => table !== mainTable),
   };
 }
 
@@ -53,7 +48,9 @@ export function meshSetup({ self, peers }: Desired, mtu: number, observed: Obser
   const wanted: Vxlan = { vni: meshVni, mtu, local: vxlanEnd(self, isMeshEncrypted(self)), port: self.dataPathPort };
   const isRight = isVxlan(observed.link, wanted) && observed.link?.mac === meshMac(self.slice);
   const routes = isRight ? observed.routes : [];
+  const replyRoutes = isRight ? observed.replyRoutes : [];
   const slices = peers.map((peer) => ({
+    slice: peer.slice,
     to: sliceSubnet(self.meshPool, peer.slice),
     via: sliceGateway(self.meshPool, peer.slice),
   }));
@@ -69,8 +66,8 @@ export function meshSetup({ self, peers }: Desired, mtu: number, observed: Obser
   return [
     ...(observed.link === undefined || isRight ? [] : [{ do: "deleteLink", link } as const]),
     ...(isRight ? resized(observed.link, mtu) : newLink),
-    // Before the other routes, which need the link to be up. If somebody takes the link down, this route is lost together with the others.
-    ...(isRight && observed.hasWayBack ? [] : wayBack(self)),
+    // Before the routes, which need the link to be up.
+    ...(isRight && observed.link?.isUp ? [] : [{ do: "up", link } as const]),
     ...stale.map(({ to }) => ({ do: "deleteBlackhole", to }) as const),
     // Packets to unused addresses of this node's slice must not leave by the default route.
     ...(observed.blackholes.some(({ to }) => to === own) ? [] : [{ do: "addBlackhole", to: own } as const]),
@@ -78,40 +75,25 @@ export function meshSetup({ self, peers }: Desired, mtu: number, observed: Obser
     ...slices
       .filter(({ to, via }) => known.get(to) !== via)
       .map(({ to, via }) => ({ do: "replaceRoute", to, via, link }) as const),
-    ...(observed.hasRule ? [] : [{ do: "addRule", ...replyRule } as const]),
+    ...replyRoutingSetup(slices, { rules: observed.rules, replyRoutes }, 4),
   ];
 }
 
-/** The other nodes as neighbours on mesh0, and the placeholder for "the node that this connection came from". */
+/** The other nodes as neighbours on mesh0. */
 export function meshPeers({ self, peers }: Desired): readonly Peer[] {
-  const nodes = peers.map((peer) => ({
+  return peers.map((peer) => ({
     address: sliceGateway(self.meshPool, peer.slice),
     mac: meshMac(peer.slice),
     tunnel: vxlanEnd(peer, isMeshEncrypted(self)),
   }));
-  return [{ address: replyHop(self.meshPool), mac: replyMac }, ...nodes];
 }
 
 /** The changes that remove the mesh, including what the removal of mesh0 leaves. */
 export function meshRemoval(observed: ObservedMesh, meshPool: string | undefined): readonly KernelChange[] {
   const blackholes = observed.blackholes.filter(({ to }) => meshPool !== undefined && isSlice(to, meshPool));
   return [
-    ...(observed.hasRule ? [{ do: "deleteRule", ...(replyRule satisfies MarkRule) } as const] : []),
+    ...replyRulesRemoval(observed.rules, 4),
     ...blackholes.map(({ to }) => ({ do: "deleteBlackhole", to }) as const),
     ...(observed.link === undefined ? [] : [{ do: "deleteLink", link: linkNames.mesh } as const]),
   ];
-}
-
-function wayBack(self: Desired["self"]): readonly KernelChange[] {
-  const link = linkNames.mesh;
-  const via = replyHop(self.meshPool);
-  return [
-    { do: "up", link },
-    { do: "replaceNeighbour", link, address: via, mac: replyMac },
-    { do: "replaceRoute", to: "default", via, link, table: replyRule.table },
-  ];
-}
-
-function replyHop(meshPool: string): string {
-  return formatAddress(parseSubnet(meshPool).base); // No node has slice 0, so its first address is free.
 }

@@ -3,11 +3,12 @@ import type { PortItem } from "../model/assignment.ts";
 import { familyOf } from "../model/ip-address.ts";
 import type { Desired } from "./desired.ts";
 import { isOnMesh6, meshSubnet6, nextHop6, onMesh6 } from "./dual-stack.ts";
-import { linkNames, meshMac, replyMac } from "./link-name.ts";
+import { legacyMac } from "./legacy-reply-path.ts";
+import { linkNames, meshMac } from "./link-name.ts";
 import type { ObservedMesh } from "./mesh-links.ts";
 import type { KernelChange } from "./netlink/change.ts";
-import type { NeighbourRow } from "./netlink/observed.ts";
-import { replyRule } from "./reply-mark.ts";
+import type { NeighbourRow, RuleRow } from "./netlink/observed.ts";
+import { replyRoutingSetup, replyRulesRemoval } from "./reply-routes.ts";
 import { sliceGateway, sliceSubnet } from "./slice.ts";
 
 /* IPv6 on the mesh: the same VXLAN, MACs and reply marks as for IPv4, with the counterparts of its addresses. */
@@ -32,14 +33,10 @@ export function directPorts(ports: readonly PortItem[]): readonly PortItem[] {
 }
 
 /** The node's own IPv6 address on the mesh. */
-export function ownAddress6({ meshPool, slice }: Desired["self"]): string {
+export function ownAddress6({ meshPool, slice }: Pick<Desired["self"], "meshPool" | "slice">): string {
   return onMesh6(sliceGateway(meshPool, slice));
 }
 
-/** An address that is routed to "the node that this connection came from". */
-export const replyAddress6 = onMesh6("0.0.0.1");
-/** No node has slice 0. */
-const replyHop = nextHop6(0);
 const link = linkNames.mesh;
 
 export interface ObservedMesh6 extends ObservedMesh {
@@ -49,14 +46,11 @@ export interface ObservedMesh6 extends ObservedMesh {
 
 /** The changes in the host's namespace that create what is missing, and remove the ways to nodes that have left. */
 export function meshSetup6({ self, peers }: Desired, observed: ObservedMesh6): readonly KernelChange[] {
-  const macs = new Map([[replyHop, replyMac], ...peers.map(({ slice }) => [nextHop6(slice), meshMac(slice)] as const)]);
-  const hops = new Map([
-    [`${replyAddress6}/128`, replyHop],
-    ...peers.map(({ slice }) => [onMesh6(sliceSubnet(self.meshPool, slice)), nextHop6(slice)] as const),
-  ]);
+  const macs = new Map(peers.map(({ slice }) => [nextHop6(slice), meshMac(slice)]));
+  const hops = new Map(peers.map(({ slice }) => [onMesh6(sliceSubnet(self.meshPool, slice)), nextHop6(slice)]));
   const neighbours = new Set(
-    observed.neighbours.flatMap(({ address = "", isPermanent, link: index }) =>
-      isPermanent && index === observed.link?.index && familyOf(address) === 6 ? [address] : [],
+    observed.neighbours.flatMap(({ address = "", mac, isPermanent, link: index }) =>
+      isPermanent && index === observed.link?.index && familyOf(address) === 6 && mac !== legacyMac ? [address] : [],
     ),
   );
   const routes = new Set(observed.routes.flatMap(({ to, via }) => (via !== undefined && isOnMesh6(to) ? [to] : [])));
@@ -67,20 +61,13 @@ export function meshSetup6({ self, peers }: Desired, observed: ObservedMesh6): r
   for (const [address, mac] of macs)
     if (!neighbours.has(address)) changes.push({ do: "replaceNeighbour", link, address, mac });
   for (const [to, via] of hops) if (!routes.has(to)) changes.push({ do: "replaceRoute", to, via, link });
-  return [...changes, ...fixedRoutes(observed)];
-}
-
-function fixedRoutes({ hasWayBack, hasRule, blackholes }: ObservedMesh): readonly KernelChange[] {
-  const changes: KernelChange[] = [];
-  if (!hasWayBack) changes.push({ do: "replaceRoute", to: "default", via: replyHop, link, table: replyRule.table });
-  if (!hasRule) changes.push({ do: "addRule", ...replyRule, family: 6 });
   // Packets to unused addresses of the mesh must not leave by the default route.
-  if (!blackholes.some(({ to }) => to === meshSubnet6)) changes.push({ do: "addBlackhole", to: meshSubnet6 });
-  return changes;
+  if (!observed.blackholes.some(({ to }) => to === meshSubnet6)) changes.push({ do: "addBlackhole", to: meshSubnet6 });
+  const replyHops = peers.map(({ slice }) => ({ slice, via: nextHop6(slice) }));
+  return [...changes, ...replyRoutingSetup(replyHops, observed, 6)];
 }
 
 /** Removes what stays when IPv6 is switched off on mesh0. */
-export const meshRemoval6: readonly KernelChange[] = [
-  { do: "deleteRule", ...replyRule, family: 6 },
-  { do: "deleteBlackhole", to: meshSubnet6 },
-];
+export function meshRemoval6(rules: readonly RuleRow[]): readonly KernelChange[] {
+  return [...replyRulesRemoval(rules, 6), { do: "deleteBlackhole", to: meshSubnet6 }];
+}

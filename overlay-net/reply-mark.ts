@@ -16,11 +16,16 @@ export const replyMarkTag = word.mark(tag);
 /** The bits of a packet's mark that Skein does not use. */
 export const replyMarkRest = script`0x0000ffff`;
 
-/** The routing rule that leads marked replies to a table of their own, whose default route is mesh0. */
-export const replyRule = { priority: 5_077, mark: tag, mask, table: 5_077 } as const;
+/** The bits that identify a reply mark, and the bits that identify its node. */
+export const replyMarkBits = { tag, tagMask: mask, nodeMask: 0xffff0000 } as const;
 
 /** The mark of connections whose client connected to the node with that slice. */
-export function replyMark(slice: number): Script {
+export function nodeMark(slice: number): number {
   const block = (firstBlock + (slice >>> 8)) & 31;
-  return word.mark(tag + block * 0x1000000 + (slice & 255) * 0x10000);
+  return tag + block * 0x1000000 + (slice & 255) * 0x10000;
+}
+
+/** `nodeMark` as nft reads it. */
+export function replyMark(slice: number): Script {
+  return word.mark(nodeMark(slice));
 }

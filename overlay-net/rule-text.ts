@@ -41,11 +41,14 @@ export function balance(backends: readonly Backend[], isSticky = false): Script 
   const [first, second] = backends;
   if (first !== undefined && second === undefined) return script`dnat to ${soleTarget(first)}`;
   const targets = backends.map(targetOf);
-  if (!isSticky) return script`dnat to numgen random mod ${word.number(targets.length)} map { ${numbered(targets)} }`;
-  const shares = stickyShares(backends).map(targetOf);
   const { ip } = familyWords[familyOf(first?.address ?? "")];
+  // nftables 0.9.8 does not infer that a map's values are an address and a port.
+  const dnat = first?.port === undefined ? script`dnat` : script`dnat ${ip} addr . port`;
+  if (!isSticky)
+    return script`${dnat} to numgen random mod ${word.number(targets.length)} map { ${numbered(targets)} }`;
+  const shares = stickyShares(backends).map(targetOf);
   // A fixed seed. By default each node, and each change of the rules, would assign clients differently.
-  return script`dnat to jhash ${ip} saddr mod ${word.number(shares.length)} seed 0x1 map { ${numbered(shares)} }`;
+  return script`${dnat} to jhash ${ip} saddr mod ${word.number(shares.length)} seed 0x1 map { ${numbered(shares)} }`;
 }
 
 /** The backend for each value of the hash of a client's address. */

@@ -5,7 +5,7 @@ import { anyAddress, familyWords } from "./family-words.ts";
 import { exitMac, gatewayGroup, gatewayMac, linkNames } from "./link-name.ts";
 import type { KernelChange } from "./netlink/change.ts";
 import type { Link } from "./netlink/observed.ts";
-import { defineTable, elements, replaceTable } from "./rule-text.ts";
+import { elements, replaceTable } from "./rule-text.ts";
 import { joined, type Script, script, word } from "./script.ts";
 import { sliceGateway } from "./slice.ts";
 import { resized } from "./vxlan.ts";
@@ -151,21 +151,21 @@ export function translationChange(before: readonly AddressMapping[], next: reado
   return joined([...lines(script`delete`, gone), ...lines(script`add`, added)], "\n");
 }
 
+export const nameRedirectTable = script`ip skein-names`;
+
 /**
- * The nft script that makes the overlay's namespace answer the questions for names that its tasks send to the host. The kernel removes the
- * table when the process that made it ends, and the host's own resolver gets the questions again, whichever version runs there.
+ * The chain that makes the overlay's namespace answer the DNS queries that its tasks send to the host. Its table is removed when the process
+ * exits, and the host's own resolver gets the queries again, whichever version runs there.
  */
-export function nameRedirect(self: Pick<SelfItem, "meshPool" | "slice">): Script {
+export function nameRedirect(self: Pick<SelfItem, "meshPool" | "slice">): readonly Script[] {
   const asked = word.address(sliceGateway(self.meshPool, self.slice));
   const bridge = script`"${linkNames.bridge}"`;
-  const lines = defineTable(script`ip skein-names`, [
-    script`flags owner;`,
+  return [
     script`chain questions {`,
     script`  type nat hook prerouting priority -110;`,
     script`  iifname ${bridge} ip daddr ${asked} meta l4proto { tcp, udp } th dport 53 redirect`,
     script`}`,
-  ]);
-  return joined(lines, "\n");
+  ];
 }
 
 function inward({ mesh, address }: AddressMapping): Script {

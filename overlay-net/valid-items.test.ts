@@ -156,7 +156,7 @@ function setOf(list: readonly AssignmentItem[]): Assignments {
 function textOf(list: readonly AssignmentItem[], reportInvalid?: ReportInvalid): string {
   const desired = desiredOf(setOf(list), 1_500, reportInvalid);
   if (desired === undefined) return "";
-  const nothing = { link: undefined, routes: [], blackholes: [], hasRule: false, hasWayBack: false };
+  const nothing = { link: undefined, routes: [], blackholes: [], rules: [], replyRoutes: [] };
   const empty = { neighbours: new Map(), tunnels: new Map(), bridged: new Set<string>() };
   const overlays = [...desired.networks.values()].flatMap((network) => {
     const setup = overlaySetup(network, desired.self, { namespace: `/run/${network.id}`, links: [] });

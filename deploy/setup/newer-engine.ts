@@ -68,7 +68,7 @@ export function debianMirror(addresses: readonly string[]): string | undefined {
 }
 
 /** Settings that are read after the machine's own, of which proxies and the like remain. */
-function aptSettings(work: string): string {
+export function aptSettings(work: string): string {
   return [
     // Otherwise the machine's hooks would tidy its own package cache.
     "#clear APT::Update::Post-Invoke;",

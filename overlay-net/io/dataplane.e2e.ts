@@ -285,17 +285,14 @@ test("rules that a firewall flushed are put back", async () => {
   await until({ what: "the published port to answer again", timeoutMs: 20_000 }, async () =>
     (await world.onHost("client", ask(hostAddresses.w3, web, 1))).startsWith("web"),
   );
-  await until({ what: "both tables to be back", timeoutMs: 20_000 }, async () =>
-    (await world.onHost("w3", "nft list tables")).includes("netdev skein"),
-  );
 });
 
 test("routing that a network manager took away is put back", async () => {
-  await world.onHost("w3", "ip rule del pref 5077; ip link set mesh0 down");
+  await world.onHost("w2", "while ip rule del pref 5079; do :; done; ip link set mesh0 down");
+  await world.onHost("w3", "ip link set mesh0 down");
   await until({ what: "the published port to answer again", timeoutMs: 20_000 }, async () =>
-    (await world.onHost("client", ask(hostAddresses.w3, web, 1))).startsWith("web"),
+    (await world.onHost("client", ask(hostAddresses.w3, web, 1))).startsWith("web2"),
   );
-  expect(await world.onHost("w3", "ip rule show pref 5077")).toContain("lookup 5077");
 });
 
 test("a task that is gone while others still send to it is refused, not waited for", async () => {
@@ -303,14 +300,6 @@ test("a task that is gone while others still send to it is refused, not waited f
   expect(await world.onHost("w2", "ls /sys/class/net")).not.toContain("skc");
   const probe = repeat(20, `curl -s -m 3 -o /dev/null -w '%{exitcode}\\n' http://${hostAddresses.w1}:${web}/`);
   const codes = tally(linesOf(await world.onHost("client", probe)));
-  if (codes.join() !== "0,7")
-    console.log(
-      "DBG",
-      await world.onHost(
-        "w2",
-        "ip route; ip -br link; nft list map ip skein published; ip route get 10.200.2.11; nft list chain ip skein dead; for n in /var/lib/skein-lab/*/w2/skein/network/netns/*; do nsenter --net=$n nft list ruleset; nsenter --net=$n ip route; done; cat /var/lib/skein-lab/*/w2/skein/network/attachments.json; ip neigh",
-      ),
-    );
   expect(codes).toEqual(["0", "7"]); // curl's exit code 7: connection refused. A timeout would be 28.
   await world.startContainer("web2", serve);
   expect(tally(linesOf(await world.onHost("client", ask(hostAddresses.w1, web, 30))))).toHaveLength(2);
@@ -372,7 +361,7 @@ test("leaving the swarm leaves nothing behind", async () => {
   for (const host of hosts) {
     const look = [
       "ip -br link | grep -E 'mesh0|sk[gcp]'",
-      "ip rule | grep 5077",
+      "ip rule | grep fwmark",
       "ip route show table all | grep -E '10\\.200|5077'",
       "nft list tables | grep skein",
       "iptables -S | grep -E 'mesh0|devgroup'",

@@ -67,7 +67,7 @@ test.runIf(isRoot)("after a restart names are answered before the kernel has bee
   try {
     await expect(dataplane.apply(new Map(items.map((item) => [keyOf(item), item])))).rejects.toThrow("ENOTDIR");
     const resolver = new Resolver({ timeout: 10_000, tries: 1 });
-    resolver.setServers(["127.200.1.1"]);
+    resolver.setServers(["127.200.1.1:61053"]);
     expect(await resolver.resolve4("web")).toEqual(["10.0.1.100"]);
   } finally {
     await dataplane.stop();
@@ -92,7 +92,7 @@ test.runIf(isRoot)("out of an internal network asks who is on a network of the e
     try {
       await expect(dataplane.apply(new Map(internal.map((item) => [keyOf(item), item])))).rejects.toThrow("ENOTDIR");
       const resolver = new Resolver({ timeout: 10_000, tries: 1 });
-      resolver.setServers(["127.200.1.1"]);
+      resolver.setServers(["127.200.1.1:61053"]);
       return await resolver.resolve4("x.example").catch(({ code }: { code: string }) => code);
     } finally {
       await dataplane.stop();
@@ -133,7 +133,7 @@ test("delays a DNS response until the rules of the starting container are writte
   onTestFinished(() => dataplane.stop());
   await expect(dataplane.apply(new Map(items.map((item) => [keyOf(item), item])))).rejects.toThrow("ENOTDIR");
   const resolver = new Resolver({ timeout: 10_000, tries: 1 });
-  resolver.setServers(["127.200.1.1"]);
+  resolver.setServers(["127.200.1.1:61053"]);
   expect(await resolver.resolve4("web")).toEqual(["10.0.1.100"]);
   expect(ready).toHaveBeenCalledWith("/sandbox");
 });

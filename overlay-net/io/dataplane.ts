@@ -306,9 +306,10 @@ class KernelDataplane implements Dataplane {
     await this.#removeUnusedOverlays(); // First, because another network may have got the same VXLAN identifier.
     await this.#mesh.guard(desired);
     const mesh = async (): Promise<void> => {
-      await this.#mesh.apply(desired, meshMtuForIpv6(desired, meshMtu(self, innerMtu(mtu, self))));
+      const listen = (): Promise<number> => this.#resolver.listen(sliceGateway(self.meshPool, self.slice));
+      await this.#mesh.apply(desired, meshMtuForIpv6(desired, meshMtu(self, innerMtu(mtu, self))), listen);
       await this.#ipv6.apply(desired);
-      await this.#resolver.listen(sliceGateway(self.meshPool, self.slice));
+      await this.#mesh.removeLegacyReplyPath(self.meshPool);
     };
     await allOf([
       this.encryption.apply(desired),

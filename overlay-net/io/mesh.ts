@@ -10,13 +10,16 @@ import {
   portRulesChange,
   taskSetsChange,
 } from "../host-rules.ts";
+import { legacyMac, legacyRoutingRemoval, legacyTable } from "../legacy-reply-path.ts";
 import { linkNames } from "../link-name.ts";
 import { meshLinks, meshPeers, meshRemoval, meshSetup, type ObservedMesh, observedMesh } from "../mesh-links.ts";
 import { routesIpv6 } from "../mesh6.ts";
 import { observedTable, peerChange } from "../peer-table.ts";
+import { deleteTable } from "../rule-text.ts";
 import { joined } from "../script.ts";
 import { earlyTunnelRules, isOverIpv6, type Tunnels } from "../tunnel-rules.ts";
 import { isStaleOnHost } from "../udp-flow.ts";
+import { kernelHasIpv6 } from "./forward6.ts";
 import { enableForwarding } from "./ip-forward.ts";
 import type { NetworkStack } from "./kernel/network-stack.ts";
 import { SerialQueue } from "./serial-queue.ts";
@@ -45,6 +48,7 @@ export class Mesh {
   #inputs: string | undefined;
   /** The published UDP ports for which stale conntrack entries were last removed. */
   #udpPorts: string | undefined;
+  #isLegacyPathRemoved = false;
 
   constructor(options: MeshOptions) {
     this.#options = options;
@@ -60,10 +64,23 @@ export class Mesh {
     });
   }
 
-  /** Applies the desired state. Parts that have not changed since the last call are skipped. */
-  async apply(desired: Desired, mtu: number): Promise<void> {
+  /**
+   * Applies the desired state. Parts that have not changed since the last call are skipped. `listen` starts the resolver, which needs the
+   * address of mesh0, and resolves to its port.
+   */
+  async apply(desired: Desired, mtu: number, listen: () => Promise<number>): Promise<void> {
     await this.#applyLinks(desired, mtu);
-    await this.#applyRules(desired);
+    await this.#applyRules({ ...desired, resolverPort: await listen() });
+  }
+
+  /** Removes the reply path of older versions. The routes and nftables rules of both families must have been applied. */
+  async removeLegacyReplyPath(meshPool: string | undefined): Promise<void> {
+    if (this.#isLegacyPathRemoved) return;
+    const { host } = this.#options;
+    for (const family of kernelHasIpv6() ? ([4, 6] as const) : ([4] as const))
+      await host.forgo(legacyRoutingRemoval(await host.rules(family), meshPool, family));
+    if (await host.hasTables([legacyTable])) await host.nft(joined(deleteTable(legacyTable), "\n"));
+    this.#isLegacyPathRemoved = true;
   }
 
   /**
@@ -88,6 +105,7 @@ export class Mesh {
 
   async remove(meshPool: string | undefined): Promise<void> {
     this.forget();
+    await this.removeLegacyReplyPath(meshPool);
     await this.#options.host.nft(deleteHostTables);
     await this.#options.host.forgo(meshRemoval(await this.#observe(), meshPool));
   }
@@ -101,7 +119,8 @@ export class Mesh {
     enableForwarding();
     setSysctls({ ...settings, ...ipv6Settings(linkNames.mesh, routesIpv6(desired)) });
     const found = await host.peers();
-    const neighbours = found.neighbours.filter(({ address = "" }) => familyOf(address) === 4); // The others are Ipv6Router's.
+    // IPv6 neighbours are Ipv6Router's.
+    const neighbours = found.neighbours.filter(({ address = "", mac }) => familyOf(address) === 4 && mac !== legacyMac);
     await host.change(peerChange(observedTable({ ...found, neighbours }, meshLinks), meshPeers(desired), meshLinks));
     this.#links = wanted;
     this.#applied = { desired, mtu };
@@ -111,7 +130,6 @@ export class Mesh {
     const { host, wireguard } = this.#options;
     const changes = meshSetup(desired, mtu, await this.#observe());
     const vxlan = changes.find((change) => change.do === "addVxlan");
-    if (vxlan !== undefined) this.#rules = undefined; // The egress chain ends with its interface.
     if (vxlan === undefined || !isMeshEncrypted(desired.self)) return await host.change(changes);
     const at = changes.indexOf(vxlan);
     await host.change(changes.slice(0, at));
@@ -122,9 +140,9 @@ export class Mesh {
   async #applyRules(desired: Desired): Promise<void> {
     await this.#scripts.run(async () => {
       const attached = this.#options.attached();
-      const { self, peers, ports, tasks, networks } = desired;
+      const { self, peers, ports, tasks, networks, resolverPort } = desired;
       const vnis = [...networks.values()].map(({ id, vni }) => [id, vni]);
-      const inputs = JSON.stringify([self, peers, ports, tasks, vnis, attached]);
+      const inputs = JSON.stringify([self, peers, ports, tasks, vnis, attached, resolverPort]);
       // Most changes are about the services of a network, which the host's rules say nothing of.
       if (this.#rules !== undefined && this.#inputs === inputs) return;
       const others = fixedHostRules(desired, attached);

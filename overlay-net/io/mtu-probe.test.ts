@@ -77,7 +77,7 @@ describe.runIf(process.getuid?.() === 0).each([
   });
 
   test("the same packets from an address that is no node's are not let in", async () => {
-    on(1, `ip address add ${at(1, 3)}/${prefix} dev eth0`);
+    on(1, `ip address add ${at(1, 3)}/${prefix} dev eth0 nodad`);
     expect(await measured(at(1, 3))).toBeUndefined();
   });
 });

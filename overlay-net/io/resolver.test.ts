@@ -54,7 +54,7 @@ beforeEach(async () => {
   writeFileSync(resolvConf, `nameserver ${upstream}\n`);
   const nothing = { isOurs: () => false, ready: () => Promise.resolve(), hasWayOut: () => false };
   resolver = new Resolver({ resolvConf, zone: () => assigned.promise, ...nothing });
-  await resolver.listen(own);
+  await resolver.listen(own, [53]);
   server = await udp(upstream);
 });
 afterEach(async () => {
@@ -127,7 +127,7 @@ describe.runIf(isRoot)("a nameserver that is silent", () => {
     client.send(ask("x.example"), 53, own);
     await once(server, "message");
     await resolver.close();
-    await resolver.listen(own);
+    await resolver.listen(own, [53]);
     expect(await codeOf(client, "web")).toBe("NOERROR");
   });
 });

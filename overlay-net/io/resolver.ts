@@ -7,6 +7,7 @@ import { type Answer, answerOf, formatErrorOf, messageOf, refusalOf } from "../d
 import { type Question, questionOf } from "../dns-message.ts";
 import type { Zone } from "../dns-zone.ts";
 import { FairLimiter } from "../fair-limiter.ts";
+import { resolverPorts } from "../resolver-rules.ts";
 import { serveStream } from "./dns-stream.ts";
 import { boundSocket, inside } from "./kernel/foreign.ts";
 import { askUpstream, type DnsRequest, type UpstreamOptions } from "./upstream.ts";
@@ -40,7 +41,7 @@ export class Resolver {
   /** Aborted when the first assignments have arrived. */
   readonly #assigned = new AbortController();
   #turn = 0;
-  #host: { readonly address: string; readonly listener: Listener } | undefined;
+  #host: { readonly address: string; readonly port: number; readonly listener: Listener } | undefined;
   readonly #listeners = new Set<Listener>();
 
   constructor(options: ResolverOptions) {
@@ -51,12 +52,23 @@ export class Resolver {
     );
   }
 
-  /** Listens on port 53 of `address` on the host, and stops listening on any other address there. Rejects if that fails. */
-  async listen(address: string): Promise<void> {
-    if (this.#host?.address === address) return;
+  /**
+   * Listens on the first free port of `address` on the host, and stops listening on any other address there. Resolves to the port, and rejects
+   * if none is free.
+   */
+  async listen(address: string, ports: readonly number[] = resolverPorts): Promise<number> {
+    if (this.#host?.address === address) return this.#host.port;
     await this.#host?.listener.close();
     this.#host = undefined;
-    this.#host = { address, listener: await this.#serveAt({ address, port: 53 }, (client) => client) };
+    for (const port of ports) {
+      try {
+        this.#host = { address, port, listener: await this.#serveAt({ address, port }, (client) => client) };
+        return port;
+      } catch (error) {
+        if ((error as NodeJS.ErrnoException).code !== "EADDRINUSE") throw error;
+      }
+    }
+    throw new Error(`failed to start the DNS resolver: ports ${ports.join(", ")} are all in use; free one of them`);
   }
 
   /**

@@ -7,12 +7,12 @@ import { limits } from "../../base/limit.ts";
 import { type Answer, formatErrorOf, messageOf } from "../dns-answer.ts";
 import { FrameReader, framed } from "../dns-frames.ts";
 import { type Question, questionOf, viewOf } from "../dns-message.ts";
-import { defineTable } from "../rule-text.ts";
 import { joined, type Script, script, word } from "../script.ts";
 import { deleteVipTable6, vipRules } from "../vip-rules.ts";
 import { serveStream } from "./dns-stream.ts";
 import { boundSocket, inside } from "./kernel/foreign.ts";
 import { NetworkStack } from "./kernel/network-stack.ts";
+import { createProcessTable } from "./process-table.ts";
 import { forgetFlows } from "./udp-flows.ts";
 
 /** The addresses of the engine's resolver and of this one, in every container. */
@@ -44,9 +44,8 @@ export class SandboxResolver {
   static async start(sandbox: string, lookup: Lookup): Promise<SandboxResolver> {
     const resolver = new SandboxResolver(sandbox, lookup);
     try {
-      await resolver.#stack.nft(
-        redirection({ udp: await resolver.#serveDatagrams(), tcp: await resolver.#serveStreams() }),
-      );
+      const ports = { udp: await resolver.#serveDatagrams(), tcp: await resolver.#serveStreams() };
+      await createProcessTable(resolver.#stack, table, [redirection(ports)]);
       await resolver.#forgetQuestions();
       return resolver;
     } catch (error) {
@@ -154,13 +153,12 @@ export class SandboxResolver {
 
 const table = script`ip skein-names`;
 
-/** The kernel removes the table when this process ends, and the engine's resolver gets the questions again. */
+/** The table is removed when this process exits, and the engine's resolver gets the queries again. */
 function redirection(ports: Readonly<Record<"udp" | "tcp", number>>): Script {
   const asked = script`ip saddr != ${word.address(own)} ip daddr ${word.address(engine)}`;
   const rules = (["udp", "tcp"] as const).map(
     (protocol) =>
       script`${asked} ${word.protocol(protocol)} dport 53 dnat to ${word.address(own)}:${word.port(ports[protocol])};`,
   );
-  const chain = script`chain questions { type nat hook output priority -110; ${joined(rules, " ")} }`;
-  return joined(defineTable(table, [script`flags owner;`, chain]), "\n");
+  return script`chain questions { type nat hook output priority -110; ${joined(rules, " ")} }`;
 }

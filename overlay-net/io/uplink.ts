@@ -6,6 +6,7 @@ import { linkNames } from "../link-name.ts";
 import {
   type AddressMapping,
   nameRedirect,
+  nameRedirectTable,
   ofBothFamilies,
   taskRoute,
   taskRouteRemoval,
@@ -16,6 +17,7 @@ import {
   uplinkSetup6,
 } from "../uplink.ts";
 import type { NetworkStack } from "./kernel/network-stack.ts";
+import { createProcessTable, type ProcessTable } from "./process-table.ts";
 import { ipv6Settings, setSysctls, taskLinkSettings } from "./sysctl.ts";
 import { forgetFlows } from "./udp-flows.ts";
 
@@ -40,6 +42,7 @@ export class Uplink {
   /** What the kernel was given last; undefined means that it must be given everything again. */
   #applied: { readonly shape: string; readonly mappings: readonly AddressMapping[] } | undefined;
   #listener: { close(): Promise<void> } | undefined;
+  #redirect: ProcessTable | undefined;
 
   constructor(options: UplinkOptions) {
     this.#options = options;
@@ -81,6 +84,8 @@ export class Uplink {
   }
 
   async close(): Promise<void> {
+    await this.#redirect?.release().catch(() => {}); // The namespace may have been removed.
+    this.#redirect = undefined;
     await this.#listener?.close();
     this.#listener = undefined;
   }
@@ -110,7 +115,7 @@ export class Uplink {
       this.#mappings.find((mapping) => mapping.address === address)?.mesh;
     const listener = await listen(namespace, meshOf);
     try {
-      await own.nft(nameRedirect(self));
+      this.#redirect = await createProcessTable(own, nameRedirectTable, nameRedirect(self));
     } catch (error) {
       await listener.close(); // The next call tries both again.
       throw error;

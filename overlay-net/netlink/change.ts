@@ -70,14 +70,17 @@ interface Route {
   readonly table?: number;
 }
 
-/** Leads packets whose mark has that value under the mask to a routing table. */
+/** A routing rule for packets whose mark has that value under the mask. It has one of `table`, `isBlackhole` and `unmarkedGoto`. */
 export interface MarkRule {
   readonly priority: number;
   readonly mark: number;
   readonly mask: number;
   /** IPv4 if absent. */
   readonly family?: IpFamily;
-  readonly table: number;
+  readonly table?: number;
+  readonly isBlackhole?: true;
+  /** Inverts the match: all other packets continue at the rule with this priority. */
+  readonly unmarkedGoto?: number;
 }
 
 /** What the kernel knows by number: interfaces, and namespaces as open files. */
@@ -337,13 +340,18 @@ function route(change: OfRoute, numbers: Numbers): Parts {
   };
 }
 
-const ruleAttribute = { priority: 6, mark: 10, table: 15, mask: 16, protocol: 21 } as const;
+const ruleAction = { lookup: 1, goto: 2, blackhole: 6 } as const;
+const invertMatch = 2;
+const ruleAttribute = { goto: 4, priority: 6, mark: 10, table: 15, mask: 16, protocol: 21 } as const;
 /** The kernel's own, because systemd-networkd removes other programs' rules when it starts. */
 const ofKernel = 2;
 
-function rule({ do: action, priority, mark, mask, table, family = 4 }: MarkRule & { readonly do: string }): Parts {
+function rule(change: MarkRule & { readonly do: string }): Parts {
+  const { do: action, priority, mark, mask, table = 0, isBlackhole, unmarkedGoto, family = 4 } = change;
   const bytes = new Uint8Array(12);
-  bytes.set([kernelFamily[family], 0, 0, 0, table < 256 ? table : 0, 0, 0, 1]);
+  const verdict = isBlackhole ? ruleAction.blackhole : unmarkedGoto === undefined ? ruleAction.lookup : ruleAction.goto;
+  bytes.set([kernelFamily[family], 0, 0, 0, table < 256 ? table : 0, 0, 0, verdict]);
+  if (unmarkedGoto !== undefined) viewOf(bytes).setUint32(8, invertMatch, true);
   return {
     type: action === "addRule" ? types.newRule : types.deleteRule,
     flags: action === "addRule" ? create | exclusive : 0,
@@ -352,7 +360,7 @@ function rule({ do: action, priority, mark, mask, table, family = 4 }: MarkRule 
       [ruleAttribute.priority, word32(priority)],
       [ruleAttribute.mark, word32(mark)],
       [ruleAttribute.mask, word32(mask)],
-      [ruleAttribute.table, word32(table)],
+      unmarkedGoto === undefined ? [ruleAttribute.table, word32(table)] : [ruleAttribute.goto, word32(unmarkedGoto)],
       [ruleAttribute.protocol, byte(ofKernel)],
     ],
   };

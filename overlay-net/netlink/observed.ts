@@ -29,6 +29,8 @@ export interface RouteRow {
 export interface RuleRow {
   readonly priority: number;
   readonly mask: number | undefined;
+  /** 0 for a rule that looks up no table. */
+  readonly table: number;
 }
 
 /** An entry of an interface's neighbours, or of a bridge's or VXLAN's forwarding table. */
@@ -104,7 +106,11 @@ export function routeOf(body: Uint8Array): RouteRow {
 
 export function ruleOf(body: Uint8Array): RuleRow {
   const attributes = attributesIn(body, 12);
-  return { priority: number32In(attributes.get(6)) ?? 0, mask: number32In(attributes.get(16)) };
+  return {
+    priority: number32In(attributes.get(6)) ?? 0,
+    mask: number32In(attributes.get(16)),
+    table: number32In(attributes.get(15)) ?? 0,
+  };
 }
 
 export function neighbourOf(body: Uint8Array): NeighbourRow {

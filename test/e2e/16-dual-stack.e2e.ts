@@ -251,6 +251,6 @@ test("a node is cut off, then loses power: clients and a UDP conversation move, 
 test("when nothing needs IPv6 any more, nodes stop forwarding it and keep nothing of it", async () => {
   expect(await on("m1", forwarding)).toBe("1");
   await emptied();
-  const remains = `${forwarding}; (nft list tables; ip -6 route; ip -6 rule; ip6tables -S) 2>&1 | grep -E 'skein-mesh|fd73|5077:|SKEIN-FORWARD'`;
+  const remains = `${forwarding}; (nft list tables; ip -6 route; ip -6 rule; ip6tables -S) 2>&1 | grep -E 'skein-mesh|fd73|fwmark|SKEIN-FORWARD'`;
   for (const node of nodeNames) await expect.poll(() => on(node, remains), { timeout: 30_000 }).toBe("0");
 });

@@ -3,9 +3,9 @@ import { once } from "node:events";
 import { setTimeout as pause } from "node:timers/promises";
 import { type Destination, probeFailures } from "../../../model/doctor.ts";
 import { isIpv4 } from "../../../model/ip-address.ts";
-import { defineTable } from "../../rule-text.ts";
-import { joined, type Script, script, word } from "../../script.ts";
+import { type Script, script, word } from "../../script.ts";
 import { NetworkStack } from "../kernel/network-stack.ts";
+import { createProcessTable } from "../process-table.ts";
 
 /*
  * VXLAN and WireGuard do not answer, so the receiver's packet rules note who has sent a marked datagram: once before all firewalls of the
@@ -38,7 +38,6 @@ export async function sendMarked(from: string, { host, port }: Destination): Pro
 export type RequireArrival = (from: string, port: number) => Promise<void>;
 
 export async function watchArrivals(own: string, cleanup: AsyncDisposableStack): Promise<RequireArrival> {
-  // The kernel removes a table with the flag "owner" when this connection closes.
   const stack = cleanup.adopt(new NetworkStack(), (opened) => opened.close());
   const [family, type] = isIpv4(own) ? [script`ip`, script`ipv4_addr`] : [script`ip6`, script`ipv6_addr`];
   const noting = (set: Script, hook: Script): readonly Script[] => [
@@ -50,11 +49,10 @@ export async function watchArrivals(own: string, cleanup: AsyncDisposableStack):
   ];
   const [arrived, admitted] = [script`arrived`, script`admitted`];
   const body = [
-    script`flags owner;`,
     ...noting(arrived, script`prerouting priority -100000`),
     ...noting(admitted, script`input priority 100000`),
   ];
-  await stack.nft(joined(defineTable(table, body), "\n"));
+  cleanup.adopt(await createProcessTable(stack, table, body), (created) => created.release());
   return async (from, port) => {
     const element = script`${isIpv4(from) ? word.address(from) : word.address6(from)} . ${word.port(port)}`;
     // nft fails for an element that is not there.

@@ -87,8 +87,18 @@ const nftables = once(() => {
     keepOutput: own.func<[NftContext], number>("int nft_ctx_buffer_output(void *context)"),
     errors: own.func<[NftContext], string>("const char *nft_ctx_get_error_buffer(void *context)"),
     run: own.func<[NftContext, string], number>("int nft_run_cmd_from_buffer(void *context, const char *commands)"),
+    hasSharedState: !hasFunction(own, "uint32_t nft_ctx_get_optimize(void *context)"), // New in 1.0.2.
   };
 });
+
+function hasFunction(within: Library, declaration: string): boolean {
+  try {
+    within.func(declaration);
+    return true;
+  } catch {
+    return false;
+  }
+}
 
 /** A call of the C library failed with that error number. */
 class SystemError extends Error {
@@ -306,9 +316,19 @@ export function closeLater(socket: number): Promise<void> {
   return new Promise((resolve) => c().close.async(socket, () => resolve()));
 }
 
-/** A connection of libnftables to the current namespace. */
+/*
+ * In libnftables 0.9.8 to 1.0.0, every new context replaces a global table, and freeing any context frees that table. A second free in a row
+ * corrupts the heap. So each free is followed by the creation of a placeholder context, which the next real context replaces.
+ */
+const placeholders: NftContext[] = [];
+/** With any flag, those versions open no socket. */
+const withoutSocket = 1;
+
+/** A connection of libnftables to the current namespace. No other call of libnftables may be running. */
 export function createNft(): NftContext {
-  const { create, keepErrors, keepOutput } = nftables();
+  const { create, free, keepErrors, keepOutput } = nftables();
+  const placeholder = placeholders.pop();
+  if (placeholder !== undefined) free(placeholder);
   const context = create(0);
   keepErrors(context);
   keepOutput(context);
@@ -327,6 +347,8 @@ export function runNft(context: NftContext, commands: string): Promise<string> {
 }
 
 /** Frees the connection in another thread, for the reason given at closeLater. */
-export function freeNft(context: NftContext): Promise<void> {
-  return new Promise((resolve) => nftables().free.async(context, () => resolve()));
+export async function freeNft(context: NftContext): Promise<void> {
+  const { create, free, hasSharedState } = nftables();
+  await new Promise((resolve) => free.async(context, resolve));
+  if (hasSharedState) placeholders.push(create(withoutSocket));
 }

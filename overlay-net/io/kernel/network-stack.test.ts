@@ -81,7 +81,7 @@ test.runIf(isRoot)("routes and rules, there and gone again", async () => {
   expect(routes()).toMatch(/default via 10\.200\.0\.0 dev skg1 table 5077 onlink/);
   expect(routes()).toMatch(/10\.200\.2\.0\/24 via 10\.200\.2\.1 dev skg1 onlink/);
   expect(within(names[0], "ip", "rule")).toContain("fwmark 0x40000000/0xe0000000 lookup 5077");
-  expect(await host.rules()).toContainEqual({ priority: 5_077, mask: 0xe0000000 });
+  expect(await host.rules()).toContainEqual({ priority: 5_077, mask: 0xe0000000, table: 5_077 });
   expect((await host.routes()).filter(({ isBlackhole }) => isBlackhole)).toMatchObject([{ to: "10.200.1.0/24" }]);
   await host.change([
     { do: "deleteRoute", to: "10.200.1.2/32", link },
@@ -198,8 +198,8 @@ test.runIf(isRoot)("tunnels, addresses, routes, rules and neighbours of IPv6, th
   });
   expect(await host.routes(6)).toContainEqual(expect.objectContaining({ to: "default", via: "fd00::", table: 5_077 }));
   expect(await host.routes(6)).toContainEqual(expect.objectContaining({ to: "fd00:1::/64", isBlackhole: true }));
-  expect(await host.rules(6)).toContainEqual({ priority: 5_077, mask: 1 });
-  expect(await host.rules()).not.toContainEqual({ priority: 5_077, mask: 1 });
+  expect(await host.rules(6)).toContainEqual({ priority: 5_077, mask: 1, table: 5_077 });
+  expect(await host.rules()).not.toContainEqual({ priority: 5_077, mask: 1, table: 5_077 });
   await host.change([
     { do: "deleteRule", ...rule },
     { do: "deleteBlackhole", to: "fd00:1::/64" },

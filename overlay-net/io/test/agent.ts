@@ -1,46 +1,50 @@
 import { createInterface } from "node:readline";
 import { messageOf } from "../../../base/error.ts";
 import { type AssignmentItem, keyOf } from "../../../model/assignment.ts";
+import type { DoctorStep, ProbeResult } from "../../../model/doctor.ts";
 import { createDataplane } from "../dataplane.ts";
 
 /* Runs only the data path, as a process on a lab host. Orders come as lines of JSON on stdin; each is answered with one line on stdout. */
 
 export type Order =
   | { readonly kind: "apply"; readonly items: readonly AssignmentItem[] }
+  | { readonly kind: "diagnose"; readonly step: DoctorStep }
   | { readonly kind: "stop" }
   | { readonly kind: "teardown" };
 
 export interface Answer {
   readonly error?: string;
+  readonly results?: readonly ProbeResult[];
   readonly elapsedMs: number;
 }
 
-const [stateDir = "", engineSocket = ""] = process.argv.slice(2);
+const [stateDir = "", engineSocket] = process.argv.slice(2);
 const log = (message: string, error?: unknown): void => console.error(message, error ?? "");
-const dataplane = createDataplane({ stateDir, engineSocket, pluginDir: "/run/docker/plugins", log });
+const dataplane = createDataplane({
+  stateDir,
+  ...(engineSocket && { engineSocket }),
+  pluginDir: "/run/docker/plugins",
+  log,
+});
 await dataplane.start();
 say({ elapsedMs: 0 });
 for await (const line of createInterface({ input: process.stdin })) {
   const order = JSON.parse(line) as Order; // Written by world.ts.
   const start = performance.now();
-  const error = await carryOut(order).then(
-    () => undefined,
-    (reason: unknown) => messageOf(reason),
+  const outcome = await carryOut(order).then(
+    (results) => results && { results },
+    (reason: unknown) => ({ error: messageOf(reason) }),
   );
-  say({ ...(error === undefined ? {} : { error }), elapsedMs: performance.now() - start });
-  if (order.kind !== "apply") break;
+  say({ ...outcome, elapsedMs: performance.now() - start });
+  if (order.kind === "stop" || order.kind === "teardown") break;
 }
 process.exit(0);
 
-function carryOut(order: Order): Promise<void> {
-  switch (order.kind) {
-    case "apply":
-      return dataplane.apply(new Map(order.items.map((item) => [keyOf(item), item])));
-    case "stop":
-      return dataplane.stop();
-    case "teardown":
-      return dataplane.teardown();
-  }
+async function carryOut(order: Order): Promise<readonly ProbeResult[] | undefined> {
+  if (order.kind === "diagnose") return await dataplane.diagnose(order.step);
+  if (order.kind === "apply") await dataplane.apply(new Map(order.items.map((item) => [keyOf(item), item])));
+  else await dataplane[order.kind]();
+  return undefined;
 }
 
 function say(answer: Answer): void {

@@ -1,5 +1,3 @@
-import { type ChildProcess, spawn } from "node:child_process";
-import { createInterface, type Interface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { asId } from "../../../base/id.ts";
 import { demoImages } from "../../../deploy/images/build.ts";
@@ -16,7 +14,7 @@ import {
 import type { EngineNetwork } from "../../../model/dataplane.ts";
 import type { PortConfig } from "../../../model/service-spec.ts";
 import { containerNetworking } from "../../container-networking.ts";
-import type { Answer, Order } from "./agent.ts";
+import { Agent } from "./agent-process.ts";
 
 /*
  * Three lab hosts with bare engines and the data path as a process on each. There are no managers and no workers: the test writes a list of
@@ -173,40 +171,6 @@ function portItems(plan: Plan, service: PlannedService, host: HostName): readonl
       },
     ];
   });
-}
-
-/** The data path's process on one host. */
-class Agent {
-  readonly #process: ChildProcess;
-  readonly #lines: Interface;
-  readonly #answers: AsyncIterator<string>;
-
-  constructor(command: readonly string[]) {
-    const [program = "", ...rest] = command;
-    this.#process = spawn(program, rest, { stdio: ["pipe", "pipe", "inherit"] });
-    if (this.#process.stdout === null) throw new Error("a pipe was asked for");
-    this.#lines = createInterface({ input: this.#process.stdout });
-    this.#answers = this.#lines[Symbol.asyncIterator]();
-  }
-
-  async answer(): Promise<Answer> {
-    const { value, done } = await this.#answers.next();
-    if (done === true) throw new Error("the agent ended");
-    return JSON.parse(value) as Answer; // The shape that agent.ts writes.
-  }
-
-  async order(order: Order): Promise<Answer> {
-    this.#process.stdin?.write(`${JSON.stringify(order)}\n`);
-    return this.answer();
-  }
-
-  /** Kills the process like `kill -9`, and waits until it has ended. */
-  async kill(): Promise<void> {
-    const ended = new Promise((resolve) => this.#process.once("exit", resolve));
-    if (this.#process.exitCode === null) this.#process.kill("SIGKILL");
-    else return;
-    await ended;
-  }
 }
 
 export class World {

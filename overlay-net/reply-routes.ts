@@ -1,0 +1,82 @@
+import type { IpFamily } from "../model/ip-address.ts";
+import { linkNames } from "./link-name.ts";
+import type { KernelChange, MarkRule } from "./netlink/change.ts";
+import type { RouteRow, RuleRow } from "./netlink/observed.ts";
+import { nodeMark, replyMarkBits } from "./reply-mark.ts";
+
+/*
+ * Policy routing for replies on the routing mesh. A reply carries the mark of the node that the client connected to. Each peer has a routing
+ * rule for its mark, and a table whose only route leads to that peer:
+ *
+ *   5078: not from all fwmark 0x40000000/0xe0000000 goto 5080
+ *   5079: from all fwmark 0x5c020000/0xffff0000 lookup 50770002
+ *   5080: from all fwmark 0x40000000/0xe0000000 blackhole
+ *
+ * The first rule lets all other traffic skip the peers' rules. The last rule keeps a reply for a node that has left off the default route.
+ */
+
+const priorities = { skip: 5_078, peer: 5_079, end: 5_080 } as const;
+const firstTable = 50_770_000;
+
+const { tag, tagMask, nodeMask } = replyMarkBits;
+const endRule: MarkRule = { priority: priorities.end, mark: tag, mask: tagMask, isBlackhole: true };
+const skipRule: MarkRule = { priority: priorities.skip, mark: tag, mask: tagMask, unmarkedGoto: priorities.end };
+
+/** The routing rules of one family, and its routes through mesh0 in all tables but the main table. */
+export interface ObservedReplyRouting {
+  readonly rules: readonly RuleRow[];
+  readonly replyRoutes: readonly RouteRow[];
+}
+
+/** A peer's node index, and its next hop on mesh0. */
+export interface ReplyHop {
+  readonly slice: number;
+  readonly via: string;
+}
+
+/** The changes that route replies to exactly these peers. mesh0 must be up. */
+export function replyRoutingSetup(
+  hops: readonly ReplyHop[],
+  observed: ObservedReplyRouting,
+  family: IpFamily,
+): readonly KernelChange[] {
+  const link = linkNames.mesh;
+  const wanted = new Set(hops.map(({ slice }) => firstTable + slice));
+  const routes = new Map(observed.replyRoutes.filter(isPeerTable).map(({ table, via }) => [table, via]));
+  const ruled = new Set(peerTablesIn(observed.rules));
+  const changes: KernelChange[] = [];
+  for (const table of ruled) if (!wanted.has(table)) changes.push({ do: "deleteRule", ...peerRule(table), family });
+  for (const [table, via] of routes)
+    if (!wanted.has(table)) changes.push({ do: "deleteRoute", to: "default", link, table, ...(via && { via }) });
+  for (const { slice, via } of hops) {
+    const table = firstTable + slice;
+    if (routes.get(table) !== via) changes.push({ do: "replaceRoute", to: "default", via, link, table });
+    if (!ruled.has(table)) changes.push({ do: "addRule", ...peerRule(table), family });
+  }
+  for (const rule of [endRule, skipRule])
+    if (!hasRule(observed.rules, rule)) changes.push({ do: "addRule", ...rule, family });
+  return changes;
+}
+
+/** The changes that remove the rules. The routes disappear with mesh0, or with its IPv6. */
+export function replyRulesRemoval(rules: readonly RuleRow[], family: IpFamily): readonly KernelChange[] {
+  const fixed = [skipRule, endRule].filter((rule) => hasRule(rules, rule));
+  return [...fixed, ...peerTablesIn(rules).map(peerRule)].map((rule) => ({ do: "deleteRule", ...rule, family }));
+}
+
+export function hasRule(rules: readonly RuleRow[], wanted: MarkRule): boolean {
+  return rules.some(({ priority, mask }) => priority === wanted.priority && mask === wanted.mask);
+}
+
+function peerRule(table: number): MarkRule {
+  return { priority: priorities.peer, mark: nodeMark(table - firstTable), mask: nodeMask, table };
+}
+
+function peerTablesIn(rules: readonly RuleRow[]): readonly number[] {
+  const own = rules.filter((rule) => rule.priority === priorities.peer && rule.mask === nodeMask && isPeerTable(rule));
+  return own.map(({ table }) => table);
+}
+
+function isPeerTable({ table }: { readonly table: number }): boolean {
+  return table > firstTable && table < firstTable + 10_000;
+}
