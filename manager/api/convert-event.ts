@@ -1,5 +1,6 @@
 import { stackLabel } from "../../model/affinity.ts";
 import type { Rows, TableName } from "../../model/view.ts";
+import { ownerLabel } from "../rights/stack-owner.ts";
 import type { CommittedChange, SwarmEvent } from "./port.ts";
 import { hostnameOf } from "./rows.ts";
 
@@ -111,8 +112,10 @@ function compare<Row extends object>(
 
 /** The stack's label, by which events can be filtered as those of containers can. */
 function stackOf(row: object): Record<string, string> {
-  const stack = "spec" in row && (row as Rows["service"]).spec.Labels[stackLabel];
-  return typeof stack === "string" ? { [stackLabel]: stack } : {};
+  const labels = "spec" in row ? (row as Rows["service"]).spec.Labels : {};
+  return Object.fromEntries(
+    [stackLabel, ownerLabel].flatMap((name) => (labels[name] === undefined ? [] : [[name, labels[name]]])),
+  );
 }
 
 function visible<Row extends object>(row: Row | undefined): Row | undefined {

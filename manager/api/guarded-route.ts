@@ -5,6 +5,7 @@ import type { Command } from "../../model/command.ts";
 import type { View } from "../../model/view.ts";
 import { requireRightTo } from "../rights/change-right.ts";
 import { hidingNames } from "../rights/hidden-names.ts";
+import { ownerOf, withOwnerLabel } from "../rights/stack-owner.ts";
 import { visibleAuthor } from "../rights/visible-author.ts";
 import { isVisible, VisibleView } from "../rights/visible-view.ts";
 import type { ClusterRoute } from "./call.ts";
@@ -76,14 +77,17 @@ function limitedRows(caller: Caller, rows: ReadPort): ReadPort {
 }
 
 function limitedManager(caller: Caller, manager: ManagerPort): ManagerPort {
-  const submitting = submittingBy(manager, async (command, signal) => {
+  const submitting = submittingBy(manager, async (asked, signal) => {
+    const command = withOwnerLabel(caller, asked);
     try {
       requireRightTo(caller, command, manager.view());
     } catch (error) {
       await manager.submit({ kind: "noteRefusal", refused: command, reason: messageOf(error) }, signal);
       throw error;
     }
-    return await discreet(caller, manager.view(), () => manager.submit(command, signal));
+    const result = await discreet(caller, manager.view(), () => manager.submit(command, signal));
+    if (result.warnings.length === 0) return result;
+    return { ...result, warnings: result.warnings.map(hidingNames(caller, manager.view())) };
   });
   return {
     ...submitting,
@@ -131,5 +135,5 @@ function isVisibleEvent({ stacks }: Caller, { Type, Actor }: SwarmEvent): boolea
   if (Type === "grant") return false;
   const isShared = Type === "node" || Type === "swarm" || (Type === "network" && stack === undefined);
   if (stacks === undefined || isShared) return true;
-  return stacks.includes(stack ?? "");
+  return stacks.includes(Type === "secret" || Type === "config" ? ownerOf(Actor.Attributes) : (stack ?? ""));
 }

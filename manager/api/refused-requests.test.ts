@@ -15,8 +15,8 @@ function withLeader(status: number) {
     batches.push(readJson(call) as RefusedRequest[]);
     return empty(status);
   }, log);
-  const error = new MissingRight("no");
-  const refuse = (name: string, url: string) => refused.note({ name, role: "view" }, { method: "POST", url }, error);
+  const refuse = (name: string, url: string, reason = "no") =>
+    refused.note({ name, role: "view" }, { method: "POST", url }, new MissingRight(reason));
   return { batches, log, refuse };
 }
 
@@ -33,4 +33,15 @@ test("what a leader of a former version does not take is logged", async () => {
   refuse("bob", "/v1.44/build?secret=1");
   await vi.runAllTimersAsync();
   expect(log.warn.mock.calls).toMatchObject([[expect.any(String), { by: "bob", asked: "POST /build" }]]);
+});
+
+test("counts denials together only when they have the same reason, also beyond the limit of requests", async () => {
+  const { batches, refuse } = withLeader(204);
+  for (const reason of ["first", "privileged", "role", "role"]) refuse("bob", "/containers/1/exec", reason);
+  for (let at = 0; at < 100; at += 1) refuse("bob", `/containers/${at}/kill`, "kill");
+  refuse("bob", "/build", "build");
+  await vi.runAllTimersAsync();
+  const lines = Map.groupBy(batches.flat(), ({ reason }) => reason);
+  const counts = [...lines].map(([reason, all]) => [reason, all.reduce((sum, { count }) => sum + count, 0)]);
+  expect(Object.fromEntries(counts)).toEqual({ first: 1, privileged: 1, role: 2, kill: 100, build: 1 });
 });

@@ -21,9 +21,24 @@ export const refusalsRoute: ClusterRoute = {
 };
 
 const pauseMs = 5_000;
-/** Limits of one batch. A caller's further requests are counted in one line. */
+/** Limits of one batch: a caller has lines for `kindsMax` requests, and then lines for further reasons, up to `linesMax`. */
 const callersMax = 20;
 const kindsMax = 5;
+const linesMax = 25;
+
+type Line = Pick<RefusedRequest, "asked" | "reason">;
+
+function keyOf({ asked, reason }: Line): string {
+  return `${asked}\n${reason}`;
+}
+
+/** The line that counts a denied request. A line never shows the reason of one request for another request. */
+function lineFor(lines: ReadonlyMap<string, unknown>, line: Line): Line {
+  if (lines.has(keyOf(line)) || lines.size < kindsMax) return line;
+  const byReason = { asked: "other requests", reason: line.reason };
+  if (lines.has(keyOf(byReason)) || lines.size < linesMax) return byReason;
+  return { asked: "other requests", reason: "too many different denials to list their reasons" };
+}
 
 interface Request {
   readonly method?: string | undefined;
@@ -53,10 +68,10 @@ export class RefusedRequests {
     const kinds = this.#waiting.get(by) ?? new Map<string, RefusedRequest>();
     // The query is left out, because some clients put a request's whole content there.
     const route = `${method} ${splitVersion(splitUrl(url).path).path}`.slice(0, limits.auditedTextMax);
-    const asked = kinds.has(route) || kinds.size < kindsMax ? route : "other requests";
-    const count = (kinds.get(asked)?.count ?? 0) + 1;
     const reason = error.message.slice(0, limits.auditedTextMax);
-    this.#waiting.set(by, kinds.set(asked, { by, ...(from !== undefined && { from }), asked, reason, count }));
+    const line = lineFor(kinds, { asked: route, reason });
+    const count = (kinds.get(keyOf(line))?.count ?? 0) + 1;
+    this.#waiting.set(by, kinds.set(keyOf(line), { by, ...(from !== undefined && { from }), ...line, count }));
     if (!this.#isPaused) void this.#flush();
   }
 

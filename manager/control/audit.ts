@@ -36,7 +36,7 @@ function turnOf(draft: Draft, now: Instant): string {
 }
 
 /**
- * Notes a change that was refused. The same command of the same user has one row, however often it is refused, so that
+ * Notes a change that was refused. The same command of the same user has one row for each reason, so that
  * nobody who tries again and again fills the list.
  */
 export function noteRefusal(
@@ -61,7 +61,7 @@ export function noteRefusedRequests(draft: Draft, requests: readonly RefusedRequ
 
 function countRefusal(draft: Draft, refusal: RefusedRequest & Pick<AuditedChange, "details">, now: Instant): void {
   const { reason, count, ...words } = refusal;
-  const id = `${words.by}: ${words.asked}`;
+  const id = `${words.by}: ${words.asked}: ${cut(reason)}`;
   const former = draft.get("audit", id);
   const refused = { reason: cut(reason), count: (former?.changes[0]?.refused?.count ?? 0) + count };
   const meta = { ...newMeta(now), createdAt: former?.meta.createdAt ?? now };

@@ -125,7 +125,7 @@ describe("a caller of one stack", () => {
     ["the right to use volume shop_a\n{{-", mounted('shop_a\n{{- "dmin_data"}}')],
     ["the right to use volume shop{{", mounted('shop{{"_admin_data"}}')],
     ["the right to place tasks by service shop_admin_db", labelled({ "skein.affinity": "service!=shop_admin_db" })],
-    ["the right to place tasks by service shop_admin_db", labelled({ "skein.prefer": "service==admin_db" })],
+    ["the right to place tasks by service admin_db:", labelled({ "skein.prefer": "service==admin_db" })],
     ["the right to answer for the name shop_admin_db", onNetwork("proxy", ["shop_admin_db"])],
     [
       "the right to use a Docker socket, which shows all stacks",

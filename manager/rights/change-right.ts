@@ -13,6 +13,7 @@ import type { ContainerSpec, ServiceSpec } from "../../model/service-spec.ts";
 import type { View } from "../../model/view.ts";
 import { privilegesOf, privilegesOfNetworks } from "./privileges.ts";
 import { isNamedAfter, stacksOf } from "./stack-name.ts";
+import { hasStackPrefix, ownerOf, stackByName } from "./stack-owner.ts";
 import { isOfOwnStack, VisibleView } from "./visible-view.ts";
 
 /** Throws FORBIDDEN, naming the right that the caller lacks for this change. `all` has the rows of all stacks. */
@@ -39,7 +40,11 @@ export function requireRightTo(caller: Caller, command: Command, all: View): voi
     case "removeNetwork": {
       const network = rows.visible.network(command.id);
       if (network !== undefined && network.kind !== "predefined") requireOverlay(caller, network.spec);
-      requireOwnLabels(caller, "network", network?.spec ?? { Name: command.id, Labels: {} });
+      if (!isOfOwnStack(caller, network?.spec.Labels ?? {}))
+        throw lacks(
+          caller,
+          `the right to remove network ${network?.spec.Name ?? command.id}, which is not part of its stacks`,
+        );
       break;
     }
     case "createSecret":
@@ -99,21 +104,33 @@ interface Named {
 }
 
 /**
- * A new object has to be labelled for one of the caller's stacks, and named after it: an error about a taken name would
- * tell what others have.
+ * A new object must be named after one of the caller's stacks, and belong to that stack. Otherwise a name conflict would reveal the objects
+ * of other stacks.
  */
 function requireOwn(caller: Caller, kind: string, object: Named, all: View): void {
-  requireOwnLabels(caller, kind, object);
   if (caller.stacks === undefined) return;
-  const stack = object.Labels[stackLabel] ?? "";
-  if (isNamedAfter(stack, object.Name, stacksOf(all))) return;
-  throw lacks(caller, `a name for ${kind} ${object.Name} that begins with "${stack}_"`);
+  const given = stackOf(kind, object.Labels);
+  const stack = given || (stackByName(caller, object.Name) ?? caller.stacks[0] ?? "");
+  if (!caller.stacks.includes(stack) || isNamedAfter(stack, object.Name, stacksOf(all))) {
+    requireOwnLabels(caller, kind, object);
+    return;
+  }
+  const fix = hasStackPrefix(object.Name, stack)
+    ? "this name is reserved, so choose another name"
+    : `name it ${stack}_${object.Name}${kind === "service" ? "" : `, and set "name: ${stack}_${object.Name}" in the compose file`}`;
+  throw lacks(caller, `a name for ${kind} ${object.Name} that begins with "${stack}_": ${fix}`);
 }
 
 function requireOwnLabels(caller: Caller, kind: string, { Name, Labels }: Named): void {
-  if (isOfOwnStack(caller, Labels)) return;
-  const stacks = caller.stacks ?? [];
-  throw lacks(caller, `${kind} ${Name} in ${stacks.length === 1 ? "stack" : "one of the stacks"} ${stacks.join(", ")}`);
+  const { stacks } = caller;
+  if (stacks === undefined || stacks.includes(stackOf(kind, Labels))) return;
+  const own = `${stacks.length === 1 ? "stack" : "one of the stacks"} ${stacks.join(", ")}`;
+  const label = `${stackLabel}=${stackByName(caller, Name) ?? stacks[0]}`;
+  throw lacks(caller, `${kind} ${Name} in ${own}: deploy it with the stack, or create it with --label ${label}`);
+}
+
+function stackOf(kind: string, labels: Labels): string {
+  return kind === "secret" || kind === "config" ? ownerOf(labels) : (labels[stackLabel] ?? "");
 }
 
 interface Rowed extends AllAndVisible {
@@ -158,16 +175,62 @@ function mayReadLabels(container: ContainerSpec, all: View): boolean {
 function requireOwnNeighbours(caller: Caller, spec: ServiceSpec, { all, visible }: AllAndVisible): void {
   const { needs = [], prefers = [] } = affinityOf(spec.Labels) ?? {};
   for (const { names } of [...needs, ...prefers]) {
+    const written = names.at(-1) ?? "";
     const meant = names.find((name) => all.serviceByName(name) !== undefined);
-    if (meant === undefined || visible.serviceByName(meant) !== undefined) continue;
-    throw lacks(caller, `the right to place tasks by service ${meant}`);
+    if (meant === undefined ? !mayBeOfOtherStack(caller, written) : visible.serviceByName(meant) !== undefined)
+      continue;
+    const fix = `name a service of the stack, such as ${spec.Labels[stackLabel]}_NAME`;
+    throw lacks(caller, `the right to place tasks by service ${written}: ${fix}`);
   }
 }
 
-/** No volume, label or name of the containers is another stack's. */
-function requireOwnContainers(caller: Caller, spec: ServiceSpec, { all, visible }: AllAndVisible): void {
+/** Whether the name has the form STACK_SERVICE for another stack. It is denied whether or not it exists, so the error reveals nothing. */
+function mayBeOfOtherStack(caller: Caller, name: string): boolean {
+  return name.includes("_") && stackByName(caller, name) === undefined;
+}
+
+/** An alias must not take over the DNS name of another stack's service. */
+function requireOwnAliases(caller: Caller, spec: ServiceSpec, { all, visible, before }: Rowed): void {
+  const attachmentsOf = (one: ServiceSpec | undefined) => [
+    ...(one?.Networks ?? []),
+    ...(one?.TaskTemplate.Networks ?? []),
+  ];
   const stack = spec.Labels[stackLabel] ?? "";
-  const stacks = stacksOf(all);
+  // `stack deploy` adds the name in the compose file as an alias, and existing services keep their aliases.
+  const expected = new Set([
+    spec.Name.slice(stack.length + 1),
+    ...attachmentsOf(before).flatMap(({ Aliases = [] }) => Aliases),
+  ]);
+  for (const { Target, Aliases = [] } of attachmentsOf(spec)) {
+    const network = visible.network(asId(Target)) ?? visible.networkByName(Target);
+    const isShared = network?.spec.Labels[stackLabel] === undefined;
+    const isDenied = (alias: string): boolean => {
+      if (isShared && !expected.has(alias) && mayBeOfOtherStack(caller, alias)) return true;
+      const other = visible.serviceByName(alias) === undefined ? all.serviceByName(alias) : undefined;
+      return other !== undefined && (isShared || hasOtherStacks(network?.id, { all, visible }));
+    };
+    const denied = Aliases.find(isDenied);
+    if (denied === undefined) continue;
+    throw lacks(
+      caller,
+      `the right to answer for the name ${denied} on a network: use an alias that begins with "${stack}_"`,
+    );
+  }
+}
+
+/** Whether an admin has attached a service of another stack to the network. */
+function hasOtherStacks(networkId: string | undefined, { all, visible }: AllAndVisible): boolean {
+  return [...all.services()].some(
+    ({ id, spec }) =>
+      visible.service(id) === undefined &&
+      [...(spec.Networks ?? []), ...(spec.TaskTemplate.Networks ?? [])].some(({ Target }) => Target === networkId),
+  );
+}
+
+/** No volume, label or name of the containers is another stack's. */
+function requireOwnContainers(caller: Caller, spec: ServiceSpec, rows: Rowed): void {
+  const stack = spec.Labels[stackLabel] ?? "";
+  const stacks = stacksOf(rows.all);
   const { Labels = {}, Mounts = [] } = spec.TaskTemplate.ContainerSpec;
   requireOwnStackLabel(caller, "containers", Labels);
   for (const { Type, Source = "", VolumeOptions } of Mounts) {
@@ -176,10 +239,7 @@ function requireOwnContainers(caller: Caller, spec: ServiceSpec, { all, visible 
     if (Source === "" || isOwnVolume(stack, Source, stacks)) continue;
     throw lacks(caller, `the right to use volume ${Source}: name it "${stack}_…"`);
   }
-  for (const { Aliases = [] } of [...(spec.Networks ?? []), ...(spec.TaskTemplate.Networks ?? [])]) {
-    const taken = Aliases.find((name) => all.serviceByName(name) !== undefined && !visible.serviceByName(name));
-    if (taken !== undefined) throw lacks(caller, `the right to answer for the name ${taken} on a network`);
-  }
+  requireOwnAliases(caller, spec, rows);
 }
 
 /** Objects without the label belong to no stack by it. */

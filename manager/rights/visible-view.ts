@@ -15,6 +15,7 @@ import type { Rows, TableName, View } from "../../model/view.ts";
 import type { Volume } from "../../model/volume.ts";
 import { withoutContent, withoutKeys, withoutLogOptions, withoutValues, withoutValuesInTask } from "./hidden-values.ts";
 import { isNamedAfter, stacksOf } from "./stack-name.ts";
+import { ownerOf } from "./stack-owner.ts";
 import { visibleAuthor } from "./visible-author.ts";
 
 /** Whether these rights include the objects of a stack; `labels` are those of a service, network, secret or config. */
@@ -29,9 +30,10 @@ export function isVisible<Table extends TableName>(rights: Rights, table: Table,
     case "task":
       return isOfOwnStack(rights, (row as Rows["task"]).serviceLabels);
     case "service":
+      return isOfOwnStack(rights, (row as Rows["service"]).spec.Labels);
     case "secret":
     case "config":
-      return isOfOwnStack(rights, (row as Rows["service" | "secret" | "config"]).spec.Labels);
+      return isOfOwnStack(rights, { [stackLabel]: ownerOf((row as Rows["secret" | "config"]).spec.Labels) });
     case "network":
       return isSharedNetwork(row as Rows["network"]) || isOfOwnStack(rights, (row as Rows["network"]).spec.Labels);
     case "volume":

@@ -1,0 +1,27 @@
+import type { AddressInfo } from "node:net";
+import { realChance, realClock } from "../../base/io/real.ts";
+import { type Api, createApi } from "../../manager/api/api.ts";
+import { createLogger } from "../log.ts";
+import { serveRemotely } from "../remote-api.ts";
+import type { TlsFiles } from "../remote-settings.ts";
+import type { Machine, World } from "./world.ts";
+
+export interface TcpApi {
+  readonly port: number;
+  close(): Promise<void>;
+}
+
+/** Serves an in-process node's API on a loopback port, as `skeind --host tcp://… --tlsverify` does. */
+export async function serveOverTcp(world: World, { node, engineSocket }: Machine, tls: TlsFiles = {}): Promise<TcpApi> {
+  const log = createLogger({ level: "debug", now: realClock.now, print: (line) => world.note(line.trim()) });
+  const api = createApi({ node, engineSocket, version: "test", log, clock: realClock });
+  const { promise: port, resolve } = Promise.withResolvers<number>();
+  const listen: Api["listen"] = async (socket, callerOf) => {
+    const server = await api.listen(socket, callerOf);
+    resolve((server.address() as AddressInfo).port); // It listens on a port, not on a path.
+    return server;
+  };
+  const hosts = [{ kind: "tcp", address: "127.0.0.1", port: 0 }] as const;
+  await serveRemotely({ hosts, tls, api: { listen }, node, clock: realClock, chance: realChance, log });
+  return { port: await port, close: () => api.close() };
+}
