@@ -39,14 +39,14 @@ test("the swarm's CA certifies all names and addresses of the machine", async ()
   expect(certificate.checkHost("example.com")).toBeUndefined();
 });
 
-test("before the node is in a swarm, connections are refused, and the log says why; then they work", async () => {
+test("before the node is in a swarm, its certificate is not trusted, and the log says why; then it is", async () => {
   const { credentials } = endpoint.node;
   endpoint.node.credentials = undefined;
   const port = await endpoint.listen({});
   for (let times = 0; times < 3; times += 1) {
-    await expect(connected(port)).rejects.toThrow(/disconnected before secure TLS|ECONNRESET/);
+    await expect(connected(port)).rejects.toThrow();
   }
-  const refusals = endpoint.logged.filter((line) => line.includes("connections to the API are refused"));
+  const refusals = endpoint.logged.filter((line) => line.includes("the API has no trusted certificate"));
   expect(refusals).toEqual([expect.stringContaining("this node is in no swarm: create or join one")]);
   endpoint.node.credentials = credentials;
   await connected(port);
@@ -103,10 +103,10 @@ test("while nobody signs a new certificate, the former one is used", async () =>
   expect(endpoint.logged.join("")).toContain("the API keeps its former certificate for now");
 });
 
-test("a worker has its own certificate to show, which no client takes for a manager's address", async () => {
+test("a node without the cluster state serves clients that skip verification when it reaches no manager", async () => {
   endpoint.node.rows = undefined;
   const port = await endpoint.listen({});
-  await expect(connected(port)).rejects.toThrow("does not match certificate's altnames");
+  await expect(connected(port)).rejects.toThrow();
   const reply = await openSecurely({ port, rejectUnauthorized: false, path: "/services" });
   expect(reply.statusCode).toBe(401);
 });

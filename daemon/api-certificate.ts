@@ -1,21 +1,30 @@
-import { isIP } from "node:net";
 import { hostname, networkInterfaces } from "node:os";
+import type { Duplex } from "node:stream";
+import { setTimeout } from "node:timers/promises";
 import type { Chance, Clock } from "../base/clock.ts";
-import { messageOf, SkeinError } from "../base/error.ts";
+import { messageOf } from "../base/error.ts";
 import type { ServerCertificate } from "../manager/api/http/tls-server.ts";
-import type { NodePort, SwarmState } from "../manager/api/port.ts";
+import type { NodePort } from "../manager/api/port.ts";
 import { apiChain } from "../manager/ca/api-chain.ts";
-import { nodeValidity, renewAt, renewalRetryMs } from "../manager/ca/renewal.ts";
+import type { ServerNames, SignedServerCertificate } from "../manager/ca/io/server-certificate.ts";
+import { renewalRetryMs, rootValidity } from "../manager/ca/renewal.ts";
+import { splitNames, unavailableReasons } from "../manager/io/api-relay.ts";
 import type { Credentials } from "../manager/io/trust.ts";
 import type { Cluster } from "../model/cluster.ts";
 import { signingRoot } from "../model/root.ts";
+import { type ApiRelayTarget, openApiRelay } from "./api-relay-client.ts";
+import type { IssuedServerCertificate, MemoryCredentials } from "./locked/memory-credentials.ts";
 import type { Logger } from "./log.ts";
 
 export interface ApiCertificateOptions {
-  readonly node: Pick<NodePort, "appliedRows" | "settled" | "state"> & {
+  readonly node: Pick<NodePort, "appliedRows" | "onCommit" | "settled" | "state"> & {
     /** The node's own; undefined outside of a swarm. */
     readonly credentials: Credentials | undefined;
+    readonly apiRelayTarget?: ApiRelayTarget | undefined;
+    readonly memory?: MemoryCredentials;
   };
+  /** With --tlscacert, a worker serves some clients itself, so it relays no connections. */
+  readonly hasClientCa: boolean;
   /** Names of this machine that its administrator has given, besides its hostname. */
   readonly names: readonly string[];
   readonly clock: Clock;
@@ -23,13 +32,11 @@ export interface ApiCertificateOptions {
   readonly log: Logger;
 }
 
-interface Issued extends ServerCertificate {
-  readonly clusterId: string;
-  /** What it was made for: names, root and chain. */
-  readonly purpose: string;
-  readonly renewAt: number;
-  readonly notAfter: number;
-}
+/** The result of a lookup: a certificate of the swarm's CA, or the reason why there is none. */
+type Lookup = { readonly subject: ServerNames } & (
+  | { readonly certificate: ServerCertificate }
+  | { readonly certificate?: undefined; readonly reason: string }
+);
 
 /** How long an answer is taken for granted. With thousands of containers it takes milliseconds to list the addresses. */
 const lookMs = 1_000;
@@ -38,65 +45,97 @@ const repeatMs = 60_000;
 
 /**
  * The certificate by which clients know this node's API, with all names and addresses of the machine, from the swarm's CA. It is looked at
- * when somebody connects, and replaced when it is due or no longer fits. It is only in memory, because a new one costs next to nothing.
+ * when somebody connects, and replaced when it is due or no longer fits. It is never stored on a disk.
  */
 export class ApiCertificate {
   readonly #options: ApiCertificateOptions;
-  #issued: Issued | undefined;
-  #ofNode: ServerCertificate | undefined;
-  #last: { readonly certificate: ServerCertificate; readonly until: number } | undefined;
-  #looking: Promise<ServerCertificate> | undefined;
+  #issued: IssuedServerCertificate | undefined;
+  #notice: { readonly purpose: string; readonly certificate: ServerCertificate } | undefined;
+  #last: { readonly lookup: Lookup; readonly until: number } | undefined;
+  #pending: Promise<Lookup> | undefined;
   #retry = { failures: 0, at: 0 };
   #refusal: { readonly reason: string; readonly until: number } | undefined;
 
   constructor(options: ApiCertificateOptions) {
     this.#options = options;
-  }
-
-  /** The certificate for a connection that begins now. Rejects if there is none, and logs why. */
-  async current(): Promise<ServerCertificate> {
-    const { clock } = this.#options;
-    if (this.#last !== undefined && clock.monotonic() < this.#last.until) return this.#last.certificate;
-    this.#looking ??= this.#look().finally(() => {
-      this.#looking = undefined;
+    const { node } = options;
+    this.#issued = node.memory?.read("api");
+    // A locked manager cannot sign, so the certificate must exist before the next restart, whether or not a client has connected.
+    node.onCommit((changes) => {
+      if (changes.length > 0 && !changes.some(({ change }) => change.table === "cluster")) return;
+      void this.#issueIfAutolocked();
     });
-    try {
-      const certificate = await this.#looking;
-      this.#last = { certificate, until: clock.monotonic() + lookMs };
-      return certificate;
-    } catch (error) {
-      this.#noteRefusal(messageOf(error));
-      throw error;
-    }
   }
 
-  async #look(): Promise<ServerCertificate> {
+  async #issueIfAutolocked(): Promise<void> {
     const { node } = this.#options;
-    await node.settled();
-    const { credentials } = node;
-    if (credentials === undefined) {
-      const reason = `${reasons[node.state().local] ?? reasons.inactive}, or name files with --tlscert`;
-      throw new SkeinError("UNAVAILABLE", { reason: `nobody gives the API a certificate: ${reason}` });
-    }
-    const cluster = node.appliedRows()?.cluster();
-    if (cluster !== undefined) return await this.#bySwarm(cluster, credentials);
-    const former = this.#issued;
-    if (former !== undefined && former.clusterId === node.state().clusterId && this.#isValid(former)) return former;
-    return this.#byNode(credentials);
+    // A manager that creates or joins a swarm receives the cluster state before it can sign.
+    while (node.state().local === "pending") await setTimeout(lookMs, undefined, { ref: false });
+    if (node.appliedRows()?.cluster()?.spec.EncryptionConfig.AutoLockManagers === true) await this.#refresh();
   }
 
   /**
-   * A node that knows no CA key shows its own certificate, which contains no addresses. If managers signed whichever addresses a worker claims
-   * to have, it could pretend to be a manager. Clients that do not look at the name are told by the answers where to connect.
+   * The certificate for a connection that begins now. Without a certificate, returns a relay to a manager, which tells the client why this
+   * node cannot serve it. Without a manager either, returns an untrusted certificate that contains the reason.
    */
-  #byNode({ certificate, key }: Credentials): ServerCertificate {
-    if (this.#ofNode?.cert !== certificate) this.#ofNode = { cert: certificate, key };
-    return this.#ofNode;
+  async current(): Promise<ServerCertificate | Duplex> {
+    const { clock, node, hasClientCa } = this.#options;
+    const cached = this.#last !== undefined && clock.monotonic() < this.#last.until ? this.#last.lookup : undefined;
+    const lookup = cached?.certificate === undefined ? await this.#refresh() : cached;
+    if (lookup.certificate !== undefined) return lookup.certificate;
+    const target = node.appliedRows()?.cluster() === undefined ? node.apiRelayTarget : undefined;
+    const servesItself = hasClientCa && target?.reason === "worker";
+    const relay = target === undefined || servesItself ? undefined : await openApiRelay(target, lookup.subject);
+    return relay ?? (await this.#noticeOf(lookup.reason, lookup.subject));
   }
 
-  async #bySwarm(cluster: Cluster, credentials: Credentials): Promise<ServerCertificate> {
+  #refresh(): Promise<Lookup> {
+    this.#pending ??= this.#lookUp().then((lookup) => {
+      this.#pending = undefined;
+      this.#last = { lookup, until: this.#options.clock.monotonic() + lookMs };
+      return lookup;
+    });
+    return this.#pending;
+  }
+
+  /** Never rejects. */
+  async #lookUp(): Promise<Lookup> {
+    const { node, names } = this.#options;
+    await node.settled();
+    const { credentials } = node;
+    const { nodeAddress = "", clusterId } = node.state();
+    let subject: ServerNames = { names: [], addresses: [] };
+    try {
+      subject = namesOf([nodeAddress, ...names]);
+      const cluster = node.appliedRows()?.cluster();
+      if (cluster !== undefined && credentials !== undefined) {
+        return { subject, certificate: await this.#bySwarm(cluster, subject, credentials) };
+      }
+    } catch (error) {
+      return { subject, reason: `failed to issue a certificate for the API: ${messageOf(error)}` };
+    }
+    // The clients of a manager that was locked, was demoted or has left still trust its last certificate.
+    const last = this.#issued;
+    if (last !== undefined && (clusterId ?? last.clusterId) === last.clusterId && this.#isValid(last)) {
+      return { subject, certificate: last };
+    }
+    const target = node.apiRelayTarget;
+    return { subject, reason: target === undefined ? notInSwarm : unavailableReasons[target.reason] };
+  }
+
+  async #noticeOf(reason: string, subject: ServerNames): Promise<ServerCertificate> {
+    this.#noteRefusal(reason);
+    const purpose = JSON.stringify([reason, subject]);
+    if (this.#notice?.purpose === purpose) return this.#notice.certificate;
+    const { clock, chance } = this.#options;
+    const { createNoticeCertificate } = await import("../manager/ca/io/certificate.ts");
+    const certificate = createNoticeCertificate(reason, { ...subject, validity: rootValidity(clock.now()) }, chance);
+    this.#notice = { purpose, certificate };
+    return certificate;
+  }
+
+  async #bySwarm(cluster: Cluster, subject: ServerNames, credentials: Credentials): Promise<ServerCertificate> {
     const { clock, log, node } = this.#options;
-    const subject = namesOf([node.state().nodeAddress ?? "", ...this.#options.names]);
     const purpose = JSON.stringify([subject, signingRoot(cluster).certificate, apiChain(cluster)]);
     const former = this.#issued?.clusterId === cluster.id && this.#isValid(this.#issued) ? this.#issued : undefined;
     if (former?.purpose === purpose && clock.now() < former.renewAt) return former;
@@ -104,6 +143,7 @@ export class ApiCertificate {
     try {
       this.#issued = { ...(await this.#sign(cluster, subject, credentials)), clusterId: cluster.id, purpose };
       this.#retry = { failures: 0, at: 0 };
+      node.memory?.write("api", this.#issued);
       log.info("the API has a new certificate", { ...subject });
       return this.#issued;
     } catch (error) {
@@ -115,29 +155,13 @@ export class ApiCertificate {
     }
   }
 
-  async #sign(
-    cluster: Cluster,
-    subject: Names,
-    credentials: Credentials,
-  ): Promise<Omit<Issued, "clusterId" | "purpose">> {
-    const { clock, chance } = this.#options;
-    // Imported here, because few nodes serve the API over the network, and these load the DER reader.
-    const [{ signerOf }, { newKey }, { createRequest }, { validityOf }] = await Promise.all([
-      import("../manager/ca/io/signer.ts"),
-      import("../manager/ca/io/key.ts"),
-      import("../manager/ca/io/request.ts"),
-      import("../manager/ca/io/validity.ts"),
-    ]);
-    const key = newKey();
-    const wanted = nodeValidity(clock.now(), cluster.spec.CAConfig.NodeCertExpiry);
-    const signer = signerOf(cluster, { clock, chance, credentials: () => credentials });
-    const leaf = await signer.signServer({ ...subject, request: createRequest(key), validity: wanted });
-    const validity = validityOf(leaf); // An external CA may have chosen another one.
-    const due = renewAt(validity, chance.fraction());
-    return { cert: `${leaf.trim()}\n${apiChain(cluster)}`, key, renewAt: due, notAfter: validity.notAfter };
+  async #sign(cluster: Cluster, subject: ServerNames, credentials: Credentials): Promise<SignedServerCertificate> {
+    // Imported here, because it loads the DER reader.
+    const { signServerCertificate } = await import("../manager/ca/io/server-certificate.ts");
+    return await signServerCertificate(cluster, subject, { ...this.#options, credentials: () => credentials });
   }
 
-  #isValid({ notAfter }: Issued): boolean {
+  #isValid({ notAfter }: IssuedServerCertificate): boolean {
     return this.#options.clock.now() < notAfter;
   }
 
@@ -145,28 +169,16 @@ export class ApiCertificate {
     const now = this.#options.clock.monotonic();
     if (this.#refusal?.reason === reason && now < this.#refusal.until) return;
     this.#refusal = { reason, until: now + repeatMs };
-    this.#options.log.warn("connections to the API are refused", { reason });
+    this.#options.log.warn("the API has no trusted certificate", { reason });
   }
 }
 
-/** Why there is no CA, and what to do. */
-const reasons: Partial<Record<SwarmState["local"], string>> & { readonly inactive: string } = {
-  inactive: "this node is in no swarm: create or join one",
-  locked: "this manager is locked: unlock it",
-};
-
-interface Names {
-  readonly names: readonly string[];
-  readonly addresses: readonly string[];
-}
+const notInSwarm = "this node is in no swarm: create or join one, or start skeind with --tlscert and --tlskey";
 
 /** The names and addresses by which clients may connect to this machine. */
-function namesOf(more: readonly string[]): Names {
+function namesOf(more: readonly string[]): ServerNames {
   const own = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address));
   // An address that is valid on one link alone comes and goes with every container, and no certificate can name the link.
   const lasting = own.filter((address) => !/^fe[89ab]/i.test(address));
-  const all = new Set([hostname(), "localhost", "127.0.0.1", "::1", ...lasting, ...more]);
-  all.delete("");
-  const sorted = [...all].sort();
-  return { names: sorted.filter((name) => isIP(name) === 0), addresses: sorted.filter((name) => isIP(name) !== 0) };
+  return splitNames([hostname(), "localhost", "127.0.0.1", "::1", ...lasting, ...more]);
 }

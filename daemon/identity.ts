@@ -51,13 +51,16 @@ export interface DiskLock {
 }
 
 /** What can be read of a manager's identity without the unlock key. */
-export interface LockedIdentity extends Omit<Identity, keyof Sealed> {
+export interface LockedIdentity extends PublicIdentity {
   readonly locked: {
     /** The name of the unlock key. */
     readonly by: string;
     readonly sealed: string;
   };
 }
+
+/** The part of an identity that is readable while the manager is locked. */
+export type PublicIdentity = Omit<Identity, keyof Sealed>;
 
 type Sealed = Pick<Identity, "key" | "raft" | "lock">;
 
@@ -152,7 +155,7 @@ export async function hasRaftLog(stateDir: string): Promise<boolean> {
  */
 export async function removeState(stateDir: string): Promise<void> {
   const { identity, raft, worker, formerWorker } = statePaths(stateDir);
-  const ofWorker = [worker, formerWorker, memoryFolder(stateDir, "worker")];
+  const ofWorker = [worker, formerWorker, memoryFolder(stateDir, "worker"), memoryFolder(stateDir, "credentials")];
   // The log is renamed first, because a manager cannot start from a log that a crash has left half removed.
   const removedRaft = `${raft}.removed`;
   await rm(removedRaft, { recursive: true, force: true });

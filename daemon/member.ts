@@ -30,6 +30,8 @@ import { clockFault } from "./clock-fault.ts";
 import { clampControlSegments } from "./control-segments.ts";
 import { type IssuedIdentity, renew } from "./enrol.ts";
 import { type DiskLock, hasRaftLog, type Identity, type RaftIdentity, statePaths, writeIdentity } from "./identity.ts";
+import type { MemoryCredentials } from "./locked/memory-credentials.ts";
+import { maintainSessionCertificate } from "./locked/session-certificate.ts";
 import type { Logger } from "./log.ts";
 import { Renewal } from "./renewal.ts";
 import { placeWorkerFolder, type WorkerPlace } from "./worker-folder.ts";
@@ -47,6 +49,7 @@ export interface MemberOptions {
   readonly onFatal: (error: unknown) => void;
   /** Called after each entry that this node's manager has applied. */
   readonly onCommit?: CommitListener;
+  readonly memory: MemoryCredentials;
 }
 
 /** An election takes a second or two. */
@@ -68,6 +71,8 @@ export class Member {
   #savedUnlockKeys: readonly string[];
   #validity: (Validity & { readonly certificate: string }) | undefined;
   #manager: Manager | undefined;
+  /** Aborted when the manager part stops. */
+  #managerEnded = new AbortController();
   #worker: WorkerPart | undefined;
   #workerPlace: WorkerPlace | undefined;
   readonly #autolock: Autolock;
@@ -170,8 +175,17 @@ export class Member {
     if (this.#options.onCommit !== undefined) manager.store.onCommit(this.#options.onCommit);
     this.#tellWorker(manager);
     this.#followRoots(manager);
+    this.#maintainSessionCertificate(manager);
     if (this.#worker !== undefined) this.#autolock.follow(manager.store);
     return manager;
+  }
+
+  #maintainSessionCertificate({ store }: Manager): void {
+    this.#managerEnded = new AbortController();
+    const signal = AbortSignal.any([this.#ended.signal, this.#managerEnded.signal]);
+    const { nodeId } = this.#identity;
+    const options = { ...this.#options, nodeId, store, credentials: () => this.trust.credentials };
+    this.#inBackground("issuing the session certificate", () => maintainSessionCertificate(options, signal));
   }
 
   /** Tells the worker part of a new leader. Raft knows it long before the worker part would notice that the old one is gone. */
@@ -466,6 +480,7 @@ export class Member {
   async #demote(certified: IssuedIdentity): Promise<void> {
     await this.#stopManager();
     await this.#take(certified);
+    this.#options.memory.clear();
     const { lock, managers } = this.#identity;
     if (lock !== undefined) await this.lockWith({ ...lock, unlockKeys: [] }, managers);
     await rm(statePaths(this.#options.stateDir).raft, { recursive: true, force: true });
@@ -474,6 +489,7 @@ export class Member {
   async #stopManager(): Promise<void> {
     const manager = this.#manager;
     this.#manager = undefined;
+    this.#managerEnded.abort();
     await this.#autolock.stop();
     await manager?.stop();
     this.#isRemoved = false;

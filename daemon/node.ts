@@ -1,7 +1,9 @@
 import type { Duplex } from "node:stream";
+import { present } from "../base/assert.ts";
 import { messageOf, SkeinError } from "../base/error.ts";
 import type { NodeId, ServiceId } from "../base/id.ts";
 import { abortable } from "../base/io/abortable.ts";
+import { times } from "../base/limit.ts";
 import type {
   Attachment,
   AttachmentRequest,
@@ -21,17 +23,24 @@ import { hostOf } from "../model/host-port.ts";
 import type { View } from "../model/view.ts";
 import type { RaftStatus } from "../raft/io/types.ts";
 import { type Addresses, type AddressRequest, chooseAddresses, withPort } from "./address.ts";
+import type { ApiRelayTarget } from "./api-relay-client.ts";
+import { chooseRemote } from "./choose-remote.ts";
 import { enrol } from "./enrol.ts";
 import { type Identity, isLocked, type LockedIdentity, readIdentity, removeState } from "./identity.ts";
 import { refuseLeave, refuseLockedLeave } from "./leave.ts";
+import { startLockedWorker } from "./locked/locked-worker.ts";
+import { MemoryCredentials } from "./locked/memory-credentials.ts";
 import { Member, newRaftIdentity } from "./member.ts";
+import { memoryFolder } from "./memory-folder.ts";
 import { reconnect } from "./reconnect.ts";
 import { addressFieldsOf, type NodeOptions, startMember } from "./start-member.ts";
 import { explainTakenPort } from "./taken-port.ts";
 import { openIdentity, othersLockedWith } from "./unlock.ts";
 import type { KeepContainers, KeptContainers } from "./worker-part.ts";
 
-export interface SwarmNodeOptions extends NodeOptions {
+export interface SwarmNodeOptions extends Omit<NodeOptions, "memory"> {
+  /** The tmpfs directory for the keys that a manager needs while it is locked. The default is under /run/skein. */
+  readonly credentialsDir?: string;
   /** Keeps the containers of a locked manager connected. */
   readonly keepContainers: KeepContainers;
 }
@@ -47,7 +56,8 @@ type Membership =
 
 /** This node, in a swarm or outside. Creates, joins and leaves swarms. */
 export class SwarmNode implements NodePort {
-  readonly #options: SwarmNodeOptions;
+  readonly memory: MemoryCredentials;
+  readonly #options: SwarmNodeOptions & NodeOptions;
   #membership: Membership = { kind: "outside" };
   /** Clients are served before the identity is read. Their requests wait until all parts have started. */
   readonly #resumed = Promise.withResolvers<void>();
@@ -62,7 +72,8 @@ export class SwarmNode implements NodePort {
     const onCommit: CommitListener = (changes) => {
       for (const listener of this.#commitListeners) listener(changes);
     };
-    this.#options = { ...options, onCommit };
+    this.memory = new MemoryCredentials(options.credentialsDir ?? memoryFolder(options.stateDir, "credentials"));
+    this.#options = { ...options, onCommit, memory: this.memory };
     this.#settled = this.#settle();
   }
 
@@ -78,7 +89,7 @@ export class SwarmNode implements NodePort {
     if (identity === undefined) return await removeState(this.#options.stateDir);
     if (isLocked(identity)) {
       this.#options.log.warn('this manager is locked: use "docker swarm unlock"');
-      const containers = await this.#options.keepContainers(identity.nodeId);
+      const containers = await startLockedWorker(identity, this.#options);
       this.#membership = { kind: "locked", identity, containers };
       return;
     }
@@ -145,6 +156,21 @@ export class SwarmNode implements NodePort {
     return this.#membership.kind === "member" ? this.#membership.member.trust.credentials : undefined;
   }
 
+  /** Where API clients are relayed while this node cannot sign a server certificate; undefined outside of a swarm. */
+  get apiRelayTarget(): ApiRelayTarget | undefined {
+    const membership = this.#membership;
+    if (membership.kind === "member") {
+      const { identity, trust } = membership.member;
+      const reason = identity.role === "worker" ? "worker" : "starting";
+      const managers = membership.member.managerAddresses();
+      return { nodeId: identity.nodeId, reason, managers, credentials: trust.credentials };
+    }
+    if (membership.kind !== "locked") return undefined;
+    const { nodeId, root, managers } = membership.identity;
+    const known = [...new Set([...membership.containers.managers, ...managers])];
+    return { nodeId, reason: "locked", managers: known, credentials: this.memory.read("session") ?? { root } };
+  }
+
   /** The members of Raft, as this manager knows them. */
   get raftMembers(): RaftStatus["members"] {
     return (this.#membership.kind === "member" && this.#membership.member.manager?.raft.status().members) || [];
@@ -168,7 +194,7 @@ export class SwarmNode implements NodePort {
     await this.#resumed.promise;
     this.#requireOutside();
     await this.#change(signal, async (ended) => {
-      const remote = withPort(request.remoteAddresses[0] ?? "");
+      const remote = await chooseRemote(request.remoteAddresses.map(withPort), ended);
       const addresses = await this.#addresses(request, { peer: remote });
       return await this.#joined(request, { remote, addresses, ended });
     });
@@ -377,18 +403,17 @@ export class SwarmNode implements NodePort {
     if (member.identity.role === "worker") throw new SkeinError("WORKER_ONLY", {});
     const { formerAddresses, prepareRecovery, recover } = await import("./recover.ts");
     const addresses = await this.#addresses(request, formerAddresses(member.identity, request));
-    const recovery = await prepareRecovery(member, addresses, this.#options);
+    const recovery = await prepareRecovery(member, { request, addresses }, this.#options);
     if (this.#membership !== membership) throw new SkeinError("ALREADY_IN_SWARM", {});
     const done = recover(member, recovery, this.#options);
     this.#membership = { kind: "changing", done, abort: new AbortController() };
-    try {
-      this.#membership = { kind: "member", member: await done, ready: true };
-      return member.identity.nodeId;
-    } catch (error) {
-      // The new identity is on disk, so a new process continues from there.
-      this.#options.onFatal(error);
-      throw error;
-    }
+    // The new identity is on disk, so a new process continues from there.
+    const recovered = await done.catch((error: unknown) => this.#endWith(error));
+    this.#membership = { kind: "member", member: recovered, ready: true };
+    const { applySettings } = await import("./recovery-settings.ts");
+    const manager = present(recovered.manager, "the recovered manager");
+    await applySettings(manager, recovery.settings, AbortSignal.timeout(times.requestMs));
+    return member.identity.nodeId;
   }
 
   /** The other managers are not told: without its keys, this one cannot prove who it is. */
@@ -408,6 +433,7 @@ export class SwarmNode implements NodePort {
     const { log, stateDir, cleanUp } = this.#options;
     await cleanUp();
     await removeState(stateDir);
+    this.memory.clear();
     log.info("this node has left the swarm");
   }
 

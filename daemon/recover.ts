@@ -6,10 +6,12 @@ import type { Manager } from "../manager/io/manager.ts";
 import type { Cluster } from "../model/cluster.ts";
 import { hostOf } from "../model/host-port.ts";
 import { familyOf } from "../model/ip-address.ts";
-import { isOwnAddress } from "./address.ts";
+import { type Addresses, isOwnAddress } from "./address.ts";
+import { isAny } from "./hosts.ts";
 import { type Identity, type RaftIdentity, writeIdentity } from "./identity.ts";
 import { Member, newRaftIdentity } from "./member.ts";
 import { ownCertificate } from "./own-certificate.ts";
+import { type applySettings, prepareSettings } from "./recovery-settings.ts";
 import { addressFieldsOf, type NodeOptions } from "./start-member.ts";
 
 const recoverMs = 30_000;
@@ -21,6 +23,7 @@ export interface Recovery {
   /** A new certificate, and the one that it replaces. */
   readonly signed: Pick<Identity, "certificate" | "key" | "root">;
   readonly replaces: string;
+  readonly settings: Parameters<typeof applySettings>[1];
 }
 
 /**
@@ -28,8 +31,8 @@ export interface Recovery {
  * received the swarm's state.
  */
 export async function prepareRecovery(
-  { identity, manager }: Member,
-  addresses: Parameters<typeof addressFieldsOf>[0],
+  { identity, manager, trust }: Member,
+  { request, addresses }: { readonly request: InitRequest; readonly addresses: Addresses },
   options: NodeOptions,
 ): Promise<Recovery> {
   const cluster = requireLost(manager);
@@ -40,6 +43,7 @@ export async function prepareRecovery(
   }
   const { raft, nodeId, clusterId, role, certificate, key } = identity;
   if (raft === undefined) throw new Error("a manager's identity has a raft id");
+  const settings = await prepareSettings(cluster, request, { ...options, credentials: () => trust.credentials });
   const members = manager?.raft.status().members ?? [];
   const formerIds = [...new Set([...(raft.formerIds ?? []), raft.id, ...members.map(({ id }) => id)])];
   // The certificate may have expired, because without a majority it could not be renewed.
@@ -48,8 +52,10 @@ export async function prepareRecovery(
   return {
     addresses: { ...addressFieldsOf(addresses), managers: [addresses.advertise] },
     raft: { id: newRaftIdentity().id, formerIds },
-    signed: await ownCertificate({ nodeId, clusterId, role }, cluster, options, former),
+    // With the new settings, because the external CA may have been lost with the other managers.
+    signed: await ownCertificate({ nodeId, clusterId, role }, { ...cluster, spec: settings.spec }, options, former),
     replaces: certificate,
+    settings: { ...settings, before: cluster.spec },
   };
 }
 
@@ -77,13 +83,14 @@ export async function recover(
 }
 
 /** The addresses that apply if the user names none: the former ones, if this machine still has them. */
-export function formerAddresses(
-  identity: Identity,
-  { advertiseAddress }: InitRequest,
-): Partial<Pick<NodeOptions, "defaults">> {
+export function formerAddresses(identity: Identity, request: InitRequest): Partial<Pick<NodeOptions, "defaults">> {
   const { advertiseAddress: advertise, listenAddress: listen, dataPathAddress: dataPath } = identity;
-  const isKept = advertiseAddress === "" && isOwnAddress(hostOf(advertise));
-  return isKept ? { defaults: { advertise, listen, dataPath } } : {};
+  if (request.advertiseAddress !== "" || !isOwnAddress(hostOf(advertise))) return {};
+  const wantedListen = ["", "0.0.0.0:2377"].includes(request.listenAddress) ? listen : request.listenAddress;
+  if (wantedListen === listen) return { defaults: { advertise, listen, dataPath } };
+  // The advertised address follows a new --listen-addr, or other nodes would connect to an address that nothing listens on.
+  const host = isAny(hostOf(wantedListen)) ? hostOf(advertise) : "";
+  return { defaults: { advertise: host, listen, dataPath: dataPath === hostOf(advertise) ? "" : dataPath } };
 }
 
 function requireLost(manager: Manager | undefined): Cluster {

@@ -51,13 +51,16 @@ async function pageServer(): Promise<(server: Server) => void> {
   throw new SkeinError("UNAVAILABLE", { reason: "--dashboard: the pages are not built yet: npm run build" });
 }
 
-async function certificateSource({ server }: TlsFiles, options: RemoteApiOptions): Promise<CertificateSource> {
+async function certificateSource(
+  { server, clientCa }: TlsFiles,
+  options: RemoteApiOptions,
+): Promise<CertificateSource> {
   if (server !== undefined) {
     const certificate = await readServerCertificate(server);
     return () => Promise.resolve(certificate);
   }
   const names = options.hosts.map(({ address }) => address).filter((address) => !isAny(address));
-  const bySwarm = new ApiCertificate({ ...options, names });
+  const bySwarm = new ApiCertificate({ ...options, names, hasClientCa: clientCa !== undefined });
   return () => bySwarm.current();
 }
 

@@ -13,7 +13,7 @@ import { keepTraffic } from "../worker/io/kept-traffic.ts";
 import type { Log } from "../worker/io/log.ts";
 import { removeContainers } from "../worker/io/remove-containers.ts";
 import { createWorker } from "../worker/io/worker.ts";
-import { type Identity, statePaths } from "./identity.ts";
+import { type PublicIdentity, statePaths } from "./identity.ts";
 import type { Logger } from "./log.ts";
 import { memoryFolder } from "./memory-folder.ts";
 import { placeWorkerFolder } from "./worker-folder.ts";
@@ -26,7 +26,7 @@ export interface WorkerStartOptions {
   readonly socket: string;
   readonly dataplane: Dataplane;
   /** This machine's description as a node with this identity. Rejects while its engine does not answer. */
-  readonly describe: (identity: Identity) => Promise<NodeDescription>;
+  readonly describe: (identity: PublicIdentity) => Promise<NodeDescription>;
   readonly clock: Clock;
   readonly chance: Chance;
   readonly log: Logger;

@@ -11,7 +11,7 @@ import type { ActivatedSocket } from "./activated-socket.ts";
 import { checkMachine } from "./check-machine.ts";
 import type { Settings } from "./flags.ts";
 import { otherSockets, urlOf } from "./hosts.ts";
-import { type Identity, readIdentity, statePaths } from "./identity.ts";
+import { type PublicIdentity, readIdentity, statePaths } from "./identity.ts";
 import { listeningPorts } from "./listening-ports.ts";
 import { localCallers } from "./local-callers.ts";
 import type { Logger } from "./log.ts";
@@ -57,7 +57,7 @@ export async function startDaemon({ settings, activatedSocket, log, onFatal }: D
   // The network driver comes first, because a starting engine calls it, and containers that the engine restarts need it.
   await dataplane.start();
   const engine = new DockerEngine(engineSocket);
-  const describeMachine = async (identity?: Identity): Promise<NodeDescription> => {
+  const describeMachine = async (identity?: PublicIdentity): Promise<NodeDescription> => {
     const [description, listening] = await Promise.all([describe(engine), listeningPorts()]);
     const engineLabels = { ...description.engineLabels, ...remoteLabel(settings, identity) };
     return {

@@ -3,11 +3,11 @@ import type { NodeId } from "../base/id.ts";
 import type { TrustItem } from "../model/assignment.ts";
 import type { Role } from "../model/node.ts";
 import type { Worker } from "../worker/io/worker.ts";
-import type { Identity } from "./identity.ts";
+import type { PublicIdentity } from "./identity.ts";
 
 /** What the worker part needs from the member that it belongs to. */
 interface WorkerContext {
-  readonly identity: () => Identity;
+  readonly identity: () => PublicIdentity;
   /** Addresses of managers to try. */
   readonly managers: () => readonly string[];
   /** The last known leader, which a node that has just joined knows. */

@@ -68,7 +68,13 @@ export function isDrainedAtOnce({ spec }: Pick<Node, "spec">): boolean {
   return spec.Availability === "drain" && spec.Labels[drainLabel] === "now";
 }
 
+/** Whether the node is down, or is a locked manager. Such a node neither votes nor renews its certificate. */
+export function isDownOrLocked({ status }: Pick<Node, "status">): boolean {
+  return status.state === "down" || status.state === "disconnected";
+}
+
 export interface NodeStatus {
+  /** `disconnected` is a locked manager whose worker has a session: it keeps its tasks, and gets no new tasks. */
   readonly state: "unknown" | "down" | "ready" | "disconnected";
   readonly message: string;
   /** The address that the node's session comes from. */

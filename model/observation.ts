@@ -12,7 +12,7 @@ export type Observation =
   | { readonly kind: "logDisk"; readonly nodeId: NodeId; readonly fullDirectory: string | undefined }
   | {
       /**
-       * `ready`: a session was opened. `disconnected`: it has ended (not stored). `down`: its lease has run out.
+       * `ready`: a session was opened. `disconnected`: a locked manager opened it. `down`: its lease has run out.
        * `unknown`: the leader has changed.
        */
       readonly kind: "nodeStatus";

@@ -2,6 +2,7 @@ import type { Agent, ClientRequest, IncomingMessage, RequestOptions } from "node
 import type { Duplex, Readable } from "node:stream";
 import { CliFailure } from "../failure.ts";
 import { quoted } from "../text/visible.ts";
+import { readCertificateNotice } from "./certificate-notice.ts";
 import type { Endpoint } from "./endpoint.ts";
 import { AwayFailure, Outage, type Patience } from "./outage.ts";
 
@@ -170,7 +171,8 @@ function exchange(endpoint: Endpoint, method: string, path: string, options: Sen
       resolve,
     );
     call.on("error", (error: NodeJS.ErrnoException) => {
-      reject(options.signal?.aborted === true ? error : unreached(endpoint, error));
+      if (options.signal?.aborted === true) reject(error);
+      else void unreached(endpoint, error).then(reject);
     });
     if (options.upload === undefined) call.end(body);
     else sendUpload(options.upload, call, reject);
@@ -217,8 +219,11 @@ function connectionTo(endpoint: Endpoint): Pick<RequestOptions, "agent" | "creat
   return { agent, protocol };
 }
 
-function unreached(endpoint: Endpoint, error: NodeJS.ErrnoException): CliFailure {
-  const text = `Cannot connect to the daemon at ${endpoint.text}: ${whyOf(endpoint, error)}`;
+async function unreached(endpoint: Endpoint, error: NodeJS.ErrnoException): Promise<CliFailure> {
+  const isUntrusted = endpoint.kind === "tcp" && error.message.includes("certificate");
+  const notice = isUntrusted ? await readCertificateNotice(endpoint) : undefined;
+  const why = notice === undefined ? whyOf(endpoint, error) : `its certificate is not trusted, and states: ${notice}`;
+  const text = `Cannot connect to the daemon at ${endpoint.text}: ${why}`;
   const isUndone = error.code === "ENOENT" || error.code === "ECONNREFUSED";
   return isUndone || error.code === "ECONNRESET" || error.code === "EPIPE"
     ? new AwayFailure(text, { isUndone })

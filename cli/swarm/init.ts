@@ -1,4 +1,5 @@
 import { command } from "../command.ts";
+import { CliFailure } from "../failure.ts";
 import { list, present, text, whole } from "../flag.ts";
 import { changedLabels, encryptionFlags } from "./encryption-flags.ts";
 import { joinLine } from "./join-line.ts";
@@ -37,6 +38,7 @@ export const init = command({
   run: async ({ api, terminal }, values) => {
     const pools = values["default-addr-pool"].flatMap((pool) => pool.split(","));
     const autolock = values.autolock === true;
+    if (values["force-new-cluster"] === true) requireSendable(values.autolock, values["default-addr-pool-mask-length"]);
     const spec = { ...changedSwarmSpec(emptySwarmSpec, values), Labels: changedLabels(null, values) };
     const nodeId = await api.post<string>("/swarm/init", {
       body: {
@@ -63,3 +65,15 @@ export const init = command({
     return 0;
   },
 });
+
+/** The API cannot distinguish these values from absent flags, for which a recovered swarm keeps its settings. */
+function requireSendable(autolock: boolean | undefined, maskLength: number | undefined): void {
+  if (autolock === false) {
+    throw new CliFailure(
+      "--autolock=false cannot be combined with --force-new-cluster: run `swarm update --autolock=false` afterwards",
+    );
+  }
+  if (maskLength === 24) {
+    throw new CliFailure("--default-addr-pool-mask-length cannot change with --force-new-cluster: leave the flag out");
+  }
+}

@@ -13,7 +13,7 @@ export const specFlags = {
   "external-ca": parsedList(parseExternalCa, "Signing service: protocol=cfssl,url=https://…", {
     placeholder: "external-ca",
   }),
-  "max-snapshots": whole("Old Raft snapshots kept (taken, without effect)"),
+  "max-snapshots": whole("Number of additional Raft snapshots to retain (default 0)"),
   "snapshot-interval": whole("Raft entries between snapshots (default 10000)"),
 };
 

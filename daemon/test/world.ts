@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { request } from "node:http";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { realChance, realClock } from "../../base/io/real.ts";
 import { wait } from "../../base/io/wait.ts";
 import { type Api, createApi } from "../../manager/api/api.ts";
@@ -44,6 +44,8 @@ interface Reply {
  */
 export class World {
   readonly directory = mkdtempSync(join(tmpdir(), "skein-world-"));
+  /** Stands in for /run, which is not a tmpfs on every host that runs tests. */
+  readonly #memory = join("/dev/shm", basename(this.directory));
   readonly #machines = new Map<string, Machine>();
   readonly #engines = new Map<string, MemoryEngine>();
   readonly #ports = new Map<string, number>();
@@ -77,6 +79,7 @@ export class World {
     const told: string[] = [];
     const node = new SwarmNode({
       ...basis,
+      credentialsDir: join(this.#memory, name),
       startWorker: listening(workerStarter({ ...basis, socket, engine, dataplane: noDataplane }), told),
       keepContainers: containerKeeper({ ...basis, engine, dataplane: noDataplane }),
       handle: (handed, signal) => parts.api?.handle(handed, signal) ?? Promise.reject(new Error("no api yet")),
@@ -123,7 +126,7 @@ export class World {
       for (const kind of ["worker", "secrets"] as const)
         rmSync(memoryFolder(join(this.directory, name), kind), removal);
     }
-    rmSync(this.directory, removal);
+    for (const directory of [this.#memory, this.directory]) rmSync(directory, removal);
   }
 }
 

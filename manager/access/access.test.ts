@@ -77,7 +77,11 @@ describe("who may call what", () => {
   test.each(table)("$kind calls $path", async ({ path, method, kind }) => {
     const status = await statusOf(method, callerKinds[kind]());
     const rule = meant[path] ?? "";
-    const isRefused = refused[rule]?.includes(kind) === true;
+    const isSessionRpc = /Dispatcher\/(Session|PublishLog|Tunnel)$/.test(path);
+    // For all other RPCs, a locked manager is an unauthenticated peer.
+    const asLocked = isSessionRpc ? ({ locked: "worker", lockedAndRemoved: "removed" } as const) : undefined;
+    const treatedAs = kind === "locked" || kind === "lockedAndRemoved" ? (asLocked?.[kind] ?? "nobody") : kind;
+    const isRefused = refused[rule]?.includes(treatedAs) === true;
     const refusals: readonly string[] = ["the access check refuses"];
     expect(status.refusedAtTheDoor ? refusals : []).toEqual(isRefused ? refusals : []);
   });

@@ -5,7 +5,7 @@ import { asId, type ClusterId } from "../../base/id.ts";
 import type { View } from "../../model/view.ts";
 import { toStatus } from "../../proto/grpc-error.ts";
 import { authority, dispatcher, managers } from "../../proto/rpc.ts";
-import { type Identity, identityOf } from "../ca/identity.ts";
+import { type Identity, identityOf, type WorkerIdentity, workerIdentityOf } from "../ca/identity.ts";
 import { isRemoved } from "../ca/issue.ts";
 import { clockText, signedAt } from "../ca/renewal.ts";
 
@@ -35,6 +35,13 @@ export const callers: Readonly<Record<string, Caller>> = {
   "/raft.Raft/Install": "peer",
 };
 
+/** The RPCs that a locked manager may call: only those that its running tasks need. */
+const lockedManagerRpcs: ReadonlySet<string> = new Set([
+  dispatcher.session.path,
+  dispatcher.publishLog.path,
+  dispatcher.tunnel.path,
+]);
+
 export interface AccessOptions {
   readonly clusterId: ClusterId;
   /** The rows that this manager has applied; there may be none yet. */
@@ -50,7 +57,7 @@ export function accessInterceptor(options: AccessOptions): grpc.ServerIntercepto
     new grpc.ServerInterceptingCall(call, {
       start: (next) => {
         const listener = new grpc.ServerListenerBuilder().withOnReceiveMetadata((metadata, proceed) => {
-          const refusal = refusalOf(options, callers[method.path], call);
+          const refusal = refusalOf(options, method.path, call);
           if (refusal === undefined) proceed(metadata);
           else call.sendStatus(refusedStatus(refusal));
         });
@@ -83,6 +90,16 @@ export function requireIdentity(call: Authenticated): Identity {
   return identity;
 }
 
+/** Like requireIdentity, for the RPCs that admit a locked manager too. */
+export function requireWorkerIdentity(call: Authenticated): WorkerIdentity {
+  return workerIdentityOfCall(call) ?? requireIdentity(call);
+}
+
+function workerIdentityOfCall(call: Authenticated): WorkerIdentity | undefined {
+  const subject = call.getAuthContext().sslPeerCertificate?.subject;
+  return subject === undefined ? undefined : workerIdentityOf(subject);
+}
+
 /**
  * Whether the caller's certificate is that of a manager whose node has since become a worker. A certificate that is newer than the node's
  * row comes from a promotion that this manager has not applied yet.
@@ -98,8 +115,9 @@ export function wasManager(view: Pick<View, "node">, call: Authenticated): boole
 /** Certificates contain whole seconds, rounded down. */
 const certificateTimeMs = 1_000;
 
-function refusalOf(options: AccessOptions, wanted: Caller | undefined, call: Authenticated): SkeinError | undefined {
-  const caller = identityOfCall(call);
+function refusalOf(options: AccessOptions, path: string, call: Authenticated): SkeinError | undefined {
+  const wanted = callers[path];
+  const caller = lockedManagerRpcs.has(path) ? workerIdentityOfCall(call) : identityOfCall(call);
   if (wanted === undefined) return new SkeinError("FORBIDDEN", { reason: "nobody may call this" });
   const removed = caller !== undefined && wasRemoved(options, caller);
   if (removed) return new SkeinError("FORBIDDEN", { reason: `node ${caller.nodeId} was removed from this swarm` });
@@ -124,7 +142,7 @@ function refusalOf(options: AccessOptions, wanted: Caller | undefined, call: Aut
   return undefined;
 }
 
-function wasRemoved(options: AccessOptions, caller: Identity): boolean {
+function wasRemoved(options: AccessOptions, caller: WorkerIdentity): boolean {
   const cluster = options.view().cluster();
   return cluster !== undefined && isRemoved(cluster, caller.nodeId, options.clock.now());
 }

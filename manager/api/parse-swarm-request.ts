@@ -30,12 +30,25 @@ export function parseInitRequest(json: unknown): InitRequest {
     advertiseAddress: body.AdvertiseAddr,
     dataPathAddress: body.DataPathAddr,
     dataPathPort: body.DataPathPort === 0 ? 4_789 : body.DataPathPort,
-    defaultAddressPool: body.DefaultAddrPool,
+    defaultAddressPool: body.DefaultAddrPool.length === 0 ? ["10.0.0.0/8"] : body.DefaultAddrPool,
     subnetSize: body.SubnetSize,
     forceNewCluster: body.ForceNewCluster,
     availability: parseAvailability(body.Availability),
     // Docker's command sets both, and other clients either.
     spec: body.AutoLockManagers ? { ...spec, EncryptionConfig: { AutoLockManagers: true } } : spec,
+    ...(body.ForceNewCluster && { explicit: explicitSettings(body) }),
+  };
+}
+
+function explicitSettings(body: InitBody): NonNullable<InitRequest["explicit"]> {
+  const hasPool = body.DefaultAddrPool.length > 0;
+  return {
+    spec: body.Spec,
+    ...(body.Availability !== "" && { availability: parseAvailability(body.Availability) }),
+    ...(body.DataPathPort !== 0 && { dataPathPort: body.DataPathPort }),
+    ...(hasPool && { defaultAddressPool: body.DefaultAddrPool }),
+    // The docker CLI sends 24 when the user gives no mask length.
+    ...(body.SubnetSize !== 24 && { subnetSize: body.SubnetSize }),
   };
 }
 
@@ -98,7 +111,7 @@ const initBody = shape<InitBody>(
     defaults: {
       ...addresses,
       DataPathPort: 0,
-      DefaultAddrPool: ["10.0.0.0/8"],
+      DefaultAddrPool: [],
       SubnetSize: 24,
       ForceNewCluster: false,
       AutoLockManagers: false,

@@ -166,6 +166,13 @@ export interface InitRequest {
   readonly forceNewCluster: boolean;
   readonly availability: Availability;
   readonly spec: SwarmSpec;
+  /** With `forceNewCluster`: the settings that the client has named, without defaults. The swarm keeps all other settings. */
+  readonly explicit?: Partial<
+    Pick<InitRequest, "availability" | "dataPathPort" | "defaultAddressPool" | "subnetSize">
+  > & {
+    /** The JSON of the spec. */
+    readonly spec: unknown;
+  };
 }
 export interface JoinRequest {
   readonly listenAddress: string;

@@ -18,18 +18,38 @@ export interface Subject {
   readonly O?: string | readonly string[] | undefined;
 }
 
-const units = { manager: "swarm-manager", worker: "swarm-worker" } as const satisfies Record<Role, string>;
+/** `locked` is the role in the certificate that a manager uses between a restart and `swarm unlock`. */
+export type CertificateRole = Role | "locked";
+
+/** An identity that may open a worker session. */
+export interface WorkerIdentity extends Omit<Identity, "role"> {
+  readonly role: CertificateRole;
+}
+
+const units = {
+  manager: "swarm-manager",
+  worker: "swarm-worker",
+  locked: "skein-locked-manager",
+} as const satisfies Record<CertificateRole, string>;
 
 /** The organizational unit for a role, the same as in Swarm. */
-export function unitOf(role: Role): string {
+export function unitOf(role: CertificateRole): string {
   return units[role];
 }
 
-/** The identity in a certificate's subject; undefined if it is not a node's certificate. */
+/**
+ * The identity in a certificate's subject; undefined if it is not a node's certificate. A locked manager's certificate is not one, so it
+ * cannot be renewed or exchanged for a manager's certificate, in older versions either.
+ */
 export function identityOf(subject: Subject): Identity | undefined {
+  const identity = workerIdentityOf(subject);
+  return identity === undefined || identity.role === "locked" ? undefined : { ...identity, role: identity.role };
+}
+
+/** Like identityOf, but also accepts a locked manager's certificate. */
+export function workerIdentityOf(subject: Subject): WorkerIdentity | undefined {
   const { CN, OU, O } = subject;
-  if (typeof CN !== "string" || typeof OU !== "string" || typeof O !== "string" || CN === "" || O === "")
-    return undefined;
-  if (OU !== units.manager && OU !== units.worker) return undefined;
-  return { nodeId: asId(CN), role: OU === units.manager ? "manager" : "worker", clusterId: asId(O) };
+  if (typeof CN !== "string" || typeof O !== "string" || CN === "" || O === "") return undefined;
+  const role = (["manager", "worker", "locked"] as const).find((candidate) => units[candidate] === OU);
+  return role === undefined ? undefined : { nodeId: asId(CN), role, clusterId: asId(O) };
 }

@@ -5,7 +5,7 @@ import type { Cluster } from "../../model/cluster.ts";
 import type { Command, CommandResult, JoinCommand } from "../../model/command.ts";
 import { familyOf } from "../../model/ip-address.ts";
 import { newMeta } from "../../model/meta.ts";
-import type { Node } from "../../model/node.ts";
+import { isDownOrLocked, type Node } from "../../model/node.ts";
 import { orphanedByRemoval } from "../../model/orphaned-task.ts";
 import { compareStates } from "../../model/task.ts";
 import { overlaps, parseSubnet } from "../../overlay-net/ipv4.ts";
@@ -74,7 +74,7 @@ export function removeNode(draft: Draft, command: Command & { kind: "removeNode"
       "is a cluster manager and is a member of the raft cluster. It must be demoted to worker before removal";
     throw precondition(`node ${node.id} ${rule}`);
   }
-  if (!command.force && node.status.state !== "down") {
+  if (!command.force && !isDownOrLocked(node)) {
     throw precondition(`node ${node.id} is not down and can't be removed`);
   }
   orphanTasks(draft, node, context.now);

@@ -4,7 +4,8 @@ import { SkeinError } from "../../base/error.ts";
 import { enableWindowScaling } from "../../base/io/http2-window.ts";
 import { limits } from "../../base/limit.ts";
 import type { Role } from "../../model/node.ts";
-import { identityOf } from "../ca/identity.ts";
+import { workerIdentityOf } from "../ca/identity.ts";
+import { apiRelayProtocol } from "./api-relay.ts";
 import { type Credentials, type Trust, tlsVersion } from "./trust.ts";
 
 /** The caller's role by its certificate, or "anonymous" without a certificate that our root has signed. */
@@ -43,10 +44,11 @@ export class ManagerListener {
     address: string,
     trust: Trust,
     serverFor: (kind: CallerKind) => grpc.Server,
+    onApiRelay: (socket: TLSSocket) => void = (socket) => socket.destroy(),
   ): Promise<ManagerListener> {
     enableWindowScaling();
     const servers = { manager: serverFor("manager"), worker: serverFor("worker"), anonymous: serverFor("anonymous") };
-    const listener = new ManagerListener(trust, servers);
+    const listener = new ManagerListener(trust, servers, onApiRelay);
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     const at = address.lastIndexOf(":");
     const [host, port] = [address.slice(0, at).replace(/^\[|\]$/g, ""), Number(address.slice(at + 1))];
@@ -62,13 +64,17 @@ export class ManagerListener {
     }
   }
 
-  private constructor(trust: Trust, servers: Readonly<Record<CallerKind, grpc.Server>>) {
+  private constructor(
+    trust: Trust,
+    servers: Readonly<Record<CallerKind, grpc.Server>>,
+    onApiRelay: (socket: TLSSocket) => void,
+  ) {
     this.#servers = servers;
     const { manager, worker, anonymous } = servers;
     const injectors = { manager: injectorOf(manager), worker: injectorOf(worker), anonymous: injectorOf(anonymous) };
     this.#server = tls.createServer({
       ...contextOf(trust.credentials),
-      ALPNProtocols: ["h2"],
+      ALPNProtocols: ["h2", apiRelayProtocol],
       requestCert: true,
       // A joining node has no certificate yet.
       rejectUnauthorized: false,
@@ -77,9 +83,11 @@ export class ManagerListener {
     this.#stopUpdates = trust.onRenewed((credentials) => this.#server.setSecureContext(contextOf(credentials)));
     this.#server.on("secureConnection", (socket) => {
       socket.on("error", () => undefined); // The caller has disconnected; its calls get an error of their own.
-      const kind = callerKindOf(socket);
-      if (kind !== "anonymous" || this.#admits(socket)) injectors[kind].injectConnection(socket);
-      else socket.destroy();
+      const isRelay = socket.alpnProtocol === apiRelayProtocol;
+      const kind = isRelay ? "anonymous" : callerKindOf(socket);
+      if (kind === "anonymous" && !this.#admits(socket)) socket.destroy();
+      else if (isRelay) onApiRelay(socket);
+      else injectors[kind].injectConnection(socket);
     });
   }
 
@@ -103,7 +111,8 @@ export class ManagerListener {
 }
 
 function callerKindOf(socket: TLSSocket): CallerKind {
-  return (socket.authorized ? identityOf(socket.getPeerCertificate().subject)?.role : undefined) ?? "anonymous";
+  const role = socket.authorized ? workerIdentityOf(socket.getPeerCertificate().subject)?.role : undefined;
+  return role === "locked" ? "worker" : (role ?? "anonymous");
 }
 
 /** Returns an injector for connections on which TLS is already established. gRPC reads the peer's certificate from the socket. */

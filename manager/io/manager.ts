@@ -15,6 +15,7 @@ import type { Log, RaftNode, RaftStatus, ReadOptions } from "../../raft/io/types
 import { accessInterceptor } from "../access/access.ts";
 import { isRead } from "../api/change-key.ts";
 import type { ClusterAccess, HandedRequest, HandedResponse, PresumedLeader } from "../api/port.ts";
+import { ApiRelayHandler } from "./api-relay.ts";
 import { FollowerReads } from "./follower-reads.ts";
 import { type Attempt, forwardOnce } from "./forward.ts";
 import { describeFullManagers, lacksQuorumForSpace } from "./full-managers.ts";
@@ -113,7 +114,16 @@ export class Manager {
       });
       return server;
     };
-    const listener = await ManagerListener.open(options.listenAddress, options.trust, serverFor);
+    const { trust, chance } = options;
+    const relays = new ApiRelayHandler({
+      view: () => store.state,
+      clock,
+      chance,
+      credentials: () => trust.credentials,
+    });
+    const listener = await ManagerListener.open(options.listenAddress, trust, serverFor, (socket) =>
+      relays.handle(socket),
+    );
     try {
       options.onListening?.(listener.server);
       const raft = await startRaft(raftOptions(options, store));

@@ -34,6 +34,7 @@ export function raftOptions(options: ManagerOptions, store: Store): Parameters<t
         raft && {
           snapshotEntries: snapshotEntriesOf(raft.SnapshotInterval, store.snapshotBytes),
           keepEntries: raft.LogEntriesForSlowFollowers,
+          keepSnapshots: raft.KeepOldSnapshots,
         }
       );
     },

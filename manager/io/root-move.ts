@@ -1,6 +1,6 @@
 import type { NodeId } from "../../base/id.ts";
 import type { Cluster } from "../../model/cluster.ts";
-import type { Node } from "../../model/node.ts";
+import { isDownOrLocked, type Node } from "../../model/node.ts";
 import { trustedRoots } from "../../model/root.ts";
 
 /** A step of the nodes' move to another root certificate. */
@@ -23,7 +23,7 @@ export function nextRootStep({ cluster, nodes, reachable }: RootMoveState): Root
   const away: NodeId[] = [];
   for (const { id, status, description } of nodes) {
     if (description?.tls?.trustRoot === roots) continue;
-    if (status.state !== "down" || reachable.has(id)) return undefined;
+    if (!isDownOrLocked({ status }) || reachable.has(id)) return undefined;
     if (description !== undefined) away.push(id);
   }
   if (cluster.nextRoot !== undefined) return { kind: "finish" };

@@ -5,7 +5,7 @@ import type { Cluster } from "../../model/cluster.ts";
 import { attachmentDocument } from "../../model/parse/node-message.ts";
 import { toServiceError } from "../../proto/grpc-error.ts";
 import { authority, dispatcher, managers } from "../../proto/rpc.ts";
-import { requireIdentity } from "../access/access.ts";
+import { requireIdentity, requireWorkerIdentity } from "../access/access.ts";
 import { attach, detach } from "../api/attachment.ts";
 import type { Signer } from "../ca/io/signer.ts";
 import { issue } from "./authority.ts";
@@ -63,16 +63,21 @@ export function addServices(server: grpc.Server, manager: () => Manager): void {
   });
   const publishLog: PublishHandler = (call, reply) => {
     try {
-      manager().leading().relay.publish(requireIdentity(call).nodeId, call, reply);
+      manager().leading().relay.publish(requireWorkerIdentity(call).nodeId, call, reply);
     } catch (error) {
       reply(toServiceError(error), null);
     }
   };
   server.addService(dispatcher, {
     session: (call: SessionCall) =>
-      started(call, () => manager().leading().sessions.open(requireIdentity(call).nodeId, call)),
+      started(call, () => {
+        const { nodeId, role } = requireWorkerIdentity(call);
+        manager()
+          .leading()
+          .sessions.open(nodeId, call, { isLocked: role === "locked" });
+      }),
     tunnel: (call: TunnelCall) =>
-      started(call, () => manager().leading().tunnels.answer(requireIdentity(call).nodeId, call)),
+      started(call, () => manager().leading().tunnels.answer(requireWorkerIdentity(call).nodeId, call)),
     publishLog,
     attach: unary(({ request }: AttachRequest, call, signal) => {
       const document = attachmentDocument(request ?? new Uint8Array());

@@ -2,6 +2,7 @@ import type * as grpc from "@grpc/grpc-js";
 import { SkeinError } from "../../base/error.ts";
 import type { NodeId } from "../../base/id.ts";
 import { limits, times } from "../../base/limit.ts";
+import type { NodeStatus } from "../../model/node.ts";
 import type { Observation } from "../../model/observation.ts";
 import { parseDataPathAddress, parseDescription, parseReport, reportedText } from "../../model/parse/node-message.ts";
 import { FragmentReceiver, FragmentSender } from "../../proto/fragments.ts";
@@ -89,6 +90,11 @@ export class Session {
       void this.#said.then(() => call.end()); // The stream ends only after the worker's last message is committed.
     });
     for (const event of ["cancelled", "error", "close"] as const) call.on(event, over);
+  }
+
+  /** The node's status while this session is open and the node can run tasks. */
+  protected get connectedStatus(): Pick<NodeStatus, "state" | "message"> {
+    return { state: "ready", message: "" };
   }
 
   /** Sends the worker what has changed in the committed rows. Called after every entry that may concern it. */
@@ -208,8 +214,7 @@ export class Session {
     return {
       kind: "nodeStatus",
       nodeId: this.node,
-      state: said.unable ? "down" : "ready",
-      message: reportedText(said.unable ?? ""),
+      ...(said.unable ? { state: "down", message: reportedText(said.unable) } : this.connectedStatus),
       ...(said.address === undefined ? {} : { address: said.address }),
       ...(said.dataPathAddress ? { dataPathAddress: said.dataPathAddress } : {}),
       ...(description === undefined ? {} : { description }),
@@ -221,6 +226,14 @@ export class Session {
     if (managers === this.#managersSent) return;
     this.#managersSent = managers;
     this.send({ managers: { managers: managers.map(({ nodeId, address }) => ({ nodeId, address })) } });
+  }
+}
+
+/** The session of a manager that waits for its unlock key. The node is not down, so its tasks stay, and not ready, so it gets no new tasks. */
+export class LockedManagerSession extends Session {
+  protected override get connectedStatus(): Pick<NodeStatus, "state" | "message"> {
+    const message = "this manager is locked: it waits for `docker swarm unlock`, and keeps its running tasks";
+    return { state: "disconnected", message };
   }
 }
 

@@ -5,7 +5,7 @@ import type { CommittedChange } from "../api/port.ts";
 import type { Assigner } from "../assign/assigner.ts";
 import { Broadcast } from "./broadcast.ts";
 import { Drains } from "./drains.ts";
-import { Session, type SessionCall, type SessionPort } from "./session.ts";
+import { LockedManagerSession, Session, type SessionCall, type SessionPort } from "./session.ts";
 
 /** The sessions of all workers with this leader, one per node. */
 export class Sessions {
@@ -43,8 +43,8 @@ export class Sessions {
    * A node's new session replaces its former one: a worker has only one, so the former connection has broken without
    * notice.
    */
-  open(node: NodeId, call: SessionCall): void {
-    const session = new Session(node, call, this.#port, (ended) => {
+  open(node: NodeId, call: SessionCall, { isLocked = false } = {}): void {
+    const session = new (isLocked ? LockedManagerSession : Session)(node, call, this.#port, (ended) => {
       if (this.#sessions.get(node) !== ended) return;
       this.#sessions.delete(node);
       this.#onGone(node);

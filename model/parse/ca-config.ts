@@ -13,22 +13,23 @@ export const defaultCaConfig: CaConfig = { NodeCertExpiry: 90 * 24 * 3_600_000 *
 
 const pem = textUpTo(pemLengthMax);
 
-export const caConfig: Field<CaConfig> = shape<CaConfig>(
-  {
-    NodeCertExpiry: whole,
-    ForceRotate: count,
-    ExternalCAs: list(
-      shape<ExternalCa>(
-        { Protocol: choice("cfssl"), URL: textUpTo(urlLengthMax), Options: labels, CACert: pem },
-        { defaults: { Protocol: "cfssl", URL: "" } },
+export const caConfigOver = (defaults: CaConfig): Field<CaConfig> =>
+  shape<CaConfig>(
+    {
+      NodeCertExpiry: whole,
+      ForceRotate: count,
+      ExternalCAs: list(
+        shape<ExternalCa>(
+          { Protocol: choice("cfssl"), URL: textUpTo(urlLengthMax), Options: labels, CACert: pem },
+          { defaults: { Protocol: "cfssl", URL: "" } },
+        ),
+        externalCasMax,
       ),
-      externalCasMax,
-    ),
-    SigningCACert: pem,
-    SigningCAKey: pem,
-  },
-  { defaults: defaultCaConfig },
-);
+      SigningCACert: pem,
+      SigningCAKey: pem,
+    },
+    { defaults },
+  );
 
 /** Throws INVALID. What only the certificates themselves tell is checked when they are used. */
 export function validateCaConfig(config: CaConfig, _before: CaConfig | undefined): void {

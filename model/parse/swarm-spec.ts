@@ -2,12 +2,12 @@ import { nanosPerMs } from "../../base/clock.ts";
 import { invalid, SkeinError } from "../../base/error.ts";
 import { times } from "../../base/limit.ts";
 import type { SwarmSpec } from "../cluster.ts";
-import { caConfig, defaultCaConfig, validateCaConfig } from "./ca-config.ts";
+import { caConfigOver, defaultCaConfig, validateCaConfig } from "./ca-config.ts";
 import { count, type Field, flag, kept, labels, readDocument, shape, text, whole } from "./schema.ts";
 
-/** Reads a swarm spec. Zero values are replaced with defaults, both at init and at updates. */
-export function parseSwarmSpec(json: unknown): SwarmSpec {
-  return readDocument(swarmSpec, json);
+/** Reads a swarm spec. Zero values are replaced with those of `defaults`. */
+export function parseSwarmSpec(json: unknown, defaults: SwarmSpec = defaultSwarmSpec): SwarmSpec {
+  return readDocument(swarmSpecOver(defaults), json);
 }
 
 /** Raft settings that cannot be changed: managers with different timeouts would keep replacing their leaders. */
@@ -54,42 +54,43 @@ export const defaultSwarmSpec: SwarmSpec = {
   EncryptionConfig: { AutoLockManagers: false },
 };
 
-const swarmSpec: Field<SwarmSpec> = shape<SwarmSpec>(
-  {
-    Name: text,
-    Labels: kept(labels),
-    Orchestration: shape<SwarmSpec["Orchestration"]>(
-      { TaskHistoryRetentionLimit: kept(whole) },
-      { defaults: defaultSwarmSpec.Orchestration },
-    ),
-    Raft: shape<SwarmSpec["Raft"]>(
-      {
-        SnapshotInterval: count,
-        KeepOldSnapshots: kept(count),
-        LogEntriesForSlowFollowers: count,
-        ElectionTick: count,
-        HeartbeatTick: count,
-      },
-      { defaults: defaultSwarmSpec.Raft },
-    ),
-    Dispatcher: shape<SwarmSpec["Dispatcher"]>({ HeartbeatPeriod: whole }, { defaults: defaultSwarmSpec.Dispatcher }),
-    CAConfig: caConfig,
-    TaskDefaults: shape<SwarmSpec["TaskDefaults"]>(
-      {
-        LogDriver: shape<NonNullable<SwarmSpec["TaskDefaults"]["LogDriver"]>>(
-          { Name: text, Options: labels },
-          { defaults: {} },
-        ),
-      },
-      { defaults: {} },
-    ),
-    EncryptionConfig: shape<SwarmSpec["EncryptionConfig"]>(
-      { AutoLockManagers: flag },
-      { defaults: defaultSwarmSpec.EncryptionConfig },
-    ),
-  },
-  { defaults: defaultSwarmSpec },
-);
+const swarmSpecOver = (defaults: SwarmSpec): Field<SwarmSpec> =>
+  shape<SwarmSpec>(
+    {
+      Name: text,
+      Labels: kept(labels),
+      Orchestration: shape<SwarmSpec["Orchestration"]>(
+        { TaskHistoryRetentionLimit: kept(whole) },
+        { defaults: defaults.Orchestration },
+      ),
+      Raft: shape<SwarmSpec["Raft"]>(
+        {
+          SnapshotInterval: count,
+          KeepOldSnapshots: kept(count),
+          LogEntriesForSlowFollowers: count,
+          ElectionTick: count,
+          HeartbeatTick: count,
+        },
+        { defaults: defaults.Raft },
+      ),
+      Dispatcher: shape<SwarmSpec["Dispatcher"]>({ HeartbeatPeriod: whole }, { defaults: defaults.Dispatcher }),
+      CAConfig: caConfigOver(defaults.CAConfig),
+      TaskDefaults: shape<SwarmSpec["TaskDefaults"]>(
+        {
+          LogDriver: shape<NonNullable<SwarmSpec["TaskDefaults"]["LogDriver"]>>(
+            { Name: text, Options: labels },
+            { defaults: {} },
+          ),
+        },
+        { defaults: defaults.TaskDefaults },
+      ),
+      EncryptionConfig: shape<SwarmSpec["EncryptionConfig"]>(
+        { AutoLockManagers: flag },
+        { defaults: defaults.EncryptionConfig },
+      ),
+    },
+    { defaults },
+  );
 
 function unsupported(reason: string): SkeinError {
   return new SkeinError("NOT_IMPLEMENTED", { reason });

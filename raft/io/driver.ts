@@ -87,7 +87,8 @@ export class Driver implements RaftNode {
     this.#disk = loaded.log;
     this.#heard = new Heard(settings.tickMs * settings.electionTicks);
     this.#fullPeers = new FullPeers(5 * settings.tickMs * settings.electionTicks);
-    this.#snapshots = new Snapshots(loaded.store, loaded.snapshot, this.#stopping.signal);
+    const keepSnapshots = (): number => settings.logLimits?.()?.keepSnapshots ?? 0;
+    this.#snapshots = new Snapshots(loaded.store, loaded.snapshot, this.#stopping.signal, keepSnapshots);
     this.#members = new Members(loaded.snapshot?.header.addresses ?? new Map());
     this.#core = new RaftCore(coreOptions(settings), loaded.saved);
     this.#peers = new Peers({

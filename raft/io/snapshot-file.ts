@@ -40,18 +40,29 @@ export async function writeSnapshot(
   return { header, path, keyName: writer.keyName, bytes: writer.bytes };
 }
 
-/** Gives a written snapshot its final name. Removes older snapshots, and partly received ones that are not newer. */
-export async function publishSnapshot(store: SnapshotStore, written: SnapshotFile): Promise<SnapshotFile> {
+/** Gives a written snapshot its final name. Removes all but `keep` older snapshots, and partly received ones that are not newer. */
+export async function publishSnapshot(store: SnapshotStore, written: SnapshotFile, keep = 0): Promise<SnapshotFile> {
   const { files, directory } = store;
   const name = snapshotName(written.header);
   const path = join(directory, name);
   await ofDisk(files.rename(written.path, path));
   await ofDisk(files.syncDirectory(directory));
-  for (const other of await snapshotNames(store)) if (other < name) await removeFile(store, join(directory, other));
+  const older = (await snapshotNames(store)).filter((other) => other < name).reverse();
+  for (const [age, other] of older.entries()) {
+    const otherPath = join(directory, other);
+    if (age >= keep || !(await hasCurrentKey(store, otherPath))) await removeFile(store, otherPath);
+  }
   for (const partial of await partialNames(store)) {
     if (Number(partial.slice(8, 24)) <= written.header.index) await removeFile(store, join(directory, partial));
   }
   return { ...written, path };
+}
+
+/** A key is rotated because it may be known, so no file may keep it. False for an unreadable file too. */
+async function hasCurrentKey(store: SnapshotStore, path: string): Promise<boolean> {
+  const reader = await SnapshotReader.open(store, path).catch(() => undefined);
+  await reader?.close();
+  return reader?.keyName === store.keys.currentName;
 }
 
 /** The newest snapshot. Its beginning and its end are checked here, the bytes between them when they are read. */

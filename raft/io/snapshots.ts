@@ -11,11 +11,19 @@ export class Snapshots {
   readonly store: SnapshotStore;
   readonly receiver: SnapshotReceiver;
   readonly #stopping: AbortSignal;
+  /** Returns the number of older snapshots to keep. */
+  readonly #keep: () => number;
   current: SnapshotFile | undefined;
   /** The name of the key with which a snapshot is being taken; undefined when none is. */
   #takingWith: string | undefined;
 
-  constructor(store: SnapshotStore, current: SnapshotFile | undefined, stopping: AbortSignal) {
+  constructor(
+    store: SnapshotStore,
+    current: SnapshotFile | undefined,
+    stopping: AbortSignal,
+    keep: () => number = () => 0,
+  ) {
+    this.#keep = keep;
     this.store = store;
     this.receiver = new SnapshotReceiver(store);
     this.current = current;
@@ -45,7 +53,7 @@ export class Snapshots {
 
   /** Gives a written or received snapshot its final name and makes it the newest one. */
   async publish(file: SnapshotFile): Promise<SnapshotFile> {
-    this.current = await publishSnapshot(this.store, file);
+    this.current = await publishSnapshot(this.store, file, this.#keep());
     return this.current;
   }
 

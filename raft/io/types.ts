@@ -141,6 +141,8 @@ export interface LogLimits {
   readonly snapshotEntries: number;
   /** This many entries before a snapshot stay in the log. */
   readonly keepEntries: number;
+  /** This many older snapshots stay on disk, unless they are encrypted with an older key. The default is 0. */
+  readonly keepSnapshots?: number;
 }
 
 /**

@@ -36,6 +36,9 @@ afterAll(async () => {
 
 const stateOf = (host: string): Promise<string> => docker(host, "info", "--format", "{{.Swarm.LocalNodeState}}");
 
+const isDisconnected = async (host: string, via: string): Promise<boolean> =>
+  (await docker(via, "node", "ls", "--filter", `name=${host}`, "--format", "{{.Status}}")) === "Disconnected";
+
 /** Kills the manager's skeind and starts it again. */
 async function restarted(host: string, meanwhile: () => Promise<void> = () => Promise.resolve()): Promise<void> {
   await lab.killAgent(host);
@@ -83,9 +86,7 @@ test("managers are killed, come back locked and are unlocked, and no request fai
 
   await restarted(first);
   expect((await dockerTry(first, "node", "ls")).stderr).toContain('Please use "docker swarm unlock" to unlock it.');
-  await eventually("the others to miss it", async () => {
-    return (await docker(second, "node", "ls", "--filter", `name=${first}`, "--format", "{{.Status}}")) === "Down";
-  });
+  await eventually("the locked manager's session", () => isDisconnected(first, second));
   const said = await docker(second, "node", "inspect", "--format", "{{.Status.Message}}", first);
   expect(said).toContain("it waits for `docker swarm unlock`");
   // Its containers find others by name, and reach them.
@@ -107,4 +108,31 @@ test("managers are killed, come back locked and are unlocked, and no request fai
   await healthy();
   await load.answers(20);
   expect((await load.stop()).failures).toEqual([]);
+});
+
+test("a task on a locked manager serves its published port and tasks that start later on other nodes", async () => {
+  const [first, , third] = managerNames;
+  const create = ["service", "create", "--detach", "--no-resolve-image", "--stop-grace-period", "0s"];
+  const on = (host: string): string[] => ["--network", "locked", "--constraint", `node.hostname==${host}`];
+  const server = ["busybox:latest", "sh", "-c", "echo ok >/data/index.html; exec httpd -f -h /data"];
+  await docker(first, "network", "create", "--driver", "overlay", "locked");
+  await docker(first, ...create, "--name", "db", ...on(third), "--mount", "dst=/data", "-p", "18091:80", ...server);
+  const [task] = await converged("db", 1);
+  const key = await docker(first, "swarm", "unlock-key", "-q");
+  await restarted(third);
+  try {
+    await eventually("the locked manager's session", () => isDisconnected(third, first));
+    await docker(first, ...create, "--name", "app", ...on(first), "busybox:latest", "sleep", "1d");
+    const [app] = await converged("app", 1);
+    expect(await engine(first, "exec", app?.id ?? "", "timeout", "20", "wget", "-qO-", "http://db/")).toBe("ok");
+    const load = startLoad(nodeNames.map((host) => `http://${lab.host(host).address}:18091/`));
+    await load.answers(20);
+    expect((await load.stop()).failures).toEqual([]);
+  } finally {
+    expect(await unlock(third, key)).toMatchObject({ code: 0 });
+  }
+  await healthy();
+  expect((await runningContainers("db")).map(({ id }) => id)).toEqual([task?.id]);
+  await docker(first, "service", "rm", "db", "app");
+  await eventually("the network's removal", async () => (await dockerTry(first, "network", "rm", "locked")).code === 0);
 });

@@ -1,6 +1,7 @@
 import type { ServerOptions } from "node:http";
 import { createServer, type Server } from "node:https";
 import type { Socket } from "node:net";
+import { Duplex, pipeline } from "node:stream";
 
 /** PEM. The certificate is followed by those that lead to a root which clients trust. */
 export interface ServerCertificate {
@@ -8,8 +9,8 @@ export interface ServerCertificate {
   readonly key: string;
 }
 
-/** The certificate for a connection that begins now. Rejects if there is none. */
-export type CertificateSource = () => Promise<ServerCertificate>;
+/** The certificate for a connection that begins now, or a stream to another server that completes the handshake instead. */
+export type CertificateSource = () => Promise<ServerCertificate | Duplex>;
 
 const handshakeMs = 30_000;
 
@@ -34,6 +35,10 @@ export function createTlsServer(options: ServerOptions, certificate: Certificate
     socket.on("error", ignore);
     certificate().then(
       (newest) => {
+        if (newest instanceof Duplex) {
+          pipeline(socket, newest, socket, ignore);
+          return;
+        }
         socket.off("error", ignore);
         if (socket.destroyed) return;
         if (newest !== current) server.setSecureContext({ ...newest, minVersion: "TLSv1.2" });

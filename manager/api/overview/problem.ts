@@ -3,7 +3,7 @@ import { stackLabel } from "../../../model/affinity.ts";
 import { hostnameOf } from "../../../model/description.ts";
 import { lastRun } from "../../../model/job-run.ts";
 import type { Problem } from "../../../model/live.ts";
-import { type Node, versionLabel } from "../../../model/node.ts";
+import { isDownOrLocked, type Node, versionLabel } from "../../../model/node.ts";
 import { findPreviousEntries } from "../../../model/node-entries.ts";
 import { modeOf, type Service } from "../../../model/service.ts";
 import { isStopped } from "../../../model/service-stop.ts";
@@ -59,7 +59,7 @@ function ofNode(node: Node): readonly Problem[] {
       id: `node-down/${node.id}`,
       level: "error",
       about,
-      title: `Node ${name} is down`,
+      title: `Node ${name} is ${status.state === "disconnected" ? "locked" : "down"}`,
       cause,
       since,
       // Nodes choose their names, and the command is pasted into a shell.
@@ -71,7 +71,7 @@ function ofNode(node: Node): readonly Problem[] {
 function ofManagers(nodes: readonly Node[], now: Instant): readonly Problem[] {
   const managers = nodes.filter(({ manager }) => manager !== undefined);
   const ready = managers.filter(
-    ({ status, fullLogDirectory }) => status.state !== "down" && fullLogDirectory === undefined,
+    ({ status, fullLogDirectory }) => !isDownOrLocked({ status }) && fullLogDirectory === undefined,
   );
   const majority = Math.floor(managers.length / 2) + 1;
   if (managers.length < 3 || ready.length > majority) return [];

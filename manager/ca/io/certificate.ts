@@ -1,7 +1,8 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
+import { noticeOrganization } from "../../../base/certificate-notice.ts";
 import type { Chance, Instant } from "../../../base/clock.ts";
 import type { TlsDescription } from "../../../model/node.ts";
-import { commonServerName, type Identity, unitOf } from "../identity.ts";
+import { commonServerName, unitOf, type WorkerIdentity } from "../identity.ts";
 import { rootValidity, type Validity } from "../renewal.ts";
 import { addressBytes } from "./address-bytes.ts";
 import { type Asn1, bits, boolean, encode, octets, oid, oids, printable, sequence, tagged } from "./der.ts";
@@ -33,7 +34,7 @@ export function rootExtensions(publicKey: Buffer): readonly Asn1[] {
 }
 
 /** The content of a node's certificate: identity, public key and validity. */
-export type NodeSubject = Identity & { /** DER. */ readonly publicKey: Buffer; readonly validity: Validity };
+export type NodeSubject = WorkerIdentity & { /** DER. */ readonly publicKey: Buffer; readonly validity: Validity };
 
 /** The content of a certificate for a server whose clients are no nodes. */
 export interface ServerSubject {
@@ -118,6 +119,29 @@ function alternativeNames({ names, addresses }: Pick<ServerSubject, "names" | "a
     ...addresses.map((address) => tagged(7, addressBytes(address).toString("latin1"))),
   ];
   return extension(oids.subjectAltName, sequence(...items), false);
+}
+
+/**
+ * An untrusted server certificate (PEM, with its issuer) that carries a message. The issuer is named after the message and is not a CA, so
+ * Go's TLS clients, such as the docker CLI, quote the message in their verification error.
+ */
+export function createNoticeCertificate(
+  message: string,
+  { validity, ...names }: Omit<ServerSubject, "publicKey">,
+  chance: Chance,
+): { readonly cert: string; readonly key: string } {
+  const [key, signer] = [newKey(), createPrivateKey(newKey())];
+  const issuer = nameOf([
+    [oids.organization, noticeOrganization],
+    [oids.commonName, message],
+  ]);
+  const subject = nameOf([[oids.commonName, serverCommonName]]);
+  const extensions = [...leafExtensions, serverUsage, alternativeNames(names)];
+  const chain = [
+    { issuer, subject, publicKey: publicHalf(key), validity, extensions },
+    { issuer, subject: issuer, publicKey: publicHalf(signer), validity, extensions: leafExtensions },
+  ];
+  return { cert: chain.map((body) => issue(body, signer, chance).trimEnd()).join("\n"), key };
 }
 
 /** Signs a single certificate. */

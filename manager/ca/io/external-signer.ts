@@ -1,7 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import { messageOf, SkeinError } from "../../../base/error.ts";
 import type { ExternalCa } from "../../../model/cluster.ts";
-import { commonServerName, identityOf, unitOf } from "../identity.ts";
+import { commonServerName, unitOf, workerIdentityOf } from "../identity.ts";
 import { serverCommonName } from "./certificate.ts";
 import { boolean, encode, oids, sequence } from "./der.ts";
 import { postJson } from "./post-json.ts";
@@ -54,7 +54,7 @@ export class ExternalSigner implements Signer {
       // A certificate that names no usages is good for all.
       const [lacking] = nodeUsages.find(([, id]) => leaf.keyUsage?.includes(id) === false) ?? [];
       if (lacking !== undefined) return `add "${lacking}" to the usages of the CA's signing profile`;
-      const found = identityOf(leaf.toLegacyObject().subject);
+      const found = workerIdentityOf(leaf.toLegacyObject().subject);
       const isMeant = found?.nodeId === nodeId && found.clusterId === clusterId && found.role === role;
       return isMeant ? undefined : `its subject is not CN=${nodeId}, OU=${OU}, O=${clusterId}`;
     });

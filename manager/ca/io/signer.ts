@@ -2,14 +2,14 @@ import type { Chance, Clock } from "../../../base/clock.ts";
 import { SkeinError } from "../../../base/error.ts";
 import type { Cluster } from "../../../model/cluster.ts";
 import { externalCasOf, signingRoot } from "../../../model/root.ts";
-import type { Identity } from "../identity.ts";
+import type { WorkerIdentity } from "../identity.ts";
 import type { Validity } from "../renewal.ts";
 import { Issuer, type ServerSubject } from "./certificate.ts";
 import { ExternalSigner } from "./external-signer.ts";
 import { publicKeyOf } from "./request.ts";
 
 /** A certificate that a node asks for. `request` is the PEM of its signing request. */
-export type NodeRequest = Identity & { readonly request: string; readonly validity: Validity };
+export type NodeRequest = WorkerIdentity & { readonly request: string; readonly validity: Validity };
 
 /** A certificate for a server whose clients are no nodes. `request` is the PEM of its signing request. */
 export type ServerRequest = Omit<ServerSubject, "publicKey"> & { readonly request: string };

@@ -5,10 +5,10 @@ import tls from "node:tls";
 import * as grpc from "@grpc/grpc-js";
 import { asId } from "../../../base/id.ts";
 import { realChance, realClock } from "../../../base/io/real.ts";
-import type { Role } from "../../../model/node.ts";
 import { defaultSwarmSpec } from "../../../model/parse/swarm-spec.ts";
 import { authority, dispatcher, managers } from "../../../proto/rpc.ts";
 import { raftService } from "../../../raft/io/wire.ts";
+import type { CertificateRole } from "../../ca/identity.ts";
 import { createRoot, signNode } from "../../ca/io/certificate.ts";
 import { newKey, publicHalf } from "../../ca/io/key.ts";
 import { nodeValidity } from "../../ca/renewal.ts";
@@ -28,7 +28,7 @@ export const methods = [authority, managers, dispatcher, raftService].flatMap((s
 
 export function credentialsOf(
   nodeId: string,
-  role: Role,
+  role: CertificateRole,
   by = root,
   cluster = clusterId,
   valid = validity,
@@ -50,6 +50,8 @@ export const callerKinds = {
   removed: () => channelOf(credentialsOf("gone", "manager")),
   unheard: () => channelOf(credentialsOf("unheard", "manager")),
   worker: () => channelOf(credentialsOf("w1", "worker")),
+  locked: () => channelOf(credentialsOf("m2", "locked")),
+  lockedAndRemoved: () => channelOf(credentialsOf("gone", "locked")),
   demoted: () => channelOf(credentialsOf("demoted", "manager", root, clusterId, longAgo)),
   manager: () => channelOf(credentialsOf("m2", "manager")),
 } as const;

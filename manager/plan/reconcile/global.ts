@@ -1,6 +1,6 @@
 import { least } from "../../../base/extremes.ts";
 import { exhaustedDirectoriesOf } from "../../../model/full-disk.ts";
-import type { Node } from "../../../model/node.ts";
+import { isDownOrLocked, type Node } from "../../../model/node.ts";
 import type { Service } from "../../../model/service.ts";
 import { endedByItself, isAssigned, isSuccessor, type Task } from "../../../model/task.ts";
 import type { View } from "../../../model/view.ts";
@@ -56,7 +56,7 @@ function isPaused({ wanted }: Slot, node: Node | undefined): boolean {
 
 /** Whether tasks may be started there now. */
 export function isOpen(node: Node | undefined): boolean {
-  return node?.spec.Availability === "active" && node.status.state !== "down";
+  return node?.spec.Availability === "active" && !isDownOrLocked(node);
 }
 
 /**

@@ -1,0 +1,26 @@
+import { noticeOrganization } from "../../base/certificate-notice.ts";
+
+const handshakeMs = 5_000;
+
+/**
+ * The reason that a node without a trusted certificate has put into its issuer's name; undefined for any other certificate. The connection
+ * is not verified, so no credentials and no request are sent.
+ */
+export function readCertificateNotice({
+  host,
+  port,
+}: {
+  readonly host: string;
+  readonly port: number;
+}): Promise<string | undefined> {
+  const { connect } = process.getBuiltinModule("node:tls");
+  return new Promise((resolve) => {
+    const socket = connect({ host, port, rejectUnauthorized: false, timeout: handshakeMs }, () => {
+      const { issuer } = socket.getPeerCertificate();
+      resolve(issuer?.O === noticeOrganization ? String(issuer.CN) : undefined);
+      socket.destroy();
+    });
+    for (const event of ["error", "timeout"]) socket.on(event, () => socket.destroy());
+    socket.once("close", () => resolve(undefined));
+  });
+}

@@ -1,0 +1,58 @@
+import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { isInMemory } from "../../base/io/is-in-memory.ts";
+import type { SignedServerCertificate } from "../../manager/ca/io/server-certificate.ts";
+import type { Credentials } from "../../manager/io/trust.ts";
+
+export interface IssuedServerCertificate extends SignedServerCertificate {
+  readonly clusterId: string;
+  /** The names, root CA and chain that the certificate was issued for. */
+  readonly purpose: string;
+}
+
+interface Entries {
+  /** The certificate with which a locked manager's worker opens its session. */
+  readonly session: Credentials;
+  /** The server certificate of the API over TCP. */
+  readonly api: IssuedServerCertificate;
+}
+
+/**
+ * The keys that a manager needs while it is locked. They are stored in a tmpfs only, so they survive a restart of skeind, as containers do,
+ * and are never on a disk.
+ */
+export class MemoryCredentials {
+  readonly #directory: string;
+
+  constructor(directory: string) {
+    this.#directory = directory;
+  }
+
+  /** Undefined after a reboot. */
+  read<Name extends keyof Entries>(name: Name): Entries[Name] | undefined {
+    try {
+      return JSON.parse(readFileSync(this.#pathOf(name), "utf8")) as Entries[Name]; // Only write() creates the file.
+    } catch (error) {
+      if (error instanceof Error && "code" in error && error.code === "ENOENT") return undefined;
+      throw error;
+    }
+  }
+
+  /** Returns false, and stores nothing, if the directory is not in a tmpfs. */
+  write<Name extends keyof Entries>(name: Name, entry: Entries[Name]): boolean {
+    mkdirSync(this.#directory, { recursive: true, mode: 0o700 });
+    if (!isInMemory(this.#directory)) return false;
+    const path = this.#pathOf(name);
+    writeFileSync(`${path}.new`, JSON.stringify(entry), { mode: 0o600 });
+    renameSync(`${path}.new`, path);
+    return true;
+  }
+
+  clear(): void {
+    rmSync(this.#directory, { recursive: true, force: true });
+  }
+
+  #pathOf(name: keyof Entries): string {
+    return join(this.#directory, `${name}.json`);
+  }
+}

@@ -1,0 +1,88 @@
+import type { Chance, Clock } from "../../base/clock.ts";
+import { messageOf } from "../../base/error.ts";
+import type { NodeId } from "../../base/id.ts";
+import { abortable } from "../../base/io/abortable.ts";
+import { apiChain } from "../../manager/ca/api-chain.ts";
+import { newKey } from "../../manager/ca/io/key.ts";
+import { validityOf } from "../../manager/ca/io/validity.ts";
+import { nodeValidity, renewAt, renewalRetryMs } from "../../manager/ca/renewal.ts";
+import { Notifier } from "../../manager/io/notifier.ts";
+import type { Store } from "../../manager/io/store.ts";
+import type { Credentials } from "../../manager/io/trust.ts";
+import type { Cluster } from "../../model/cluster.ts";
+import { trustedRoots } from "../../model/root.ts";
+import type { Logger } from "../log.ts";
+import type { MemoryCredentials } from "./memory-credentials.ts";
+
+export interface SessionCertificateOptions {
+  readonly nodeId: NodeId;
+  readonly store: Pick<Store, "state" | "onCommit">;
+  readonly memory: MemoryCredentials;
+  /** The manager's own certificate, which an external CA may require. */
+  readonly credentials: () => Credentials;
+  readonly clock: Clock;
+  readonly chance: Chance;
+  readonly log: Logger;
+}
+
+/**
+ * While autolock is on, keeps a certificate in memory with which this manager's worker can open a session after a restart, before the
+ * manager is unlocked. The certificate is valid for nothing else. Runs until the signal aborts.
+ */
+export async function maintainSessionCertificate(
+  options: SessionCertificateOptions,
+  signal: AbortSignal,
+): Promise<void> {
+  const { store, memory, clock, log } = options;
+  const changes = new Notifier();
+  const stopListening = store.onCommit((committed) => {
+    // A snapshot lists no changes.
+    if (committed.length === 0 || committed.some(({ change }) => change.table === "cluster")) changes.notify();
+  });
+  let issued: { readonly roots: string; readonly renewAt: number } | undefined;
+  let failures = 0;
+  /** Returns the time until the next renewal. */
+  const reconcile = async (cluster: Cluster | undefined): Promise<number> => {
+    if (cluster?.spec.EncryptionConfig.AutoLockManagers !== true) return Number.POSITIVE_INFINITY;
+    const roots = trustedRoots(cluster);
+    if (issued?.roots !== roots || issued.renewAt <= clock.now()) {
+      const credentials = await abortable(sign(cluster, options), signal);
+      if (!memory.write("session", credentials))
+        log.warn("/run is not a tmpfs: this manager will be marked down while it is locked");
+      // Renewed early, because a locked manager cannot renew the certificate.
+      issued = { roots, renewAt: renewAt(validityOf(credentials.certificate), 0) };
+    }
+    return Math.max(issued.renewAt - clock.now(), renewalRetryMs(0));
+  };
+  while (!signal.aborted) {
+    let delayMs: number;
+    try {
+      delayMs = await reconcile(store.state.cluster());
+      failures = 0;
+    } catch (error) {
+      if (signal.aborted) break;
+      log.warn("failed to issue the certificate for this manager's locked state", { error: messageOf(error) });
+      delayMs = renewalRetryMs(failures);
+      failures += 1;
+    }
+    await changes.wait(delayMs, signal);
+  }
+  stopListening();
+}
+
+async function sign(cluster: Cluster, options: SessionCertificateOptions): Promise<Credentials> {
+  // Imported here, because they load the DER reader.
+  const [{ signerOf }, { createRequest }] = await Promise.all([
+    import("../../manager/ca/io/signer.ts"),
+    import("../../manager/ca/io/request.ts"),
+  ]);
+  const key = newKey();
+  const certificate = await signerOf(cluster, options).sign({
+    nodeId: options.nodeId,
+    clusterId: cluster.id,
+    role: "locked",
+    request: createRequest(key),
+    validity: nodeValidity(options.clock.now(), cluster.spec.CAConfig.NodeCertExpiry),
+  });
+  return { certificate: `${certificate.trimEnd()}\n${apiChain(cluster)}`, key, root: trustedRoots(cluster) };
+}
