@@ -8,6 +8,8 @@ test.each([
   [undefined, "/var/run/docker.sock", "/run/skein/skein.sock"],
   ["view", "/var/run/docker.sock", "/run/skein/skein.view"],
   ["view", "/run/docker.sock", "/run/skein/skein.view"],
+  [undefined, "//var/run/docker.sock", "/run/skein/skein.sock"],
+  ["view", "/run/./skein/../docker.sock", "/run/skein/skein.view"],
   ["view", "/var/run", "/var/run"],
   ["engine", "/var/run/docker.sock", "/var/run/docker.sock"],
 ])("with skein.docker-socket=%s, %s is %s", (label, source, mounted) => {

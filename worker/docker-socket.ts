@@ -12,8 +12,18 @@ export function withDockerSocket(spec: TaskSpec, socket: string): TaskSpec {
   // Through a writable mount, root in the container could change who on the node may use the socket.
   const ours = viewsDockerSocket(Labels) ? { Source: viewSocketOf(socket), ReadOnly: true } : { Source: socket };
   const mounted = (mount: Mount): Mount =>
-    mount.Type === "bind" && isDockerSocket(mount.Source) ? { ...mount, ...ours } : mount;
+    mount.Type === "bind" && isDockerSocket(normalizePath(mount.Source ?? "")) ? { ...mount, ...ours } : mount;
   return { ...spec, ContainerSpec: { ...spec.ContainerSpec, Mounts: Mounts.map(mounted) } };
+}
+
+/** Cleans a path as the engine does. Portainer's install command, for example, mounts `//var/run/docker.sock`. */
+function normalizePath(path: string): string {
+  const parts: string[] = [];
+  for (const part of path.split("/")) {
+    if (part === "..") parts.pop();
+    else if (part !== "" && part !== ".") parts.push(part);
+  }
+  return path.startsWith("/") ? `/${parts.join("/")}` : path;
 }
 
 /**
