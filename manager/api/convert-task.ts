@@ -10,16 +10,19 @@ import { onLostOf } from "../../model/service-label.ts";
 import type { TaskSpec } from "../../model/service-spec.ts";
 import { type DesiredState, isTerminal, type Task } from "../../model/task.ts";
 import { answerOf, convertMeta, rfc3339, vniOption } from "./convert-meta.ts";
+import type { IngressLookup } from "./ingress-attachment.ts";
 
 interface Surroundings {
   /** Finds the rows that attachments name. */
   readonly networkOf: (id: NetworkId) => Network | undefined;
+  readonly ingressOf?: IngressLookup;
   readonly now: Instant;
 }
 
 /** A task as Docker's API shows it. */
-export function convertTask(task: Task, { networkOf, now }: Surroundings): answer.Task {
-  const attachments = task.attachments.flatMap((attachment) => {
+export function convertTask(task: Task, { networkOf, ingressOf, now }: Surroundings): answer.Task {
+  const ingress = ingressOf?.(task);
+  const attachments = (ingress === undefined ? task.attachments : [ingress]).flatMap((attachment) => {
     const network = networkOf(attachment.networkId);
     if (network === undefined) return [];
     const { address } = attachment; // Empty on an engine's own network, which clients cannot parse.

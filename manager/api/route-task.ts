@@ -3,6 +3,7 @@ import { type Task, taskStates } from "../../model/task.ts";
 import { type Answer, type Call, type ClusterRoute, json, readRoute } from "./call.ts";
 import { convertTask, shownDesired } from "./convert-task.ts";
 import { anyOf, booleanFilter, type Filters, filtersOf, hasLabels, wordsOf } from "./filters.ts";
+import { createIngressLookup } from "./ingress-attachment.ts";
 import { jsonList } from "./json-list.ts";
 import type { ReadPort } from "./port.ts";
 import { findContainer, findNode, findService, findTask } from "./rows.ts";
@@ -32,15 +33,20 @@ async function listTasks(manager: ReadPort, { query }: Call): Promise<Answer> {
     (states.length === 0 || states.includes(shownDesired(task, now))) &&
     (upToDate === undefined || manager.isUpToDate(task) === upToDate) &&
     matches(task, filters);
+  const ingressOf = createIngressLookup(view);
   return jsonList([...candidates], (task) =>
-    isListed(task) ? convertTask(task, { networkOf: (id) => view.network(id), now }) : undefined,
+    isListed(task) ? convertTask(task, { networkOf: (id) => view.network(id), ingressOf, now }) : undefined,
   );
 }
 
 async function getTask(manager: ReadPort, { params }: Call): Promise<Answer> {
   const view = manager.view();
   const now = manager.now();
-  return json(200, convertTask(findTask(view, params["id"] ?? ""), { networkOf: (id) => view.network(id), now }));
+  const task = findTask(view, params["id"] ?? "");
+  return json(
+    200,
+    convertTask(task, { networkOf: (id) => view.network(id), ingressOf: createIngressLookup(view), now }),
+  );
 }
 
 /** Which node runs a container for the swarm. */
