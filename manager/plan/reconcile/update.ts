@@ -239,9 +239,13 @@ function failureOf(
 ): Task | undefined {
   if (config.FailureAction === "continue") return undefined;
   const tried = slots.map((slot) => ({ slot, made: madeBy(slot, service, since) }));
+  // Schedulers such as swarm-cronjob rerun a one-shot service by an update. Its first success must not keep the other slots from running,
+  // and a pause would protect no running task there.
+  const isRerun = dirty.length > 0 && !dirty.some(({ wanted }) => wanted.some(isLive));
   const failures = tried.flatMap(({ made }) => {
     // After a failure, only a task that has run makes up for it.
     const newest = made.findLast((task) => endedByItself(task) || task.status.runningAt !== undefined);
+    if (isRerun && newest?.status.state === "complete") return [];
     return newest !== undefined && failedEarly(newest, config) ? [newest] : [];
   });
   const left = new Set(dirty);
