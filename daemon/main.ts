@@ -5,6 +5,7 @@ import { createDurableDirectory } from "../base/io/durable-directory.ts";
 import { wait } from "../base/io/wait.ts";
 import { ActivatedSocket } from "./activated-socket.ts";
 import { parseFlags, unknownVariables } from "./flags.ts";
+import { configureGarbageCollector } from "./garbage-collector.ts";
 import { checkPlatform } from "./install/platform.ts";
 import { createLogger, type Logger } from "./log.ts";
 import { refuseAll } from "./refusal-server.ts";
@@ -32,6 +33,7 @@ async function main(): Promise<void> {
   const die = (error: unknown): void => end(log, error);
   process.on("uncaughtException", die);
   process.on("unhandledRejection", die);
+  configureGarbageCollector();
   await createDurableDirectory(settings.stateDir);
   // Keeps compiled code on disk, which halves the time of a restart.
   enableCompileCache(join(settings.stateDir, "cache"));

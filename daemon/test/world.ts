@@ -8,6 +8,7 @@ import { type Api, createApi } from "../../manager/api/api.ts";
 import { freePort } from "../../raft/test/free-port.ts";
 import { noDataplane } from "../../worker/dataplane.ts";
 import { MemoryEngine } from "../../worker/engine/memory.ts";
+import { configureGarbageCollector } from "../garbage-collector.ts";
 import { createLogger } from "../log.ts";
 import { memoryFolder } from "../memory-folder.ts";
 import { SwarmNode } from "../node.ts";
@@ -15,6 +16,8 @@ import { containerKeeper, describe, workerStarter } from "../start-worker.ts";
 import type { StartWorker } from "../worker-part.ts";
 
 export { freePort };
+
+configureGarbageCollector(); // As skeind does.
 
 export interface Machine {
   readonly name: string;

@@ -76,16 +76,24 @@ export function findNode(view: View, key: string): Node {
 }
 
 export function findNetwork(view: View, key: string): Network {
+  const direct = view.network(asId(key));
+  if (direct !== undefined && direct.removedAt === undefined) return direct;
   const rows = [...view.networks()].filter((network) => network.removedAt === undefined);
   return findOne(key, { kind: "network", rows, id: (row) => row.id, name: (row) => row.spec.Name });
 }
 
 export function findSecret(view: View, key: string): Secret {
-  return findOne(key, { kind: "secret", rows: view.secrets(), id: (row) => row.id, name: (row) => row.spec.Name });
+  const direct = view.secret(asId(key));
+  return (
+    direct ?? findOne(key, { kind: "secret", rows: view.secrets(), id: (row) => row.id, name: (row) => row.spec.Name })
+  );
 }
 
 export function findConfig(view: View, key: string): Config {
-  return findOne(key, { kind: "config", rows: view.configs(), id: (row) => row.id, name: (row) => row.spec.Name });
+  const direct = view.config(asId(key));
+  return (
+    direct ?? findOne(key, { kind: "config", rows: view.configs(), id: (row) => row.id, name: (row) => row.spec.Name })
+  );
 }
 
 /** A node's name is its hostname, as in Docker. */

@@ -60,6 +60,8 @@ export class Queue {
    * left. True if there are any.
    */
   wake(hosts: ReadonlySet<Host> | "all"): boolean {
+    // Most changes touch no host, and must not cost time for each waiting service.
+    if (hosts !== "all" && hosts.size === 0) return false;
     const changed = hosts === "all" ? [] : [...hosts];
     let isWoken = false;
     for (const group of [...this.#refused]) {
