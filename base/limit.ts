@@ -98,6 +98,8 @@ export const limits = {
   connectionsPerCallerMax: 1_000,
   /** Bytes of a node's description as JSON. Most of it are the engine's labels and generic resources. */
   descriptionBytesMax: 64 * 1024,
+  /** Stopped standalone containers that keep their addresses, for each node. */
+  stoppedContainersPerNodeMax: 100,
   /** Containers started by hand on the swarm's networks, for each node, and the bytes of one's description as JSON. */
   attachmentsPerNodeMax: 2_000,
   attachmentBytesMax: 256 * 1024,

@@ -24,6 +24,7 @@ import { connectedContainer } from "../model/attachment-label.ts";
 import type { Cluster } from "../model/cluster.ts";
 import type { Role } from "../model/node.ts";
 import { signingRoot, trustedRoots } from "../model/root.ts";
+import type { PortConfig } from "../model/service-spec.ts";
 import { dispatcher, managers as managersRpc } from "../proto/rpc.ts";
 import { Autolock } from "./autolock.ts";
 import { clockFault } from "./clock-fault.ts";
@@ -293,11 +294,9 @@ export class Member {
     const [id, taskId] = [asId<"service">(given.id ?? ""), asId<"task">(given.taskId ?? "")];
     try {
       const targets = request.Networks.map(({ Target }) => Target);
-      const { task, networking } = await worker.attachedTask(
-        taskId,
-        request.Id === undefined ? undefined : targets,
-        signal,
-      );
+      const portCount = request.Phase === "start" ? (request.Bindings?.length ?? 0) : 0;
+      const awaited = request.Id === undefined ? undefined : { targets, portCount };
+      const { task, networking } = await worker.attachedTask(taskId, awaited, signal);
       // A leader of a former version takes every request for that of a new container.
       const isUnderstood =
         request.Id === undefined ? connectedContainer(task.spec) === request.Container : request.Id === id;
@@ -314,6 +313,14 @@ export class Member {
   async attachmentOf(container: HandContainer, signal: AbortSignal): Promise<AttachedTask | undefined> {
     await abortable(this.#autolock.idle(), signal);
     return await this.#worker?.attachmentOf(container, signal);
+  }
+
+  async reportContainer(container: HandContainer): Promise<void> {
+    await this.#worker?.reportContainer(container);
+  }
+
+  hostPorts(): ReadonlyMap<string, readonly PortConfig[]> {
+    return this.#worker?.hostPorts() ?? new Map();
   }
 
   /**

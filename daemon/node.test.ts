@@ -86,6 +86,8 @@ function workerPart(): { readonly part: WorkerPart; readonly calls: readonly str
     reconsider: () => undefined,
     attachedTask: noTask,
     attachmentOf: noTask,
+    reportContainer: noTask,
+    hostPorts: () => new Map(),
     stop: noted("stop"),
     leave: noted("leave"),
   };

@@ -20,6 +20,7 @@ import type { Credentials } from "../manager/io/trust.ts";
 import type { AttachedTask, HandContainer } from "../model/attached-task.ts";
 import type { RestoreResult } from "../model/backup.ts";
 import { hostOf } from "../model/host-port.ts";
+import type { PortConfig } from "../model/service-spec.ts";
 import type { View } from "../model/view.ts";
 import type { RaftStatus } from "../raft/io/types.ts";
 import { type Addresses, type AddressRequest, chooseAddresses, withPort } from "./address.ts";
@@ -302,6 +303,14 @@ export class SwarmNode implements NodePort {
     await abortable(this.#resumed.promise, signal);
     if (this.#membership.kind !== "member") return undefined;
     return await this.#membership.member.attachmentOf(container, signal);
+  }
+
+  async reportContainer(container: HandContainer): Promise<void> {
+    if (this.#membership.kind === "member") await this.#membership.member.reportContainer(container);
+  }
+
+  hostPorts(): ReadonlyMap<string, readonly PortConfig[]> {
+    return this.#membership.kind === "member" ? this.#membership.member.hostPorts() : new Map();
   }
 
   async detach(id: ServiceId): Promise<void> {

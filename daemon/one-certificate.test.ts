@@ -103,6 +103,8 @@ async function started(identity: Identity): Promise<WorkerContext> {
         managers: () => [],
         attachedTask: noTask,
         attachmentOf: noTask,
+        reportContainer: noTask,
+        hostPorts: () => new Map(),
         reconsider: () => undefined,
         stop: nothing,
         leave: nothing,

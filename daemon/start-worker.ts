@@ -74,6 +74,8 @@ export function workerStarter(options: WorkerStartOptions): StartWorker {
       managers: () => worker.managers(),
       attachedTask: (task, targets, signal) => worker.attachedTask(task, targets, signal),
       attachmentOf: (container, signal) => worker.attachmentOf(container, signal),
+      reportContainer: (container) => worker.reportContainer(container),
+      hostPorts: () => worker.hostPorts(),
       reconsider: (leader) => worker.reconsider(leader),
       stop: () => worker.stop(),
       leave: () => worker.leave(),

@@ -82,6 +82,8 @@ test("what the leader says while a certificate for the former role is on its way
         managers: () => [],
         attachedTask: noTask,
         attachmentOf: noTask,
+        reportContainer: noTask,
+        hostPorts: () => new Map(),
         reconsider: () => undefined,
         stop: nothing,
         leave: nothing,

@@ -23,7 +23,7 @@ interface WorkerContext {
 }
 
 /** The running worker part. */
-export interface WorkerPart extends Pick<Worker, "attachedTask" | "attachmentOf"> {
+export interface WorkerPart extends Pick<Worker, "attachedTask" | "attachmentOf" | "reportContainer" | "hostPorts"> {
   /** The managers' addresses as leaders sent them. */
   managers(): readonly string[];
   /** Moves the worker's session to the leader that this node's Raft has announced. */

@@ -219,4 +219,6 @@ export interface TaskReport {
   readonly isStarted?: boolean;
   readonly hostname?: string;
   readonly containerName?: string;
+  /** Set for standalone containers only. */
+  readonly isStopped?: boolean;
 }

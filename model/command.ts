@@ -10,6 +10,7 @@ import type { CertificateRecord, NodeDescription, NodeSpec, Role, TlsDescription
 import type { RootChange } from "./root.ts";
 import type { PayloadSpec } from "./secret.ts";
 import type { NetworkAttachmentConfig, PortConfig, ServiceSpec } from "./service-spec.ts";
+import type { PortBinding } from "./standalone.ts";
 import type { VolumeInventory } from "./volume.ts";
 
 /*
@@ -71,7 +72,12 @@ type CommandKind =
       readonly nodeId: NodeId;
       /** In the container's order, with its aliases on each network. */
       readonly networks: readonly NetworkAttachmentConfig[];
+      /** From nodes of older versions, whose containers keep their ports while they are stopped. */
       readonly ports: readonly PortConfig[];
+      /** Replaces `ports`. */
+      readonly bindings?: readonly PortBinding[];
+      /** "start": the container is about to start. "stopped": it does not run, so conflicts matter only at its next start. */
+      readonly phase?: "start" | "stopped";
     }
   | { readonly kind: "createNetwork"; readonly spec: NetworkSpec }
   | { readonly kind: "removeNetwork"; readonly id: NetworkId }

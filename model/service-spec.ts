@@ -47,6 +47,8 @@ export interface PortConfig {
   /** Absent or 0: the allocator picks one. */
   readonly PublishedPort?: number;
   readonly PublishMode: "ingress" | "host";
+  /** For a standalone container: the node's addresses on which the port is published. Absent for all addresses. */
+  readonly HostIps?: readonly string[];
 }
 
 export interface TaskSpec {

@@ -6,6 +6,7 @@ import type { Meta } from "./meta.ts";
 import type { RebalanceStatus } from "./rebalance.ts";
 import type { Revision } from "./revision.ts";
 import type { PortConfig, ServiceMode, ServiceSpec } from "./service-spec.ts";
+import type { Standalone } from "./standalone.ts";
 
 export interface Service {
   readonly id: ServiceId;
@@ -41,6 +42,8 @@ export interface Service {
   readonly scale?: Scale;
   /** Set if this service stands for a container that was started by hand on that node. Clients do not see it. */
   readonly attachedTo?: NodeId;
+  /** Set together with `attachedTo`, unless the container's node runs an older version. */
+  readonly standalone?: Standalone;
   /**
    * When a user removed the service. Its tasks are being stopped, and the row is deleted with the last of them. Clients
    * do not see it.

@@ -110,6 +110,8 @@ export interface TaskStatus {
   readonly hostname?: string;
   /** The name of a standalone container, for DNS. */
   readonly containerName?: string;
+  /** Whether a standalone container is created or stopped. Its task stays `running` for as long as the container exists. */
+  readonly isStopped?: boolean;
   /** When the task was first seen running: update monitoring and restart windows count from here. */
   readonly runningAt?: Instant;
 }

@@ -56,6 +56,10 @@ export class Outbox {
     for (const report of current) this.add(report);
   }
 
+  has(id: TaskId): boolean {
+    return this.#entries.has(id);
+  }
+
   /** The number of reports that are not committed yet. */
   get size(): number {
     return this.#entries.size;

@@ -80,8 +80,13 @@ describe("a container that somebody else makes", () => {
     ["is told once it is there", { state: "running", container: created }, "running: attached"],
     [
       "is left alone, also when it has ended",
-      { report: reported("running", { containerId: created.id }), container: exited(1) },
+      { report: reported("running", { containerId: created.id, isStopped: true }), container: exited(1) },
       "rest",
+    ],
+    [
+      "is reported when it stops",
+      { report: reported("running", { containerId: created.id, isStopped: false }), container: exited(1) },
+      "running: attached",
     ],
     [
       "gives its place back when it is gone",

@@ -112,7 +112,7 @@ export function step(facts: TaskFacts, now: SteadyTime): Step {
 
 /**
  * For a container that a user starts by hand, once its network address is assigned. The worker only reports whether
- * that container exists.
+ * that container exists and runs.
  */
 function attachment(facts: TaskFacts, { desiredState }: TaskItem, now: SteadyTime): Step {
   if (facts.gone) return { do: "forget" };
@@ -123,7 +123,9 @@ function attachment(facts: TaskFacts, { desiredState }: TaskItem, now: SteadyTim
   const { report, reportedAt, container } = facts;
   if (state !== "running" && !facts.path.ready) return waitForPath(facts, now);
   const isNews = state !== "running" || (container !== undefined && container.id !== report?.containerId);
-  if (isNews || hasUnreportedNames(facts)) return say(facts, { state: "running", message: "attached" });
+  const isStopped = !runs(facts);
+  if (isNews || hasUnreportedNames(facts) || (container !== undefined && isStopped !== report?.isStopped))
+    return say(facts, { state: "running", message: "attached", isStopped });
   if (container !== undefined) return rest;
   const until = report?.containerId === undefined ? reportedAt + makingMs : now;
   return now < until ? { do: "wait", until } : say(facts, { state: "complete", message: "detached" });
@@ -273,7 +275,7 @@ function graceMs(facts: TaskFacts): number {
   return nanos === undefined ? times.stopGraceMs : nanos / nanosPerMs;
 }
 
-type Said = Pick<TaskReport, "state" | "message" | "error" | "isStarted">;
+type Said = Pick<TaskReport, "state" | "message" | "error" | "isStarted" | "isStopped">;
 
 /** The reported error of a task whose container cannot be ended. */
 export const unkillable = "the engine cannot end this container: it still runs long after it was killed";

@@ -51,6 +51,7 @@ import { taskRoutes } from "./route-task.ts";
 import { clusterUnlockRoutes, localUnlockRoutes } from "./route-unlock.ts";
 import { usageRoutes } from "./route-usage.ts";
 import { volumeRoutes } from "./route-volume.ts";
+import { lifeCycleRoutes } from "./standalone/route-life-cycle.ts";
 
 export interface ApiOptions {
   readonly node: NodePort;
@@ -124,6 +125,7 @@ export function localRoutesWith({ clock, log }: Pick<ApiOptions, "clock" | "log"
     ...localNetworkRoutes(clock),
     ...containerRoutes(),
     ...containerViewRoutes(),
+    ...lifeCycleRoutes(),
     ...volumeRoutes(),
     ...systemRoutes(clock, log),
     ...digestRoutes(),

@@ -1,10 +1,13 @@
-import { SkeinError } from "../../base/error.ts";
+import { invalid, SkeinError } from "../../base/error.ts";
 import { asId, type NodeId, type ServiceId } from "../../base/id.ts";
+import { limits } from "../../base/limit.ts";
 import type { Command } from "../../model/command.ts";
-import { choice, count, labels, list, readDocument, shape, text } from "../../model/parse/schema.ts";
+import { choice, count, kept, labels, list, readDocument, shape, text } from "../../model/parse/schema.ts";
 import type { NetworkAttachmentConfig } from "../../model/service-spec.ts";
+import type { PortBinding } from "../../model/standalone.ts";
 import type { AttachedPort, AttachmentRequest, ManagerPort } from "./port.ts";
 import { findNetwork } from "./rows.ts";
+import { checkBinding } from "./standalone/port-bindings.ts";
 
 /**
  * Attaches a container that a user starts by hand on that node to networks of the swarm. `document` is the node's
@@ -16,10 +19,20 @@ export async function attach(
   nodeId: NodeId,
   { document, signal }: { readonly document: unknown; readonly signal: AbortSignal },
 ): Promise<{ readonly id: string; readonly taskId: string }> {
-  const { Networks, Ports, Id, Container } = readDocument(request, document);
+  const { Networks, Ports, Id, Container, Bindings, Phase } = readDocument(request, document);
   const networks = Networks.map((one) => ({ ...one, Target: findNetwork(manager.view(), one.Target).id }));
   const ports = Ports.map((port) => ({ ...port, PublishMode: "host" }) as const);
-  const command = { kind: "attach", nodeId, networks, ports } as const;
+  const command = {
+    kind: "attach",
+    nodeId,
+    networks,
+    ports,
+    ...(Bindings && { bindings: Bindings }),
+    ...(Phase && { phase: Phase }),
+  } as const;
+  if ((Bindings?.length ?? 0) > limits.portsMax)
+    throw invalid(`a container can publish at most ${limits.portsMax} ports`);
+  for (const binding of Bindings ?? []) checkBinding(binding);
   if (Id !== undefined) return await change(manager, { ...command, id: asId(Id) }, signal);
   const { id = "" } = await manager.submit(
     { ...command, ...(Container !== undefined && { containerId: Container }) },
@@ -53,6 +66,21 @@ const request = shape<AttachmentRequest>(
   {
     Id: text,
     Container: text,
+    Phase: choice("start", "stopped"),
+    Bindings: kept(
+      list(
+        shape<PortBinding>(
+          {
+            Protocol: choice("tcp", "udp", "sctp"),
+            TargetPort: count,
+            PublishedPort: count,
+            LastPublishedPort: count,
+            HostIps: list(text),
+          },
+          { defaults: { Protocol: "tcp", TargetPort: 0, PublishedPort: 0 } },
+        ),
+      ),
+    ),
     Networks: list(
       shape<NetworkAttachmentConfig>(
         { Target: text, Aliases: list(text), DriverOpts: labels, Address: text, IPv6Address: text },

@@ -10,6 +10,8 @@ export interface Container {
   readonly id: string;
   readonly name: string;
   readonly labels: Document;
+  readonly isRunning: boolean;
+  readonly exposedPorts: Document;
   /** The DNS servers that it was created with. */
   readonly dns: readonly unknown[];
   readonly connections: readonly Connection[];
@@ -30,6 +32,8 @@ export function containerFrom(inspected: unknown, networks: readonly unknown[]):
     id: textOf(memberOf(inspected, "Id")),
     name: textOf(memberOf(inspected, "Name")).replace(/^\//, ""),
     labels: objectOf(memberOf(memberOf(inspected, "Config"), "Labels")),
+    isRunning: memberOf(memberOf(inspected, "State"), "Running") === true,
+    exposedPorts: objectOf(memberOf(memberOf(inspected, "Config"), "ExposedPorts")),
     dns: listOf(memberOf(memberOf(inspected, "HostConfig"), "Dns")),
     connections: endpoints.map(([name, endpoint]) => {
       const network = networks.find((one) => memberOf(one, "Name") === name);
@@ -37,11 +41,16 @@ export function containerFrom(inspected: unknown, networks: readonly unknown[]):
         network: name,
         endpoint: objectOf(endpoint),
         swarmId: swarmIdOf(network),
-        isSkeins: isOwn(network) || isPrivateGateway(network),
+        // A stopped container stays connected to a network that was removed.
+        isSkeins: network === undefined ? hasSkeinOptions(endpoint) : isOwn(network) || isPrivateGateway(network),
         isInternal: memberOf(network, "Internal") === true,
       };
     }),
   };
+}
+
+function hasSkeinOptions(endpoint: unknown): boolean {
+  return Object.keys(objectOf(memberOf(endpoint, "DriverOpts"))).some((key) => key.startsWith("skein."));
 }
 
 /**

@@ -68,19 +68,27 @@ test("a container gets its address from the managers, and all that tasks have on
   expect(reply).toMatchObject({ status: 201, value: { Id: "c".repeat(64) } });
   expect(endpoint.node.attached).toEqual([
     {
-      Networks: [{ Target: "shop", Aliases: ["box", "db"] }],
+      Networks: [{ Target: "shop", Aliases: ["box", "db"], DriverOpts: { "skein.request": '{"Aliases":["db"]}' } }],
       Ports: [{ Protocol: "tcp", TargetPort: 80, PublishedPort: 8080 }],
+      Bindings: [{ Protocol: "tcp", TargetPort: 80, PublishedPort: 8080 }],
+      Phase: "stopped",
     },
   ]);
   expect(endpoint.node.detached).toEqual([]);
   const [created = "", connected = ""] = endpoint.engine.bodies;
   expect(JSON.parse(created)).toEqual({
     Image: "busybox",
-    Labels: { own: "1", "skein.managed": "", "skein.attachment": place.taskId },
+    Labels: {
+      own: "1",
+      "skein.managed": "",
+      "skein.attachment": place.taskId,
+      "skein.ports": expect.stringContaining("8080"),
+    },
     HostConfig: {
       NetworkMode: "shop",
       AutoRemove: true,
       PortBindings: {},
+      PublishAllPorts: false,
       Dns: ["10.200.1.1"],
       DnsOptions: ["timeout:1"],
     },
@@ -105,7 +113,7 @@ test.each(["lan", "idoflan"])(
     expect((await run({ Image: "busybox", NetworkingConfig: { EndpointsConfig } })).value).toMatchObject({
       Warnings: ["MacAddress has no effect on shop: on an overlay it follows from the IP address"],
     });
-    expect(endpoint.node.attached[0]?.Networks.map(({ DriverOpts }) => DriverOpts)).toEqual([sysctl, sysctl]);
+    expect(endpoint.node.attached[0]?.Networks.map(({ DriverOpts }) => DriverOpts)).toMatchObject([sysctl, sysctl]);
     const [created = "", connected = ""] = endpoint.engine.bodies;
     expect(JSON.parse(created).NetworkingConfig.EndpointsConfig).toEqual({
       lan: { IPAMConfig: { IPv4Address: "192.168.1.53" }, MacAddress: "02:00:00:00:00:53" },
@@ -122,11 +130,21 @@ test("what the engine refuses is said in its words, and the place is given back"
   expect(endpoint.node.detached).toEqual([place.id]);
 });
 
+const publishing = (PortBindings: object) => ({ HostConfig: { NetworkMode: "shop", PortBindings } });
+
+test("a port with a HostIp is not sent in the field that older leaders publish on all addresses", async () => {
+  await run(publishing({ "80/tcp": [{ HostIp: "127.0.0.1", HostPort: "8000-8010" }] }));
+  expect(endpoint.node.attached).toMatchObject([
+    { Ports: [], Bindings: [{ PublishedPort: 8000, LastPublishedPort: 8010, HostIps: ["127.0.0.1"] }] },
+  ]);
+});
+
 test.each([
-  [
-    { HostConfig: { NetworkMode: "shop", PortBindings: { "80/tcp": [{ HostIp: "127.0.0.1", HostPort: "80" }] } } },
-    "ports have no address",
-  ],
+  [publishing({ "80/tcp": [{ HostIp: "localhost", HostPort: "80" }] }), 'invalid HostIp "localhost"'],
+  [publishing({ "80/tcp": [{ HostPort: "http" }] }), "invalid HostPort for port 80"],
+  [publishing({ "80/tcp": [{ HostPort: "90-80" }] }), "invalid HostPort for port 80"],
+  [publishing({ "0/tcp": [{ HostPort: "80" }] }), "invalid container port"],
+  [publishing({ "80/icmp": [{ HostPort: "80" }] }), "use tcp, udp or sctp"],
 ])("%j is refused, and nobody is asked", async (body, message) => {
   expect(await run(body)).toMatchObject({ status: 400, value: { message: expect.stringContaining(message) } });
   expect(endpoint.node.attached).toEqual([]);
@@ -140,7 +158,9 @@ test("beside a network of the engine, that one leads outside and publishes ports
     HostConfig: { ...onShop.HostConfig, NetworkMode: "mine" },
     NetworkingConfig: { EndpointsConfig },
   });
-  expect(endpoint.node.attached).toEqual([{ Networks: [{ Target: "shop", Aliases: ["box"] }], Ports: [] }]);
+  expect(endpoint.node.attached).toMatchObject([
+    { Networks: [{ Target: "shop", Aliases: ["box"] }], Ports: [], Bindings: [] },
+  ]);
   const [created, onSwarm, gateway] = endpoint.engine.bodies.map((text): unknown => JSON.parse(text));
   expect(created).toMatchObject({
     HostConfig: { NetworkMode: "mine", PortBindings: onShop.HostConfig.PortBindings, Dns: ["10.200.1.1"] },

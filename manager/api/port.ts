@@ -13,6 +13,7 @@ import type { Move } from "../../model/rebalance.ts";
 import type { PreparedCa } from "../../model/root.ts";
 import type { Service } from "../../model/service.ts";
 import type { NetworkAttachmentConfig, PortConfig } from "../../model/service-spec.ts";
+import type { PortBinding } from "../../model/standalone.ts";
 import type { Task } from "../../model/task.ts";
 import type { Change, View } from "../../model/view.ts";
 import type { UsagePort } from "./usage-port.ts";
@@ -59,6 +60,13 @@ export interface NodePort {
   /** The attachment of a container of this node, by the container's id and its label `skein.attachment`. Asks no manager. */
   attachmentOf(container: HandContainer, signal: AbortSignal): Promise<AttachedTask | undefined>;
   /**
+   * Reports the current state of a standalone container, and waits briefly until the leader has committed the report. Does nothing for other
+   * containers. Never rejects: without a leader, the node reports the state later.
+   */
+  reportContainer(container: HandContainer): Promise<void>;
+  /** The host-mode ports of this node's running containers, by container id. */
+  hostPorts(): ReadonlyMap<string, readonly PortConfig[]>;
+  /**
    * Connects this manager to another node's engine. Like a socket, the stream emits "connect" when the engine is
    * reached, or an error that says why not. Throws NO_LEADER or NOT_MANAGER.
    */
@@ -78,7 +86,11 @@ export interface AttachmentRequest {
   readonly Container?: string;
   /** By id or name, in the container's order, with the container's aliases on each network. */
   readonly Networks: readonly NetworkAttachmentConfig[];
+  /** For leaders of older versions, which ignore `Bindings`. */
   readonly Ports: readonly AttachedPort[];
+  readonly Bindings?: readonly PortBinding[];
+  /** See the command "attach". */
+  readonly Phase?: "start" | "stopped";
 }
 
 /** A port that is published only on the container's node. */

@@ -7,12 +7,13 @@ import type { ContainerNetworking } from "../../model/dataplane.ts";
 import type { NetworkAttachmentConfig } from "../../model/service-spec.ts";
 import { type Answer, type Call, empty, type Here, type LocalRoute, whole } from "./call.ts";
 import { type Container, connectionChanges, containerFrom } from "./connections.ts";
-import { attachmentOf, type Document, type Leg } from "./engine/container-legs.ts";
+import { attachmentOf, type Document, type Leg, originalRequestOf } from "./engine/container-legs.ts";
 import { readJson } from "./http/body.ts";
 import { listOf, memberOf, objectOf, textOf } from "./json.ts";
 import { ownNetworks, swarmIdOf } from "./network-lookup.ts";
-import type { Attachment } from "./port.ts";
+import type { Attachment, AttachmentRequest } from "./port.ts";
 import { targetsOf, withBody } from "./route-container.ts";
+import { portsLabel } from "./standalone/port-bindings.ts";
 
 /** One request to connect or disconnect a container. */
 interface Change {
@@ -89,6 +90,7 @@ async function connect(change: Change, target: string): Promise<Answer> {
   try {
     made = await attach(change, [...before, added]);
     answer = await match(change, made.networking);
+    await change.here.node.reportContainer({ id: container.id, taskId: made.taskId });
     return answer;
   } finally {
     // The first failure is the one to tell, and the container's next change puts right what is left.
@@ -146,7 +148,8 @@ function networksOf({ container, held }: Change): readonly NetworkAttachmentConf
   const own = container.connections.filter(({ swarmId }) => swarmId !== "");
   const known = (held?.task.spec.Networks ?? []).filter(({ Target }) => own.some(({ swarmId }) => swarmId === Target));
   const unknown = own.filter(({ swarmId }) => !known.some(({ Target }) => Target === swarmId));
-  return [...known, ...unknown.map((leg) => ({ Target: leg.swarmId, ...attachmentOf(leg, container.name) }))];
+  const requestOf = container.isRunning ? attachmentOf : originalRequestOf;
+  return [...known, ...unknown.map((leg) => ({ Target: leg.swarmId, ...requestOf(leg, container.name) }))];
 }
 
 function attach(
@@ -154,7 +157,12 @@ function attach(
   Networks: readonly NetworkAttachmentConfig[],
   Id = held?.task.serviceId,
 ): Promise<Attachment> {
-  const request = { Networks, Ports: [], ...(Id === undefined ? { Container: container.id } : { Id }) };
+  const request: AttachmentRequest = {
+    Networks,
+    Ports: [],
+    ...(Id === undefined ? { Container: container.id } : { Id }),
+    ...(!container.isRunning && { Phase: "stopped" }),
+  };
   return withTimeout(times.requestMs, call.signal, (signal) => here.node.attach(request, signal)).catch(
     (error: unknown) => {
       if (!(error instanceof SkeinError) || error.code !== "UNAVAILABLE") throw error;
@@ -165,9 +173,13 @@ function attach(
 }
 
 /** Gives the container these connections. The answer is the engine's first refusal, if there is one. */
-async function match(change: Change, networking: ContainerNetworking): Promise<Answer> {
+export async function match(
+  change: Change,
+  networking: ContainerNetworking,
+  hasBindings = portsLabel in change.container.labels,
+): Promise<Answer> {
   const { here, call, container, held } = change;
-  const hasPorts = (held?.task.ports.length ?? 0) > 0;
+  const hasPorts = hasBindings || (held?.task.ports.length ?? 0) > 0;
   const changes = connectionChanges(await inspect(here, call, container.id), networking, hasPorts);
   const requests = [
     ...changes.disconnect.map((network) => ({ network, verb: "disconnect", body: {} })),
@@ -190,9 +202,11 @@ function settingsOf({ container, body }: Change, { network, endpoint }: Leg): Do
   if (network.startsWith("skein_gateway_")) return endpoint;
   const former = container.connections.find((one) => one.network === network);
   const { Links, MacAddress, GwPriority, IPAMConfig } = former?.endpoint ?? objectOf(body["EndpointConfig"]);
+  // On an overlay, the MAC address follows from the IP address, which may have changed.
+  const isDerived = former !== undefined && "skein.interface" in objectOf(endpoint["DriverOpts"]);
   return {
     Links,
-    MacAddress,
+    ...(!isDerived && { MacAddress }),
     GwPriority,
     ...endpoint,
     IPAMConfig: { ...objectOf(IPAMConfig), ...objectOf(endpoint["IPAMConfig"]) },
@@ -200,7 +214,7 @@ function settingsOf({ container, body }: Change, { network, endpoint }: Leg): Do
 }
 
 /** The id is "" if the engine has no such container. */
-async function inspect({ engine }: Here, { signal }: Call, key: string): Promise<Container> {
+export async function inspect({ engine }: Here, { signal }: Call, key: string): Promise<Container> {
   const { value } = await engine.get(`/containers/${encodeURIComponent(key)}/json`, signal);
   return containerFrom(value, listOf((await engine.get("/networks", signal)).value));
 }

@@ -1,7 +1,9 @@
 import { type Answer, type Call, type Here, type LocalRoute, whole } from "./call.ts";
+import { parseExact } from "./engine/exact-json.ts";
 import { booleanFilter, parseFilters } from "./filters.ts";
 import { listOf, memberOf, objectOf, textOf } from "./json.ts";
 import { ownNetworks, swarmIdOf } from "./network-lookup.ts";
+import { withInspectedPorts, withListedPorts } from "./standalone/port-view.ts";
 
 /**
  * Containers as their engine shows them, except that the swarm's networks have the ids by which clients find them
@@ -14,11 +16,19 @@ export function containerViewRoutes(): readonly LocalRoute[] {
   ];
 }
 
-async function listContainers({ engine }: Here, call: Call): Promise<Answer> {
+async function listContainers({ engine, node }: Here, call: Call): Promise<Answer> {
   const networks = await ownNetworks(engine, call.signal);
   const isTask = booleanFilter(parseFilters(call.query.get("filters") ?? ""), "is-task");
   const answer = await whole(engine.relay(call, urlFor(call, networks, isTask)));
-  return withSwarmIds(isTask === false ? withoutTasks(answer, call.query.get("limit") ?? "") : answer, networks);
+  const listed = isTask === false ? withoutTasks(answer, call.query.get("limit") ?? "") : answer;
+  const hostPorts = node.hostPorts();
+  const withPorts = (list: unknown): unknown => listOf(list).map((one) => withListedPorts(objectOf(one), hostPorts));
+  return withSwarmIds(hostPorts.size === 0 ? listed : changed(listed, withPorts), networks);
+}
+
+function changed(answer: WholeAnswer, change: (value: unknown) => unknown): WholeAnswer {
+  if (answer.status !== 200) return answer;
+  return { ...answer, body: Buffer.from(JSON.stringify(change(parseExact(answer.body.toString("utf8"))))) };
 }
 
 /** The label on every container of a task, as in Docker Swarm. */
@@ -34,9 +44,12 @@ function withoutTasks(answer: WholeAnswer, limit: string): WholeAnswer {
   return { ...answer, body: Buffer.from(JSON.stringify(Number(limit) > 0 ? others.slice(0, Number(limit)) : others)) };
 }
 
-async function getContainer({ engines }: Here, call: Call): Promise<Answer> {
+async function getContainer({ engines, node }: Here, call: Call): Promise<Answer> {
   const { engine, url } = await engines.targetOf(call.url, call.caller, call.signal);
-  return withSwarmIds(await whole(engine.relay(call, url)), await ownNetworks(engine, call.signal));
+  const answer = await whole(engine.relay(call, url));
+  const withPorts = (container: unknown): unknown => withInspectedPorts(objectOf(container), node.hostPorts());
+  const isManaged = answer.body.includes('"skein.');
+  return withSwarmIds(isManaged ? changed(answer, withPorts) : answer, await ownNetworks(engine, call.signal));
 }
 
 /**
@@ -60,13 +73,13 @@ function urlFor({ url, query, minor }: Call, networks: readonly unknown[], isTas
   const wanted = filters["network"];
   if (wanted === undefined && isTask === undefined) return url;
   const meant = networks.filter((network) => wanted?.some((key) => key !== "" && swarmIdOf(network).startsWith(key)));
-  const changed = {
+  const translated = {
     ...filters,
     ...(wanted && { network: [...wanted, ...meant.map((one) => textOf(memberOf(one, "Id")))] }),
     ...(isTask === true && { label: [...(filters["label"] ?? []), taskLabel] }),
   };
   const asked = new URLSearchParams(query);
-  asked.set("filters", JSON.stringify(changed));
+  asked.set("filters", JSON.stringify(translated));
   // The limit is applied later, because containers that are removed from the list must not count.
   if (isTask === false && Number(asked.get("limit") ?? 0) > 0) {
     asked.delete("limit");

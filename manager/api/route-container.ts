@@ -10,7 +10,6 @@ import {
   type Leg,
   legsOf,
   legsWith,
-  portsOf,
   withFirstLeg,
   withoutGateway,
 } from "./engine/container-legs.ts";
@@ -18,7 +17,8 @@ import { refuseUnknownFields, takesManyNetworks, withOldMac } from "./engine/old
 import { readJson } from "./http/body.ts";
 import { listOf, memberOf, objectOf, textOf } from "./json.ts";
 import { isOwn, swarmIdOf } from "./network-lookup.ts";
-import type { Attachment } from "./port.ts";
+import type { Attachment, AttachmentRequest } from "./port.ts";
+import { formatPortsLabel, parseBindings, portsLabel } from "./standalone/port-bindings.ts";
 
 /** Creates containers that users start by hand, perhaps on networks of the swarm. */
 export function containerRoutes(): readonly LocalRoute[] {
@@ -102,13 +102,20 @@ interface Wish {
  * Attaches the container to the swarm's networks. Undefined if the swarm has no such network: then the engine says so.
  */
 async function placeOn(here: Here, call: Call, { wanted, targets, body }: Wish): Promise<Attachment | undefined> {
-  const request = {
+  // If the container is also on a network of the engine, the engine publishes the ports.
+  const Bindings =
+    targets.size === wanted.length ? parseBindings(objectOf(body["HostConfig"]), body["ExposedPorts"]) : [];
+  const request: AttachmentRequest = {
     Networks: wanted.flatMap((leg) => {
       const Target = targets.get(leg.network);
       return Target === undefined ? [] : [{ Target, ...attachmentOf(leg, call.query.get("name")) }];
     }),
-    // If the container is also on a network of the engine, the engine publishes the ports.
-    Ports: targets.size === wanted.length ? portsOf(body) : [],
+    // A leader of an older version would publish a port with a HostIp on all addresses.
+    Ports: Bindings.filter(({ HostIps }) => HostIps?.includes("0.0.0.0") ?? true).map(
+      ({ Protocol, TargetPort, PublishedPort }) => ({ Protocol, TargetPort, PublishedPort }),
+    ),
+    Bindings,
+    Phase: "stopped",
   };
   try {
     return await withTimeout(times.requestMs, call.signal, (signal) => here.node.attach(request, signal));
@@ -123,18 +130,19 @@ async function createOnSwarm(
   call: Call,
   { wanted, targets, body, place }: Wish & { readonly place: Attachment },
 ): Promise<Answer> {
-  const isServed = place.networking.dns.length > 0 || (targets.size === wanted.length && portsOf(body).length > 0);
+  const host = objectOf(body["HostConfig"]);
+  const ports = targets.size === wanted.length ? formatPortsLabel(host) : undefined;
+  const isServed = place.networking.dns.length > 0 || ports !== undefined;
   const legs = legsWith(wanted, isServed ? place.networking : withoutGateway(place.networking), ({ network }) =>
     targets.has(network),
   );
-  const host = objectOf(body["HostConfig"]);
   const { dns, dnsOptions = [] } = place.networking;
   const attached = {
     ...body,
-    Labels: { ...objectOf(body["Labels"]), [managedLabel]: "", [attachmentLabel]: place.taskId },
+    Labels: { ...objectOf(body["Labels"]), [managedLabel]: "", [attachmentLabel]: place.taskId, [portsLabel]: ports },
     HostConfig: {
       ...host,
-      ...(targets.size === wanted.length && { PortBindings: {} }), // Skein publishes them.
+      ...(ports !== undefined && { PortBindings: {}, PublishAllPorts: false }), // Skein publishes them.
       Dns: [...dns, ...listOf(host["Dns"])],
       DnsOptions: [...dnsOptions, ...listOf(host["DnsOptions"])],
     },
@@ -143,7 +151,10 @@ async function createOnSwarm(
   try {
     const answer = await createOn(here, call, { body: attached, legs });
     isMade = answer.status === 201;
-    return isMade ? withWarnings(answer, macWarnings(wanted, legs)) : answer;
+    if (!isMade) return answer;
+    const id = textOf(memberOf(JSON.parse(answer.body.toString("utf8")), "Id"));
+    await here.node.reportContainer({ id, taskId: place.taskId });
+    return withWarnings(answer, macWarnings(wanted, legs));
   } finally {
     if (!isMade) await here.node.detach(place.id);
   }
@@ -192,5 +203,6 @@ async function createOn(
 }
 
 export function withBody(call: Call, value: unknown): Call {
-  return { ...call, body: Buffer.from(JSON.stringify(value)) };
+  const headers = { ...call.headers, "content-type": "application/json" };
+  return { ...call, headers, body: Buffer.from(JSON.stringify(value)) };
 }

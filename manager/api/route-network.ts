@@ -4,6 +4,7 @@ import type * as answer from "../../model/answer.ts";
 import type { Network } from "../../model/network.ts";
 import { parseNetworkSpec, validateNetworkSpec } from "../../model/parse/network-spec.ts";
 import { flag, readDocument, shape, text } from "../../model/parse/schema.ts";
+import { isStoppedContainer } from "../../model/standalone.ts";
 import { isLive } from "../../model/task.ts";
 import type { View } from "../../model/view.ts";
 import { attemptClusterUnparsed } from "./attempt.ts";
@@ -108,9 +109,13 @@ function isFoundIn(name: string, value: string): boolean {
  * tasks.
  */
 function usedNetworks(view: View): Set<string> {
-  const services = [...view.services()].filter((service) => service.removedAt === undefined);
+  const tasks = [...view.tasks()].filter(isLive);
+  const stopped = new Set(
+    tasks.filter((task) => isStoppedContainer(view.service(task.serviceId), task)).map(({ serviceId }) => serviceId),
+  );
+  const services = [...view.services()].filter(({ id, removedAt }) => removedAt === undefined && !stopped.has(id));
   const asked = services.flatMap(({ spec }) => [...(spec.TaskTemplate.Networks ?? []), ...(spec.Networks ?? [])]);
-  const held = [...view.tasks()].filter(isLive).flatMap((task) => task.attachments);
+  const held = tasks.filter(({ serviceId }) => !stopped.has(serviceId)).flatMap((task) => task.attachments);
   return new Set([...asked.map(({ Target }) => Target), ...held.map(({ networkId }) => networkId)]);
 }
 

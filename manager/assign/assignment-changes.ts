@@ -162,6 +162,7 @@ function ingressKeysOf(service: Service | undefined): readonly string[] {
 
 /** The task's part in its service's items: load balancing and DNS records. */
 function recordsOf(task: Task | undefined): string {
+  if (task?.status.isStopped === true) return "stopped";
   if (task === undefined || !(isBackend(task) || isAwaitingPorts(task))) return "";
   return JSON.stringify([isBackend(task), containerDnsNames(task)]);
 }

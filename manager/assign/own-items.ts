@@ -140,6 +140,11 @@ function hostPortItems(view: IndexedView, living: readonly Task[], guard: FaultG
   );
 }
 
+const wildcardSubnets: ReadonlyMap<string, string> = new Map([
+  ["0.0.0.0", "0.0.0.0/0"],
+  ["::", "::/0"],
+]);
+
 function hostPortsOf(view: IndexedView, task: Task): readonly PortItem[] {
   const ports = task.ports.filter((port) => port.PublishMode === "host" && (port.PublishedPort ?? 0) > 0);
   return ports.map((port) => ({
@@ -148,8 +153,10 @@ function hostPortsOf(view: IndexedView, task: Task): readonly PortItem[] {
     publishedPort: port.PublishedPort ?? 0,
     mode: "host",
     serviceId: task.serviceId,
+    ipv6: "relay", // As with `docker run -p`, whose proxy listens on IPv6 too.
     ...directIpv6(view, view.service(task.serviceId), [task]),
     ...waysTo(view.service(task.serviceId)),
+    ...(port.HostIps && { on: port.HostIps.map((address) => wildcardSubnets.get(address) ?? address) }),
     backends: isBackend(task) ? backendOf(view, task, port.TargetPort) : [],
   }));
 }

@@ -19,7 +19,7 @@ import { directIpv6, hasIpv6 } from "./port-ipv6.ts";
  * same turn the planner has given them up or marked them as away.
  */
 export function isBackend(task: Task): boolean {
-  return task.status.state === "running" && isWanted(task) && task.away === undefined;
+  return task.status.state === "running" && task.status.isStopped !== true && isWanted(task) && task.away === undefined;
 }
 
 /** What other nodes need to know of a node: where it is. */
@@ -77,6 +77,8 @@ export function serviceItem(view: View, networkId: NetworkId, service: Service):
   const names = [...new Set([service.spec.Name, ...(network.Aliases ?? [])].map((name) => name.toLowerCase()))];
   const virtualIp = service.endpoint.virtualIps.find((ip) => ip.networkId === networkId);
   const tasks = [...view.tasksOfService(service.id)];
+  // As in Docker, the names of a standalone container do not exist while the container is stopped.
+  if (tasks.some(({ status }) => status.isStopped === true)) return undefined;
   const named = (selected: readonly Task[]): readonly NamedTask[] =>
     selected.flatMap((task) => namedTask(task, networkId, names) ?? []).sort(byAddress);
   const starting = named(tasks.filter(isAwaitingPorts));

@@ -9,6 +9,7 @@ import type { NetworkSpec } from "../../model/network.ts";
 import type { Node } from "../../model/node.ts";
 import { isSame } from "../../model/same.ts";
 import type { Service } from "../../model/service.ts";
+import { isStoppedContainer } from "../../model/standalone.ts";
 import { compareStates, isWanted, type Task } from "../../model/task.ts";
 import { mtuOption } from "../../overlay-net/container-networking.ts";
 import { blocksInUse } from "../../overlay-net/slice.ts";
@@ -16,6 +17,7 @@ import { allocateSubnet, gatewayOf } from "../../overlay-net/subnet.ts";
 import { allocateVni, ingressVni, meshVni } from "../../overlay-net/vni.ts";
 import type { Draft } from "../store/draft.ts";
 import { nameKey } from "../store/index.ts";
+import { isReleasable, releaseContainer } from "../store/stopped-containers.ts";
 import {
   activeNetworks,
   clusterOf,
@@ -67,6 +69,13 @@ export function removeNetwork(draft: Draft, id: NetworkId, context: Context): Co
   const name = network.spec.Name;
   if (network.kind === "predefined") throw forbidden(`${name} is a pre-defined network and cannot be removed`);
   if (network.kind === "ingress") refuseNeededIngress(draft);
+  // As in Docker, stopped containers do not keep a network in use.
+  for (const task of draft.find("task", "network", id)) {
+    const owner = draft.service(task.serviceId);
+    // The ports of a container that an older version created are stored only here.
+    const losesNothing = isReleasable(draft, task) || owner?.standalone?.bindings.length === 0;
+    if (isStoppedContainer(owner, task) && losesNothing) releaseContainer(draft, task);
+  }
   const service = draft.find("service", "network", id).find((user) => user.removedAt === undefined);
   if (service?.attachedTo !== undefined) {
     const hostname = draft.get("node", service.attachedTo)?.description?.hostname ?? service.attachedTo;

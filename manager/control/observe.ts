@@ -7,6 +7,7 @@ import { compareStates, isTerminal, type Task, type TaskStatus } from "../../mod
 import type { Draft } from "../store/draft.ts";
 import type { Context } from "./context.ts";
 import { withReportedNames } from "./observe-names.ts";
+import { observeStandalone } from "./standalone.ts";
 
 /**
  * Writes what a node has reported, or that its reports have stopped. A node can report only about its own tasks, and a task's state only
@@ -52,6 +53,7 @@ function observeReport(draft: Draft, nodeId: NodeId, report: TaskReport, now: In
     const status = isTrouble(task, report) ? { ...named, error: report.error } : named;
     if (away !== undefined || status !== task.status) draft.put("task", { ...present, status });
   }
+  observeStandalone(draft, task, report);
 }
 
 /** Whether a worker reports an error about a task that it cannot stop. */

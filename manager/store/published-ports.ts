@@ -38,7 +38,11 @@ export function refuseTakenPorts(view: IndexedView, spec: ServiceSpec, own: Serv
 
 /** Whether managers must not choose a port, given as "udp/30000": a service publishes it, or the nodes' tunnels use it. */
 export function isPortTaken(view: IndexedView, key: string): boolean {
-  return view.has("service", "port", key) || tunnelPortsOf(view.cluster()).some((port) => key === `udp/${port}`);
+  return view.has("service", "port", key) || isTunnelPort(view, key);
+}
+
+export function isTunnelPort(view: IndexedView, key: string): boolean {
+  return tunnelPortsOf(view.cluster()).some((port) => key === `udp/${port}`);
 }
 
 function tunnelPortsOf(cluster: Cluster | undefined): readonly (number | undefined)[] {

@@ -194,6 +194,7 @@ const report: Field<TaskReport> = shape<TaskReport>(
     isStarted: flag,
     hostname: words,
     containerName: words,
+    isStopped: kept(flag),
   },
   { defaults: { taskId: "" as TaskReport["taskId"], state: "new", timestamp: 0, message: "" } },
 );

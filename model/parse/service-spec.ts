@@ -178,7 +178,7 @@ const updateConfig: Field<UpdateConfig> = withDefaults(
   { Parallelism: 0, FailureAction: "pause", MaxFailureRatio: 0, Order: "stop-first" },
 );
 
-export const port: Field<PortConfig> = shape<PortConfig>(
+export const port: Field<PortConfig> = shape<Omit<PortConfig, "HostIps">>(
   {
     Name: text,
     Protocol: choice("tcp", "udp", "sctp"),

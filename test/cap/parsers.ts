@@ -1,7 +1,7 @@
 import { nanosOf } from "../../base/duration.ts";
 import { limits } from "../../base/limit.ts";
 import { bytesOf } from "../../base/size.ts";
-import { attachmentOf, legsOf, portsOf } from "../../manager/api/engine/container-legs.ts";
+import { attachmentOf, legsOf } from "../../manager/api/engine/container-legs.ts";
 import { inOlderWords } from "../../manager/api/engine/older-engine.ts";
 import { filtersOf, hasLabels } from "../../manager/api/filters.ts";
 import { splitVersion } from "../../manager/api/http/api-version.ts";
@@ -9,6 +9,7 @@ import { readJson } from "../../manager/api/http/body.ts";
 import { createMatcher } from "../../manager/api/http/match-route.ts";
 import { instantOf, laxFlag, strictFlag, versionOf } from "../../manager/api/http/query.ts";
 import { parseInitRequest, parseJoinRequest } from "../../manager/api/parse-swarm-request.ts";
+import { parseBindings } from "../../manager/api/standalone/port-bindings.ts";
 import { publicKeyOf } from "../../manager/ca/io/request.ts";
 import { parseJoinToken } from "../../manager/ca/join-token.ts";
 import { affinityLabels, validateAffinity } from "../../model/affinity.ts";
@@ -152,7 +153,7 @@ export const hardCases: readonly HardCase[] = [
       const members = Object.fromEntries([...text].map((_, at) => [`${at}/tcp`, [{ HostPort: text.slice(0, 9) }]]));
       const EndpointsConfig = { a: { Aliases: [text], IPAMConfig: { IPv4Address: text } } };
       const body = { HostConfig: { NetworkMode: text, PortBindings: members }, NetworkingConfig: { EndpointsConfig } };
-      return [portsOf(body), legsOf(body).map((leg) => attachmentOf(leg, text))];
+      return [parseBindings(body.HostConfig), legsOf(body).map((leg) => attachmentOf(leg, text))];
     },
   },
   { name: "filters", length: longLength, parse: (filters) => filtersOf(new URLSearchParams({ filters }), []) },

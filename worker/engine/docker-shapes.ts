@@ -135,7 +135,7 @@ export function containerEvent(answer: EventAnswer): ContainerEvent | undefined 
 
 function actionOf(action: string): ContainerEvent["action"] | undefined {
   if (action.startsWith("health_status")) return "health";
-  return action === "start" || action === "die" || action === "destroy" ? action : undefined;
+  return action === "start" || action === "die" || action === "destroy" || action === "rename" ? action : undefined;
 }
 
 function containerState(state: Pick<InspectAnswer["State"], "Running" | "Status">): ContainerState {

@@ -147,14 +147,6 @@ export class DockerEngine implements Engine {
     await unless("absent", this.#http.call({ method: "DELETE", path: `/containers/${containerId}`, query }));
   }
 
-  async untilRemoved(containerId: string, signal: AbortSignal): Promise<void> {
-    const path = `/containers/${containerId}/wait`;
-    await unless(
-      "absent",
-      this.#http.call({ method: "POST", path, query: { condition: "removed" }, signal, endless: true }),
-    );
-  }
-
   async removeImage(idOrName: string): Promise<void> {
     // Removed by id, because the engine stores no name that has both a tag and a digest.
     const id = await this.imageId(idOrName);
@@ -173,11 +165,19 @@ export class DockerEngine implements Engine {
     return answer.map(containerListing);
   }
 
-  async events(label: string, signal: AbortSignal): Promise<AsyncIterable<ContainerEvent>> {
-    const event = ["start", "die", "destroy", "health_status"];
-    const query = { filters: JSON.stringify({ type: ["container"], event, label: [label] }) };
+  events(label: string, signal: AbortSignal): Promise<AsyncIterable<ContainerEvent>> {
     // A new subscription may follow an engine upgrade.
     this.#http.forgetVersion();
+    return this.#events({ label: [label] }, signal);
+  }
+
+  containerEvents(containerId: string, signal: AbortSignal): Promise<AsyncIterable<ContainerEvent>> {
+    return this.#events({ container: [containerId] }, signal);
+  }
+
+  async #events(filters: object, signal: AbortSignal): Promise<AsyncIterable<ContainerEvent>> {
+    const event = ["start", "die", "destroy", "rename", "health_status"];
+    const query = { filters: JSON.stringify({ type: ["container"], event, ...filters }) };
     // The engine sends the headers once it has subscribed, so no later event is missed.
     return eventsOf(await this.#http.open({ path: "/events", query, signal, endless: true }));
   }

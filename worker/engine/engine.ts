@@ -33,8 +33,8 @@ export interface Engine {
   signal(containerId: string, signal: string): Promise<void>;
   /** Removes the container and its anonymous volumes, even if it runs. Does nothing if it is gone. */
   remove(containerId: string): Promise<void>;
-  /** Resolves when somebody has removed the container. */
-  untilRemoved?(containerId: string, signal: AbortSignal): Promise<void>;
+  /** Like `events`, for one container that has none of Skein's labels. */
+  containerEvents?(containerId: string, signal: AbortSignal): Promise<AsyncIterable<ContainerEvent>>;
   inspect(containerIdOrName: string): Promise<ContainerStatus | undefined>;
   /** All containers with that label, whatever their state. */
   list(label: string): Promise<readonly ContainerListing[]>;
@@ -105,7 +105,7 @@ export interface VolumeUser extends ContainerListing {
 
 export interface ContainerEvent {
   readonly containerId: string;
-  readonly action: "start" | "die" | "destroy" | "health";
+  readonly action: "start" | "die" | "destroy" | "rename" | "health";
   readonly labels: Labels;
 }
 

@@ -1,7 +1,11 @@
+import { wait } from "../../base/io/wait.ts";
 import type { Assignments, TaskItem } from "../../model/assignment.ts";
+import type { HandContainer } from "../../model/attached-task.ts";
 import { connectedContainer } from "../../model/attachment-label.ts";
 import type { Engine } from "../engine/engine.ts";
 import type { TaskRecord } from "./task-record.ts";
+
+const reconnectMs = 2_000;
 
 /**
  * Watches the containers that `docker network connect` has put on networks of the swarm. They have no label of Skein's,
@@ -26,10 +30,26 @@ export class ConnectedContainers {
     const watch = new AbortController();
     this.#watches.set(record, watch);
     record.containerId = id;
-    this.#look(record)
-      .then(() => this.#engine.untilRemoved?.(id, AbortSignal.any([watch.signal, this.#signal])))
-      .then(() => this.#look(record))
-      .catch(() => {}); // The watcher's regular check inspects every known container that is not in its list.
+    const signal = AbortSignal.any([watch.signal, this.#signal]);
+    this.#follow(record, id, signal).catch(() => {}); // Rejects only with the signal's reason.
+  }
+
+  async #follow(record: TaskRecord, id: string, signal: AbortSignal): Promise<void> {
+    for (;;) {
+      const episode = new AbortController();
+      try {
+        // The stream is opened before the inspection, so that no change is missed.
+        const events = await this.#engine.containerEvents?.(id, AbortSignal.any([signal, episode.signal]));
+        await this.#look(record);
+        if (events === undefined) return;
+        for await (const _ of events) await this.#look(record);
+      } catch {
+        // The engine is restarting. The watcher logs that.
+      } finally {
+        episode.abort();
+      }
+      await wait(reconnectMs, signal);
+    }
   }
 
   forget(record: TaskRecord): void {
@@ -38,12 +58,29 @@ export class ConnectedContainers {
   }
 }
 
-/** Whether the task is on these networks and no others. Each is given by its name or the start of its id. */
-export function isOnExactly({ attachments }: TaskItem, targets: readonly string[], assignments: Assignments): boolean {
+/** Whether the task stands for that standalone container and is not being removed. */
+export function isTaskOf({ id, spec, desiredState }: TaskItem, container: HandContainer): boolean {
+  if (spec.Runtime !== "attachment" || desiredState !== "running") return false;
+  return id === container.taskId || connectedContainer(spec) === container.id;
+}
+
+/** A change of a standalone container's task that the leader has committed. */
+export interface AwaitedChange {
+  /** All networks of the task, each given by its name or the start of its id. */
+  readonly targets: readonly string[];
+  /** The task has at least this many published ports. */
+  readonly portCount: number;
+}
+
+export function hasChange(
+  { attachments, ports }: TaskItem,
+  { targets, portCount }: AwaitedChange,
+  assignments: Assignments,
+): boolean {
   const networks = attachments
     .map(({ networkId }) => assignments.get(`network/${networkId}`))
     .filter((item) => item?.kind === "network");
   const has = (target: string): boolean =>
     networks.some(({ id, name }) => id.startsWith(target) || name.toLowerCase() === target.toLowerCase());
-  return attachments.length === targets.length && targets.every(has);
+  return ports.length >= portCount && attachments.length === targets.length && targets.every(has);
 }

@@ -2,6 +2,8 @@ import type * as grpc from "@grpc/grpc-js";
 import { present } from "../../base/assert.ts";
 import { type Chance, never } from "../../base/clock.ts";
 import { messageOf } from "../../base/error.ts";
+import type { TaskId } from "../../base/id.ts";
+import { abortable } from "../../base/io/abortable.ts";
 import { waitAbout } from "../../base/io/coalesced-wait.ts";
 import { wait } from "../../base/io/wait.ts";
 import { limits } from "../../base/limit.ts";
@@ -72,6 +74,7 @@ export class Session {
   readonly #options: SessionOptions;
   readonly #candidates: Candidates;
   readonly #outbox = new Outbox();
+  #commits = Promise.withResolvers<void>();
   readonly #attempts = new Map<string, Attempt>();
   /**
    * Open connections to managers that refused a session because they do not lead. They can be asked again without
@@ -164,6 +167,12 @@ export class Session {
     else this.#flushSoon(isAwaited(report) ? "awaited" : "all");
   }
 
+  /** Waits until the leader has committed the task's last report. Returns at once if there is no session. */
+  async untilCommitted(id: TaskId, signal: AbortSignal): Promise<void> {
+    if (this.#outbox.has(id)) this.#flush("awaited");
+    while (this.#current !== undefined && this.#outbox.has(id)) await abortable(this.#commits.promise, signal);
+  }
+
   /** Keeps the session until the signal. */
   async run(): Promise<void> {
     const { signal } = this.#options;
@@ -253,7 +262,11 @@ export class Session {
         const next = reader.read(assignments(), part);
         if (next !== undefined) onAssignments(next, part.complete, part.payloadsFollow === true);
       },
-      onReportsTaken: (sequence) => this.#outbox.taken(sequence),
+      onReportsTaken: (sequence) => {
+        this.#outbox.taken(sequence);
+        this.#commits.resolve();
+        this.#commits = Promise.withResolvers();
+      },
       onManagers: (addresses) => {
         this.#candidates.learn(addresses);
         onManagers(this.#candidates.known);

@@ -6,13 +6,13 @@ import type { NodeId, TaskId } from "../../base/id.ts";
 import { abortable } from "../../base/io/abortable.ts";
 import type { AssignmentItem, Assignments, TaskItem, TaskReport } from "../../model/assignment.ts";
 import type { AttachedTask, HandContainer } from "../../model/attached-task.ts";
-import { connectedContainer } from "../../model/attachment-label.ts";
 import type { NodeDescription } from "../../model/node.ts";
+import type { PortConfig } from "../../model/service-spec.ts";
 import { isTerminal } from "../../model/task.ts";
 import type { Dataplane } from "../dataplane.ts";
 import { type Engine, isEngineError } from "../engine/engine.ts";
 import { Actions } from "./actions.ts";
-import { ConnectedContainers, isOnExactly } from "./connected-containers.ts";
+import { type AwaitedChange, ConnectedContainers, hasChange, isTaskOf } from "./connected-containers.ts";
 import { DataPath } from "./data-path.ts";
 import { Disk, type Remembered } from "./disk.ts";
 import { doctorTopics } from "./doctor-topics.ts";
@@ -68,6 +68,9 @@ export interface WorkerOptions {
   onFatal(error: unknown): void;
 }
 
+/** How long `docker stop` and similar commands wait for the leader. They also work without one. */
+const reportWaitMs = 3_000;
+
 export interface Worker {
   assignments(): Assignments;
   /** Address of the leader that this node is in session with. */
@@ -75,11 +78,15 @@ export interface Worker {
   managers(): readonly string[];
   /**
    * How to connect the container that a user starts by hand for this task. Waits until its networks are ready. Throws
-   * the signal's reason. With `targets`, the names or ids of networks, it also waits until the task is on just those.
+   * the signal's reason. With `awaited`, it also waits until this node has received that change of the task.
    */
-  attachedTask(id: TaskId, targets: readonly string[] | undefined, signal: AbortSignal): Promise<AttachedTask>;
+  attachedTask(id: TaskId, awaited: AwaitedChange | undefined, signal: AbortSignal): Promise<AttachedTask>;
   /** The same for the task that stands for a container, if there is one. */
   attachmentOf(container: HandContainer, signal: AbortSignal): Promise<AttachedTask | undefined>;
+  /** Reports the current state of a standalone container, and waits briefly for the leader's commit. Never rejects. */
+  reportContainer(container: HandContainer): Promise<void>;
+  /** The host-mode ports of running containers, by container id. */
+  hostPorts(): ReadonlyMap<string, readonly PortConfig[]>;
   /** Moves the session to `leader` at once, for callers that know who leads. */
   reconsider(leader: string): void;
   /** Ends the session and every watch. Touches no container. */
@@ -276,21 +283,46 @@ class Running implements Worker {
 
   async attachmentOf(container: HandContainer, signal: AbortSignal): Promise<AttachedTask | undefined> {
     for (const item of this.#living().values()) {
-      if (item.kind !== "task" || item.spec.Runtime !== "attachment") continue;
-      if (item.id === container.taskId || connectedContainer(item.spec) === container.id)
-        return await this.attachedTask(item.id, undefined, signal);
+      if (item.kind === "task" && isTaskOf(item, container)) return await this.attachedTask(item.id, undefined, signal);
     }
     return undefined;
   }
 
-  async attachedTask(id: TaskId, targets: readonly string[] | undefined, signal: AbortSignal): Promise<AttachedTask> {
+  async reportContainer(container: HandContainer): Promise<void> {
+    const item = [...this.#items()].find((candidate) => isTaskOf(candidate, container));
+    const record = item && this.#executor.records.get(item.id);
+    if (record === undefined) return;
+    const signal = AbortSignal.timeout(reportWaitMs);
+    try {
+      record.containerId ??= container.id;
+      await abortable(this.#executor.look(record), signal);
+      // Sent even if nothing has changed, because the leader keeps the reservation for a start until the next report.
+      if (record.facts.report !== undefined) this.#session.report(record.facts.report);
+      await this.#session.untilCommitted(record.id, signal);
+    } catch (error) {
+      this.#options.log("debug", "container state will be reported later", {
+        task: record.id,
+        reason: messageOf(error),
+      });
+    }
+  }
+
+  hostPorts(): ReadonlyMap<string, readonly PortConfig[]> {
+    return new Map(
+      [...this.#executor.records.values()].flatMap(({ facts: { item, container } }) => {
+        const ports = item?.ports.filter(({ PublishMode }) => PublishMode === "host") ?? [];
+        return container?.state === "running" && ports.length > 0 ? [[container.id, ports] as const] : [];
+      }),
+    );
+  }
+
+  async attachedTask(id: TaskId, awaited: AwaitedChange | undefined, signal: AbortSignal): Promise<AttachedTask> {
     for (;;) {
       const task = this.#assignments.get(`task/${id}`);
       const { facts: { report } = {}, version = 0 } = this.#executor.records.get(id) ?? {};
       if (task?.kind === "task" && report?.state === "running") {
         const isReady =
-          targets === undefined ||
-          (isOnExactly(task, targets, this.#assignments) && this.#dataPath.facts(version).ready);
+          awaited === undefined || (hasChange(task, awaited, this.#assignments) && this.#dataPath.facts(version).ready);
         if (isReady) return { task, networking: await this.#actions.attach(task) };
       }
       if (report !== undefined && isTerminal({ status: report }))

@@ -4,8 +4,9 @@ import { attachmentLabel, defaultRouteOption } from "../../../model/attachment-l
 import type { ContainerNetworking, EngineAttachment } from "../../../model/dataplane.ts";
 import { localDrivers } from "../../../model/local-network.ts";
 import type { NetworkAttachmentConfig } from "../../../model/service-spec.ts";
+import { requestOption } from "../../../model/standalone.ts";
 import { listOf, memberOf, objectOf, textOf } from "../json.ts";
-import type { AttachedPort } from "../port.ts";
+import { parseLabel } from "../standalone/port-bindings.ts";
 
 export type Document = Readonly<Record<string, unknown>>;
 
@@ -49,30 +50,27 @@ export function attachmentOf({ endpoint }: Leg, containerName: string | null): O
   const IPv6Address = textOf(memberOf(endpoint["IPAMConfig"], "IPv6Address"));
   // Programs that copy a container send Skein's own options too, with the other container's mesh address.
   const options = Object.entries(objectOf(endpoint["DriverOpts"])).filter(([key]) => !key.startsWith("skein."));
+  const addresses = { ...(Address !== "" && { Address }), ...(IPv6Address !== "" && { IPv6Address }) };
+  const request = JSON.stringify({ Aliases: listOf(endpoint["Aliases"]).map(textOf), ...addresses });
   return {
     Aliases,
-    ...(Address !== "" && { Address }),
-    ...(IPv6Address !== "" && { IPv6Address }),
-    ...(options.length > 0 && { DriverOpts: Object.fromEntries(options.map(([key, value]) => [key, textOf(value)])) }),
+    ...addresses,
+    DriverOpts: {
+      ...Object.fromEntries(options.map(([key, value]) => [key, textOf(value)])),
+      [requestOption]: request,
+    },
   };
 }
 
-/** The ports of `-p 8080:80`, published on this node alone. Throws BAD_REQUEST. */
-export function portsOf(body: Document): readonly AttachedPort[] {
-  const given = Object.entries(objectOf(memberOf(body["HostConfig"], "PortBindings")));
-  const count = given.reduce((sum, [, bindings]) => sum + listOf(bindings).length, 0);
-  if (count > limits.portsMax) throw refuse(`a container can publish at most ${limits.portsMax} ports`);
-  return given.flatMap(([key, bindings]) => {
-    const [port = "", protocol = "tcp"] = key.split("/");
-    return listOf(bindings).map((binding) => {
-      const address = textOf(memberOf(binding, "HostIp"));
-      if (!["", "0.0.0.0", "::"].includes(address))
-        throw refuse(`-p ${address}:…: on a network of the swarm ports have no address`);
-      const published = Number(textOf(memberOf(binding, "HostPort")));
-      const Protocol = protocol === "udp" || protocol === "sctp" ? protocol : "tcp";
-      return { Protocol, TargetPort: Number(port), PublishedPort: published } as const;
-    });
-  });
+/** Like `attachmentOf`, for a connection that exists. Its address is requested only if the user chose that address. */
+export function originalRequestOf(leg: Leg, containerName: string): Omit<NetworkAttachmentConfig, "Target"> {
+  const request = parseLabel(memberOf(leg.endpoint["DriverOpts"], requestOption));
+  if (request === undefined) return attachmentOf(leg, containerName);
+  const IPAMConfig = { IPv4Address: request["Address"], IPv6Address: request["IPv6Address"] };
+  return attachmentOf(
+    { ...leg, endpoint: { ...leg.endpoint, Aliases: request["Aliases"], IPAMConfig } },
+    containerName,
+  );
 }
 
 /**

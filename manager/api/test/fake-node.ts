@@ -1,6 +1,7 @@
 import type { Duplex } from "node:stream";
 import { SkeinError } from "../../../base/error.ts";
 import { asId, type NodeId, type ServiceId } from "../../../base/id.ts";
+import type { PortConfig } from "../../../model/service-spec.ts";
 import type { View } from "../../../model/view.ts";
 import type {
   Attachment,
@@ -102,6 +103,12 @@ export class FakeNode implements NodePort {
 
   async attachmentOf(): Promise<undefined> {
     return undefined;
+  }
+
+  async reportContainer(): Promise<void> {}
+
+  hostPorts(): ReadonlyMap<string, readonly PortConfig[]> {
+    return new Map();
   }
 
   async attach(request: AttachmentRequest): Promise<Attachment> {

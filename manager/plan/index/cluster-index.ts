@@ -235,7 +235,9 @@ function refuseUnreadable({ id, status, desiredState, gatewayAddress }: Task): v
 /** Whether the change frees addresses on networks. */
 function frees(before: Task, after: Task | undefined): boolean {
   if (before.attachments.length === 0 || isTerminal(before)) return false;
-  return after === undefined || isTerminal(after) || after.attachments.length < before.attachments.length;
+  if (after === undefined || isTerminal(after) || after.attachments.length < before.attachments.length) return true;
+  // The address of a stopped standalone container is available on a full network.
+  return after.status.isStopped === true && before.status.isStopped !== true;
 }
 
 /** Whether the change frees a virtual address. */

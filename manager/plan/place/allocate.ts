@@ -12,6 +12,7 @@ import type { Draft } from "../../store/draft.ts";
 import { networksOf, portKey } from "../../store/index.ts";
 import { isPortTaken } from "../../store/published-ports.ts";
 import { isAddressTaken } from "../../store/reads.ts";
+import { releaseAddress } from "../../store/stopped-containers.ts";
 import { withBlocked } from "./blocked.ts";
 import { findNetworkReuseWait } from "./network-reuse.ts";
 
@@ -48,7 +49,8 @@ function allocateAttachments(
     const network = draft.get("network", Target);
     if (network === undefined || attachments.some(({ networkId }) => networkId === network.id)) continue;
     const isSearched = hasManagedAddresses(network) && (Address !== undefined || !full.has(network.id));
-    const free = (isSearched ? freeAddress(draft, network, Address) : undefined) ?? lostAddress(draft, task, network);
+    const free =
+      (isSearched ? freeAddress(draft, network, Address, task) : undefined) ?? lostAddress(draft, task, network);
     if (free === undefined && hasManagedAddresses(network)) {
       if (Address === undefined) full.add(network.id);
       return { full: network };
@@ -137,13 +139,14 @@ interface FreeAddress {
   readonly nextHost: number;
 }
 
-/** The next free address of a network, or the wanted one if that is free. */
-function freeAddress(draft: Draft, given: Network, wanted?: string): FreeAddress | undefined {
+/** The next free address of a network, or the wanted one if that is free. On a full network, a stopped container gives up its address. */
+function freeAddress(draft: Draft, given: Network, wanted?: string, forTask?: Task): FreeAddress | undefined {
   const network = draft.network(given.id) ?? given;
   if (wanted !== undefined)
     return isAddressTaken(draft, network.id, wanted) ? undefined : { network, ...placed(network, wanted) };
   const allocated = nextAddress(network, (address) => isAddressTaken(draft, network.id, address));
-  return allocated === undefined ? undefined : { network, ...allocated };
+  if (allocated !== undefined) return { network, ...allocated };
+  return releaseAddress(draft, network.id, forTask) ? freeAddress(draft, network, wanted, forTask) : undefined;
 }
 
 /**

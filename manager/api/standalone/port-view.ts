@@ -1,0 +1,58 @@
+import type { PortConfig } from "../../../model/service-spec.ts";
+import type { Document } from "../engine/container-legs.ts";
+import { listOf, memberOf, objectOf, textOf } from "../json.ts";
+import { parsePortsLabel } from "./port-bindings.ts";
+
+/* The engine does not know the ports that Skein publishes. These functions add them for `docker ps`, `port` and `inspect`. */
+
+export type HostPorts = ReadonlyMap<string, readonly PortConfig[]>;
+
+/** For the response to `GET /containers/ID/json`. */
+export function withInspectedPorts(container: Document, hostPorts: HostPorts): Document {
+  const [host, network] = [objectOf(container["HostConfig"]), objectOf(container["NetworkSettings"])];
+  const published = Map.groupBy(
+    listPublished(container, hostPorts),
+    ({ PrivatePort, Type }) => `${PrivatePort}/${Type}`,
+  );
+  const Ports = [...published].map(([key, ports]) => [
+    key,
+    ports.map(({ IP, PublicPort }) => ({ HostIp: IP, HostPort: `${PublicPort}` })),
+  ]);
+  // A container that a tool has copied to a network of the engine still has the label.
+  const isEnginePublishing = Object.keys(objectOf(host["PortBindings"])).length > 0;
+  const requested = isEnginePublishing ? undefined : parsePortsLabel(objectOf(memberOf(container["Config"], "Labels")));
+  return {
+    ...container,
+    ...(requested && { HostConfig: { ...host, ...requested } }),
+    ...(Ports.length > 0 && {
+      NetworkSettings: { ...network, Ports: { ...objectOf(network["Ports"]), ...Object.fromEntries(Ports) } },
+    }),
+  };
+}
+
+/** For an item of the response to `GET /containers/json`. */
+export function withListedPorts(container: Document, hostPorts: HostPorts): Document {
+  const published = listPublished(container, hostPorts);
+  if (published.length === 0) return container;
+  const others = listOf(container["Ports"]).filter(
+    (port) =>
+      !published.some(
+        ({ PrivatePort, Type }) => memberOf(port, "PrivatePort") === PrivatePort && memberOf(port, "Type") === Type,
+      ),
+  );
+  return { ...container, Ports: [...others, ...published] };
+}
+
+interface ListedPort {
+  readonly IP: string;
+  readonly PrivatePort: number;
+  readonly PublicPort: number;
+  readonly Type: string;
+}
+
+function listPublished(container: Document, hostPorts: HostPorts): readonly ListedPort[] {
+  return (hostPorts.get(textOf(container["Id"])) ?? []).flatMap(
+    ({ HostIps = ["0.0.0.0", "::"], TargetPort, PublishedPort = 0, Protocol }) =>
+      HostIps.map((IP) => ({ IP, PrivatePort: TargetPort, PublicPort: PublishedPort, Type: Protocol })),
+  );
+}

@@ -1,0 +1,124 @@
+import { SkeinError } from "../../../base/error.ts";
+import { withTimeout } from "../../../base/io/with-timeout.ts";
+import { times } from "../../../base/limit.ts";
+import type { AttachedTask, HandContainer } from "../../../model/attached-task.ts";
+import { attachmentLabel } from "../../../model/attachment-label.ts";
+import type { NetworkAttachmentConfig } from "../../../model/service-spec.ts";
+import type { PortBinding } from "../../../model/standalone.ts";
+import { type Answer, type Call, type Here, type LocalRoute, whole } from "../call.ts";
+import type { Container } from "../connections.ts";
+import { originalRequestOf } from "../engine/container-legs.ts";
+import { textOf } from "../json.ts";
+import type { Attachment, AttachmentRequest } from "../port.ts";
+import { inspect, match } from "../route-connect.ts";
+import { checkHostPorts } from "./host-port-check.ts";
+import { parseBindings, parsePortsLabel } from "./port-bindings.ts";
+
+/** How long a start waits for the leader if the container still has its addresses and can start without one. */
+const optionalReservationMs = 5_000;
+
+/**
+ * Requests that change the state of a container. For a standalone container on a swarm network, the response waits until the managers know the
+ * new state, so that the next command, such as `docker network rm`, finds the ports and the network free.
+ */
+export function lifeCycleRoutes(): readonly LocalRoute[] {
+  const starting = ["start", "restart"].map((verb) => route("POST", `/containers/:id/${verb}`, reserve));
+  const others = ["stop", "kill", "rename"].map((verb) => route("POST", `/containers/:id/${verb}`));
+  return [...starting, ...others, route("DELETE", "/containers/:id")];
+}
+
+/** Runs before the engine gets the request. Returns the engine's response if the engine refused a step. */
+type Prepare = (here: Here, call: Call, container: Container) => Promise<Answer | undefined>;
+
+function route(method: "POST" | "DELETE", path: string, prepare?: Prepare): LocalRoute {
+  const handle = async (here: Here, call: Call): Promise<Answer> => {
+    const { engine, url, nodeId } = await here.engines.targetOf(call.url, call.caller, call.signal);
+    const isLocal = nodeId === undefined && here.node.state().local === "active";
+    const container = isLocal ? await inspect(here, call, call.params["id"] ?? "") : undefined;
+    if (container === undefined || !isStandalone(container)) return await engine.relay(call, url);
+    try {
+      return (await prepare?.(here, call, container)) ?? (await whole(engine.relay(call, url)));
+    } finally {
+      await here.node.reportContainer(keyOf(container));
+    }
+  };
+  return { method, path, handle };
+}
+
+function isStandalone(container: Container): boolean {
+  if ("com.docker.swarm.task.id" in container.labels) return false;
+  return container.connections.some(({ isSkeins }) => isSkeins);
+}
+
+function keyOf({ id, labels }: Container): HandContainer {
+  return { id, taskId: textOf(labels[attachmentLabel]) };
+}
+
+/** Reserves the container's addresses and published ports, and attaches the container again if it has lost them while it was stopped. */
+async function reserve(here: Here, call: Call, container: Container): Promise<Answer | undefined> {
+  if (container.isRunning) return undefined;
+  const hostConfig = parsePortsLabel(container.labels);
+  const Bindings = hostConfig && parseBindings(hostConfig, container.exposedPorts);
+  await checkHostPorts(Bindings ?? []);
+  const held = await withTimeout(times.requestMs, call.signal, (signal) =>
+    here.node.attachmentOf(keyOf(container), signal),
+  );
+  const ask = (request: Omit<AttachmentRequest, "Ports">, timeoutMs: number): Promise<Attachment> =>
+    withTimeout(timeoutMs, call.signal, (signal) =>
+      here.node.attach({ ...request, Ports: [], Phase: "start", ...(Bindings && { Bindings }) }, signal),
+    );
+  if (held !== undefined && !lacksStaticAddress(held)) {
+    try {
+      await ask({ Id: held.task.serviceId, Networks: held.task.spec.Networks ?? [] }, optionalReservationMs);
+      return undefined;
+    } catch (error) {
+      // The ports are published when a leader gets the node's report.
+      if (!call.signal.aborted && !(error instanceof SkeinError && refusals.has(error.code))) return undefined;
+      // NOT_FOUND: the addresses were released a moment ago.
+      if (!(error instanceof SkeinError && error.code === "NOT_FOUND")) throw error;
+    }
+  }
+  return await reattach({ here, call, container }, { held, bindings: Bindings ?? [], ask });
+}
+
+/** The leader's own responses, as opposed to the errors that mean that no leader has answered. */
+const refusals: ReadonlySet<string> = new Set(["NOT_FOUND", "UNKNOWN", "BAD_REQUEST", "INVALID", "CONFLICT"]);
+
+/** True for a container that was created while another container had its static address. */
+function lacksStaticAddress({ task }: AttachedTask): boolean {
+  return (task.spec.Networks ?? []).some(({ Address, DriverOpts }) => {
+    const wanted = originalRequestOf({ network: "", endpoint: { DriverOpts } }, "");
+    return Address === undefined && (wanted.Address ?? wanted.IPv6Address) !== undefined;
+  });
+}
+
+interface Reattachment {
+  readonly held: AttachedTask | undefined;
+  readonly bindings: readonly PortBinding[];
+  ask(request: Omit<AttachmentRequest, "Ports">, timeoutMs: number): Promise<Attachment>;
+}
+
+async function reattach(
+  context: { readonly here: Here; readonly call: Call; readonly container: Container },
+  { held, bindings, ask }: Reattachment,
+): Promise<Answer | undefined> {
+  const { here, container } = context;
+  // The engine no longer has a network that none of its containers was attached to, so that network is requested by name.
+  const Networks = container.connections
+    .filter(({ isSkeins, network }) => isSkeins && !network.startsWith("skein_gateway_"))
+    .map((leg): NetworkAttachmentConfig => ({ Target: leg.network, ...originalRequestOf(leg, container.name) }));
+  if (held !== undefined) await here.node.detach(held.task.serviceId);
+  const { id } = await ask({ Container: container.id, Networks }, times.requestMs);
+  try {
+    // Ports are reserved for a task, which exists only now.
+    const { networking } = await ask({ Id: id, Networks }, times.requestMs);
+    const change = { ...context, body: {}, held: undefined };
+    // The connections may refer to a removed network whose name now belongs to another one.
+    const removal = await match(change, { attachments: [], dns: [] });
+    const answer = removal.status === 200 ? await match(change, networking, bindings.length > 0) : removal;
+    return answer.status === 200 ? undefined : answer;
+  } catch (error) {
+    await here.node.detach(id);
+    throw error;
+  }
+}
