@@ -88,6 +88,8 @@ export interface TaskStatus {
   readonly State: TaskState;
   readonly Message: string;
   readonly Err?: string;
+  /** Skein only. `Err` repeats it if the task has no error. */
+  readonly ImageWarning?: string;
   readonly ContainerStatus?: { readonly ContainerID: string; readonly PID: number; readonly ExitCode: number };
   readonly PortStatus: { readonly Ports?: readonly PortConfig[] };
 }
@@ -250,6 +252,11 @@ export interface UnlockKey {
 /** The answer to changes of services. It has null if there are no warnings, as in Docker. */
 export interface Warnings {
   readonly Warnings: readonly string[] | null;
+}
+
+export interface ServiceUpdated extends Warnings {
+  /** Skein only: the pinned image that the service keeps, because the requested tag could not be resolved. */
+  readonly KeptImage?: string;
 }
 
 /** `GET /skein/v1/services/{id}/runs`: one run of a scheduled job. */

@@ -211,6 +211,8 @@ export interface TaskReport {
   readonly timestamp: number;
   readonly message: string;
   readonly error?: string;
+  /** As in TaskStatus. Every report repeats it; a report without it clears it. */
+  readonly imageWarning?: string;
   readonly containerId?: string;
   readonly pid?: number;
   readonly exitCode?: number;

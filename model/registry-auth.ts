@@ -74,8 +74,20 @@ function bindingOf(image: string): string {
   return registryOf(image).replace(/[^\w.:[\]-]/g, "?");
 }
 
-function registryOf(image: string): string {
+/** Returns the fix for a registry's error if the error is about credentials. Registries word it in many ways. */
+export function credentialsHint(error: string): string | undefined {
+  const isDenied = /credentials|unauthorized|authentication required/i.test(error);
+  return isDenied ? "docker login, then create or update the service with --with-registry-auth" : undefined;
+}
+
+export function registryOf(image: string): string {
   const [first = "", ...path] = image.split("/");
   const isHost = path.length > 0 && (/[.:A-Z]/.test(first) || first === "localhost");
   return isHost ? first.replace("index.docker.io", "docker.io") : "docker.io";
+}
+
+/** The image's name as the engine lists it: without tag, digest and Docker Hub's prefixes. */
+export function repositoryOf(image: string): string {
+  const name = (image.split("@", 1)[0] ?? "").replace(/:[^/]*$/, "");
+  return name.replace(/^(index\.)?docker\.io\//, "").replace(/^library\//, "");
 }

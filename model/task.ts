@@ -99,6 +99,8 @@ export interface TaskStatus {
    * versions.
    */
   readonly blocked?: Blocked;
+  /** A pull problem that does not fail the task: the pull is being retried, or the task uses the node's cached image. */
+  readonly imageWarning?: string;
   readonly containerId?: string;
   readonly pid?: number;
   readonly exitCode?: number;

@@ -294,6 +294,7 @@ function reportOf(facts: TaskFacts, said: Said): NewReport {
   return {
     taskId: present(item, "the item of a task that is reported").id,
     ...said,
+    ...(report?.imageWarning !== undefined && { imageWarning: report.imageWarning }),
     ...(containerId !== undefined && { containerId }),
     ...(container?.state === "running" && { pid: container.pid }),
     // After a failed start, the container stays "created" and has an exit code, such as 127 for a missing command.

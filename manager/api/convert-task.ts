@@ -70,12 +70,15 @@ function convertStatus(task: Task, now: Instant): answer.TaskStatus {
   // A task that has exited holds no process id and no ports, although its row keeps the values of its last report.
   const { hostPorts = [], pid = 0 } = isTerminal(task) ? {} : status;
   const error = retryText(task, now) ?? ((status.error ?? "") === "" ? waitOf(task, now) : status.error);
+  // Docker's clients show a task's error, but not its message.
+  const imageWarning = isTerminal(task) && status.state !== "complete" ? undefined : status.imageWarning;
   const hasContainer = status.containerId !== undefined || status.exitCode !== undefined;
   return answerOf<answer.TaskStatus>({
     Timestamp: rfc3339(status.timestamp),
     State: status.state,
     Message: status.message,
-    Err: error,
+    Err: error ?? imageWarning,
+    ImageWarning: imageWarning,
     ContainerStatus: hasContainer
       ? { ContainerID: status.containerId ?? "", PID: pid, ExitCode: status.exitCode ?? 0 }
       : undefined,

@@ -7,6 +7,7 @@ import { compareStates, isTerminal, type Task, type TaskStatus } from "../../mod
 import type { Draft } from "../store/draft.ts";
 import type { Context } from "./context.ts";
 import { withReportedNames } from "./observe-names.ts";
+import { withPullStatus } from "./observe-pull.ts";
 import { observeStandalone } from "./standalone.ts";
 
 /**
@@ -45,11 +46,11 @@ function observeReport(draft: Draft, nodeId: NodeId, report: TaskReport, now: In
   if (task === undefined || task.nodeId !== nodeId) return;
   const { away, ...present } = task; // A report about the task means that its node is back.
   if (isForward(task, report)) {
-    const status = withReportedNames(statusFrom(task, report, now), report);
+    const status = withPullStatus(withReportedNames(statusFrom(task, report, now), report), report);
     // A task that ended while its node was away keeps the mark, because the node and not the task was at fault.
     draft.put("task", isTerminal({ status }) ? { ...task, status } : { ...present, status });
   } else if (report.state === task.status.state) {
-    const named = withReportedNames(task.status, report);
+    const named = withPullStatus(withReportedNames(task.status, report), report);
     const status = isTrouble(task, report) ? { ...named, error: report.error } : named;
     if (away !== undefined || status !== task.status) draft.put("task", { ...present, status });
   }

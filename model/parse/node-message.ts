@@ -187,6 +187,7 @@ const report: Field<TaskReport> = shape<TaskReport>(
     timestamp: decimal,
     message: words,
     error: words,
+    imageWarning: words,
     containerId: words,
     pid: count,
     exitCode: kept(whole),

@@ -261,7 +261,6 @@ export function engineContract(name: string, open: () => Promise<Subject>): void
         ),
         subject.engine.pull("skein.invalid/absent:none", {
           registryAuth: undefined,
-          silenceMs: deadlineMs,
           signal: AbortSignal.timeout(deadlineMs),
         }),
       ];

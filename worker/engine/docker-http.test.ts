@@ -168,7 +168,6 @@ test("a pull may have no progress to tell of for longer than any call may take",
   const impatient = new DockerEngine(socketPath, { callMs: 20 });
   const pull = impatient.pull("large:1", {
     registryAuth: undefined,
-    silenceMs: 20_000,
     signal: AbortSignal.timeout(20_000),
   });
   pull.catch(() => undefined); // Awaited below.
@@ -183,8 +182,10 @@ test("a pull may have no progress to tell of for longer than any call may take",
 
 test("a pull is given up when the registry, and with it the engine, says nothing for too long", async () => {
   ignored = "/images/create";
-  const request = { registryAuth: undefined, silenceMs: 1, signal: new AbortController().signal };
-  await expect(engine.pull("app:1", request)).rejects.toMatchObject({ kind: "away" });
+  const request = { registryAuth: undefined, signal: new AbortController().signal };
+  const impatient = new DockerEngine(socketPath, { pullMs: 1 });
+  await expect(impatient.pull("app:1", request)).rejects.toMatchObject({ kind: "away" });
+  impatient.close();
 });
 
 describe("a start that takes long", () => {
@@ -228,7 +229,7 @@ test.each(['{"errorDetail":{"message":"no space left"}}', '{"error":"no space le
   async (line) => {
     offered = "1.52";
     ignored = "/images/create";
-    const request = { registryAuth: undefined, silenceMs: 20_000, signal: AbortSignal.timeout(20_000) };
+    const request = { registryAuth: undefined, signal: AbortSignal.timeout(20_000) };
     const pull = engine.pull("app:1", request);
     pull.catch(() => undefined); // Awaited below.
     await vi.waitFor(() => expect(asked.at(-1)).toContain(ignored));

@@ -12,10 +12,7 @@ export interface SilenceMax {
   readonly inspectMs: number;
   /** For other calls. Longer than any working engine takes. */
   readonly callMs: number;
-  /**
-   * During a pull: the engine reports no progress while a busy disk writes a large layer, and hanging up would start
-   * the pull over.
-   */
+  /** Until a pull begins: the engine responds only after the registry has. */
   readonly pullMs: number;
 }
 

@@ -1,9 +1,9 @@
-import { withTimeout } from "../../base/io/with-timeout.ts";
 import type { EngineAttachment, EngineNetwork } from "../../model/dataplane.ts";
 import type { ContainerStatus } from "../container.ts";
 import { droppedReason, unsupportedReason } from "./api-needs.ts";
 import { createBody, endpointSettings } from "./create-body.ts";
 import { awayError, DockerHttp, type SilenceMax } from "./docker-http.ts";
+import { findRegistryDigest, type ImageInspection, pullImage } from "./docker-images.ts";
 import { ensureDockerNetwork, hasDockerNetwork, removeDockerNetwork } from "./docker-network.ts";
 import {
   type CreateAnswer,
@@ -34,7 +34,6 @@ import {
   type PullRequest,
 } from "./engine.ts";
 import { imageDirectory, type StoreAnswer } from "./image-directory.ts";
-import { pullQuery } from "./image-reference.ts";
 import { withInterfaceSysctls } from "./interface-sysctls.ts";
 import { jsonLines } from "./json-lines.ts";
 import { LogFrames } from "./log-frames.ts";
@@ -89,24 +88,13 @@ export class DockerEngine implements Engine {
     return (found as { readonly Id: string } | undefined)?.Id;
   }
 
-  async pull(image: string, { registryAuth, silenceMs, signal }: PullRequest): Promise<void> {
-    // The engine begins its answer only when the registry has answered.
-    const response = await withTimeout(silenceMs, signal, (within) =>
-      this.#http.open({
-        method: "POST",
-        path: "/images/create",
-        query: pullQuery(image),
-        signal: within,
-        silence: "pullMs",
-        ...(registryAuth !== undefined && { headers: { "X-Registry-Auth": registryAuth } }),
-      }),
-    );
-    // The engine reports a failed pull in the body of an answer with status 200.
-    for await (const line of jsonLines(response)) {
-      const { error, errorDetail } = line as PullLine;
-      const reason = errorDetail?.message ?? error;
-      if (reason !== undefined) throw new EngineError("refused", reason);
-    }
+  async registryDigest(image: string): Promise<string | undefined> {
+    const found = await unless("absent", this.#http.call({ path: `/images/${image}/json` }));
+    return found === undefined ? undefined : findRegistryDigest(image, found as ImageInspection);
+  }
+
+  pull(image: string, request: PullRequest): Promise<void> {
+    return pullImage(this.#http, image, { ...request, signal: AbortSignal.any([request.signal, this.#closed.signal]) });
   }
 
   async create(plan: ContainerPlan, patience?: AbortSignal): Promise<string> {
@@ -245,12 +233,6 @@ export class DockerEngine implements Engine {
     this.#closed.abort();
     this.#http.close();
   }
-}
-
-/** A line of the engine's answer to a pull. `error` is deprecated since API 1.48. */
-interface PullLine {
-  readonly error?: string;
-  readonly errorDetail?: { readonly message?: string };
 }
 
 async function* eventsOf(response: AsyncIterable<Buffer>): AsyncIterable<ContainerEvent> {

@@ -16,7 +16,9 @@ export interface Engine {
   info(): Promise<EngineInfo>;
   /** The id of the image that has this name on this machine; undefined if there is none. */
   imageId(image: string): Promise<string | undefined>;
-  /** Throws "away" also if the registry is silent for too long. */
+  /** The digest with which this image was pulled or pushed; undefined if it was only built or loaded on this host. */
+  registryDigest(image: string): Promise<string | undefined>;
+  /** Has no time limit once the registry has responded. */
   pull(image: string, request: PullRequest): Promise<void>;
   /** Throws "conflict" while a container uses the image, or if it has got another name. Does nothing if it is gone. */
   removeImage(idOrName: string): Promise<void>;
@@ -61,9 +63,17 @@ export interface Engine {
 export interface PullRequest {
   /** The value of the header X-Registry-Auth: JSON in base64url. */
   readonly registryAuth: string | undefined;
-  /** How long the registry may take for its first answer. */
-  readonly silenceMs: number;
   readonly signal: AbortSignal;
+  /** The first event follows the registry's first response. */
+  readonly onProgress?: (event: PullEvent) => void;
+}
+
+/** A line of the output of `docker pull`. For a layer that is being downloaded, `current` and `total` are bytes. */
+export interface PullEvent {
+  readonly id: string;
+  readonly status: string;
+  readonly current: number;
+  readonly total: number;
 }
 
 export interface EngineInfo {

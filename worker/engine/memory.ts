@@ -156,6 +156,11 @@ export class MemoryEngine implements Engine {
     this.calls.push(`remove image ${image}`);
   }
 
+  /** Images that the registry does not have count as local builds. */
+  async registryDigest(image: string): Promise<string | undefined> {
+    return this.images.has(image) && this.registry.has(image) ? this.#idOf(image) : undefined;
+  }
+
   async pull(image: string, { signal }: PullRequest): Promise<void> {
     this.#reach("pull");
     if (this.pullsHang) await aborted(signal);

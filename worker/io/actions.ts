@@ -14,7 +14,7 @@ import { hostsFile, needsHostsFile } from "../engine/hosts-file.ts";
 import type { ContainerPlan } from "../engine/plan.ts";
 import { publishedWithoutNetwork } from "../late-ports.ts";
 import { containerLabels, containerName, label } from "../naming.ts";
-import { Images } from "./images.ts";
+import { Images, type PullStatus } from "./images.ts";
 import type { Log } from "./log.ts";
 import { Networks } from "./networks.ts";
 import { type PayloadFolders, Payloads } from "./payloads.ts";
@@ -55,8 +55,8 @@ export class Actions {
   }
 
   /** Pulls the task's image and waits for its secrets and configs. Both can take minutes on a slow link. */
-  async prepare(task: TaskItem, signal: AbortSignal): Promise<void> {
-    await this.images.ensure(task, signal);
+  async prepare(task: TaskItem, signal: AbortSignal, onStatus: (status: PullStatus) => void): Promise<void> {
+    await this.images.ensure(task, signal, onStatus);
     await this.#options.awaitPayloads(task, signal);
   }
 

@@ -11,6 +11,7 @@ import { answers } from "./answers.ts";
 import type { DataPath } from "./data-path.ts";
 import { type OpenPorts, untilListening } from "./listening.ts";
 import type { Log } from "./log.ts";
+import { pullReport } from "./pull/report.ts";
 import { Slots } from "./slots.ts";
 import { TaskRecord } from "./task-record.ts";
 import { VolumeAwaited } from "./volumes.ts";
@@ -184,7 +185,10 @@ export class Executor {
 
   async #pull(record: TaskRecord, signal: AbortSignal): Promise<void> {
     try {
-      await this.#options.actions.prepare(record.item(), signal);
+      await this.#options.actions.prepare(record.item(), signal, (status) => {
+        const report = pullReport(record.facts.report, status);
+        if (report !== undefined) this.report(report);
+      });
       record.learn({ imageReady: true });
     } catch (error) {
       if (!signal.aborted) throw error;

@@ -38,13 +38,6 @@ function labelled(task: TaskItem, rule: string): TaskItem {
   return { ...task, serviceLabels: { "skein.pull": rule } };
 }
 
-test("an image that is here will do when the registry does not answer, which is not tried again at each start", async () => {
-  engine.isRegistrySilent = true;
-  expect(await pullsFor(app())).toBe(0);
-  engine.isRegistrySilent = false;
-  expect(await pullsFor(app())).toBe(0);
-});
-
 test("what came for tasks is known although its tag has moved on, and what somebody else brought is not taken for it", async () => {
   engine.registry.add("remote:1");
   await pullsFor(labelled(taskWith("t1", { Image: "remote:1" }), "always"), labelled(app(), "always"));

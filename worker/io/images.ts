@@ -1,118 +1,176 @@
 import type { Clock, Instant } from "../../base/clock.ts";
+import { waitText } from "../../base/duration.ts";
 import { messageOf } from "../../base/error.ts";
 import type { ServiceId } from "../../base/id.ts";
-import { abortable } from "../../base/io/abortable.ts";
+import { wait } from "../../base/io/wait.ts";
 import type { TaskItem } from "../../model/assignment.ts";
+import { credentialsHint, registryOf } from "../../model/registry-auth.ts";
 import { isSame } from "../../model/same.ts";
 import { pullLabel } from "../../model/service-label.ts";
 import type { TaskSpec } from "../../model/service-spec.ts";
 import { type Engine, EngineError, isEngineError } from "../engine/engine.ts";
+import { Puller } from "./pull/puller.ts";
+import { isRateLimit } from "./pull/rate-limits.ts";
+import { PullTimeout } from "./pull/shared-pull.ts";
+
+/** The state of a task's pull. It replaces the previous state, so an absent field is cleared. */
+export interface PullStatus {
+  readonly progress?: string;
+  readonly warning?: string;
+}
+
+interface PullContext {
+  readonly task: TaskItem;
+  readonly signal: AbortSignal;
+  onStatus(status: PullStatus): void;
+}
+
+/** How long a task whose image is on the node waits for the registry's first response. */
+const responseTimeoutMs = {
+  newVersion: 60_000,
+  /** After a failed attempt, and for local builds: an unreachable registry must not delay every start. */
+  short: 3_000,
+} as const;
+/** Doubles with each retry, because some engines report no progress while they extract a large layer. */
+const stallMs = { first: 5 * 60_000, max: 24 * 3_600_000 } as const;
+/** The size limit of `#checks`. A service that is evicted costs one more request to the registry. */
+const checksMax = 1_000;
 
 /**
- * Makes sure that the images of tasks are on this machine. The registry is asked once for each version of a service
- * whether the tag has moved. If it does not answer, the image on this machine will do (docs/SWARM.md), so that a
- * restart needs no registry.
+ * Makes sure that the images of tasks are on this node. A tag is pulled once for each version of a service. If that
+ * fails, the task uses the node's cached image and gets a warning, so that a restart needs no registry.
  */
 export class Images {
   readonly #engine: Engine;
-  readonly #pulling = new Map<string, Promise<void>>();
-  readonly #looking = new Map<string, Promise<string | undefined>>();
   readonly #clock: Pick<Clock, "now">;
-  /**
-   * Ids of the images that were pulled for tasks, and when a task last needed each. Images that somebody else pulled
-   * are not among them.
-   */
+  readonly #puller: Puller;
+  readonly #inspections = new Map<string, Promise<string | undefined>>();
+  /** IDs of the images that were pulled for tasks, and when a task last needed each. Excludes images that users pulled. */
   readonly pulled = new Map<string, Instant>();
-  /** The task spec of each service for which the registry was last asked. */
-  readonly #asked = new Map<ServiceId, TaskSpec>();
+  /** The spec for which each service's tag was last pulled. */
+  readonly #checks = new Map<ServiceId, { readonly spec: TaskSpec; readonly hasFailed: boolean }>();
 
   constructor(engine: Engine, clock: Pick<Clock, "now">) {
     this.#engine = engine;
     this.#clock = clock;
+    this.#puller = new Puller(engine, (id) => this.pulled.set(id, clock.now()));
   }
 
-  /** Throws EngineError "refused" if the task's image is not here and cannot be pulled. */
-  async ensure(task: TaskItem, signal: AbortSignal): Promise<void> {
-    const image = task.spec.ContainerSpec.Image;
-    const id = await this.#idOf(image);
-    const present = id !== undefined;
-    if (present && this.pulled.has(id)) this.pulled.set(id, this.#clock.now());
-    if (present && !this.#wantsPull(task)) return;
-    try {
-      await this.#pull(task, id, signal);
-    } catch (error) {
-      const isAway = isEngineError(error, "away");
-      if (signal.aborted || (isAway && !present)) throw error;
-      // Throws if the engine is silent, and not the registry.
-      if (isAway) await this.#engine.ping();
-      // As in Docker Swarm, an image that is here will do if the pull fails.
-      if (present) return this.#remember(task);
-      const why = messageOf(error);
-      const advice = task.registryAuth === undefined && wantsCredentials(why) ? ` - ${howToGiveCredentials}` : "";
-      throw new EngineError("refused", `No such image: ${image} (pull: ${why})${advice}`, error);
-    }
-    this.#remember(task);
+  /** Throws EngineError "refused" if the task's image is not on the node and cannot be pulled. */
+  async ensure(task: TaskItem, signal: AbortSignal, onStatus: PullContext["onStatus"] = () => {}): Promise<void> {
+    const context = { task, signal, onStatus };
+    const id = await this.#inspect(task.spec.ContainerSpec.Image);
+    if (id !== undefined && this.pulled.has(id)) this.pulled.set(id, this.#clock.now());
+    if (id === undefined) await this.#pullMissing(context);
+    else if (this.#needsRefresh(task)) return await this.#refresh(context, id);
+    onStatus({});
   }
 
-  /** Tasks that arrive together ask once. */
-  #idOf(image: string): Promise<string | undefined> {
-    const asking =
-      this.#looking.get(image) ?? this.#engine.imageId(image).finally(() => void this.#looking.delete(image));
-    this.#looking.set(image, asking);
-    return asking;
+  /** Tasks that arrive together share one request. */
+  #inspect(image: string): Promise<string | undefined> {
+    const inspection =
+      this.#inspections.get(image) ?? this.#engine.imageId(image).finally(() => void this.#inspections.delete(image));
+    this.#inspections.set(image, inspection);
+    return inspection;
   }
 
   /** A digest always names the same content, but a tag may have moved since the last version of the service. */
-  #wantsPull({ serviceId, serviceLabels, spec }: TaskItem): boolean {
-    if (spec.ContainerSpec.Image.includes("@")) return false;
-    const rule = serviceLabels[pullLabel];
-    return rule === undefined ? !isSame(this.#asked.get(serviceId), spec) : rule === "always";
+  #needsRefresh(task: TaskItem): boolean {
+    if (task.spec.ContainerSpec.Image.includes("@")) return false;
+    const policy = task.serviceLabels[pullLabel];
+    return policy === undefined ? this.#lastCheck(task) !== "succeeded" : policy === "always";
   }
 
-  #remember({ serviceId, spec }: TaskItem): void {
-    this.#asked.delete(serviceId);
-    const [oldest] = this.#asked.keys();
-    if (oldest !== undefined && this.#asked.size >= askedMax) this.#asked.delete(oldest);
-    this.#asked.set(serviceId, spec);
+  /** Retries after rate limits and stalls for as long as the task is wanted. */
+  async #pullMissing(context: PullContext): Promise<void> {
+    const { task, signal, onStatus } = context;
+    const image = task.spec.ContainerSpec.Image;
+    let retry: PullStatus = {};
+    for (let stalls = 0; ; ) {
+      await this.#awaitBackoff(context);
+      try {
+        await this.#puller.pull(task, undefined, {
+          signal,
+          responseTimeoutMs: undefined,
+          stallMs: Math.min(stallMs.first * 2 ** stalls, stallMs.max),
+          onProgress: (progress) => onStatus({ ...retry, progress }),
+        });
+        return this.#recordCheck(task, false);
+      } catch (error) {
+        if (signal.aborted || isEngineError(error, "away")) throw error;
+        if (isRateLimit(error)) continue;
+        if (!(error instanceof PullTimeout)) throw new EngineError("refused", describeMissing(task, error), error);
+        stalls += 1;
+        retry = { warning: `restarted the pull of ${image}: ${error.message}` };
+        onStatus(retry);
+      }
+    }
   }
 
-  /**
-   * Tasks with the same image wait for the same pull. It is not tied to the first task's signal, because the others
-   * still need the image when that task gives up.
-   */
-  async #pull({ spec, registryAuth }: TaskItem, before: string | undefined, signal: AbortSignal): Promise<void> {
-    const image = spec.ContainerSpec.Image;
-    const key = `${image} ${registryAuth ?? ""}`;
-    const silenceMs = before === undefined ? pullMaxMs : presentSilenceMs;
-    const running =
-      this.#pulling.get(key) ??
-      this.#engine
-        .pull(image, { registryAuth, silenceMs, signal: AbortSignal.timeout(pullMaxMs) })
-        .then(() => this.#arrived(image, before))
-        .finally(() => void this.#pulling.delete(key));
-    this.#pulling.set(key, running);
-    await abortable(running, signal);
+  async #awaitBackoff({ task, signal, onStatus }: PullContext): Promise<void> {
+    for (let backoff = this.#puller.backoffFor(task); backoff; backoff = this.#puller.backoffFor(task)) {
+      onStatus({
+        warning: `registry rate limit, retrying the pull after ${waitText(backoff.delayMs)}: ${backoff.reason}`,
+      });
+      await wait(Math.ceil(backoff.until - performance.now()), signal);
+    }
   }
 
-  /** Recorded by id, because the next image of that name takes the name over. */
-  async #arrived(image: string, before: string | undefined): Promise<void> {
-    const id = await this.#engine.imageId(image);
-    if (id !== undefined && id !== before) this.pulled.set(id, this.#clock.now());
+  async #refresh({ task, signal, onStatus }: PullContext, id: string): Promise<void> {
+    const image = task.spec.ContainerSpec.Image;
+    const digest = await this.#engine.registryDigest(image);
+    // Any plain name is a Docker Hub name, so a failed pull is normal for an image that was built or loaded on the node.
+    const isLocalBuild = digest === undefined && registryOf(image) === "docker.io";
+    const isShort = isLocalBuild || this.#lastCheck(task) === "failed";
+    try {
+      const backoff = this.#puller.backoffFor(task);
+      if (backoff !== undefined) throw new EngineError("refused", backoff.reason);
+      await this.#puller.pull(task, id, {
+        signal,
+        responseTimeoutMs: responseTimeoutMs[isShort ? "short" : "newVersion"],
+        stallMs: stallMs.first,
+        onProgress: (progress) => onStatus({ progress }),
+      });
+    } catch (error) {
+      if (signal.aborted) throw error;
+      // Throws if the engine is unavailable, and not the registry.
+      if (isEngineError(error, "away")) await this.#engine.ping();
+      if (!isLocalBuild) {
+        this.#recordCheck(task, true);
+        const cached = digest === undefined ? `${image} (ID ${id})` : `${image}@${digest}`;
+        return onStatus({ warning: describeFallback(task, cached, error) });
+      }
+    }
+    this.#recordCheck(task, false);
+    onStatus({});
+  }
+
+  /** The outcome of the last pull for the task's version of its service. */
+  #lastCheck({ serviceId, spec }: TaskItem): "succeeded" | "failed" | undefined {
+    const check = this.#checks.get(serviceId);
+    if (check === undefined || !isSame(check.spec, spec)) return undefined;
+    return check.hasFailed ? "failed" : "succeeded";
+  }
+
+  #recordCheck({ serviceId, spec }: TaskItem, hasFailed: boolean): void {
+    this.#checks.delete(serviceId);
+    const [oldest] = this.#checks.keys();
+    if (oldest !== undefined && this.#checks.size >= checksMax) this.#checks.delete(oldest);
+    this.#checks.set(serviceId, { spec, hasFailed });
   }
 }
 
-const howToGiveCredentials = "docker login, then create or update the service with --with-registry-auth";
-
-/** Registries and engines word this error in many ways. */
-function wantsCredentials(why: string): boolean {
-  return /credentials|unauthorized|authentication required/i.test(why);
+/** Starts with Docker's own message, which clients match on. */
+function describeMissing(task: TaskItem, error: unknown): string {
+  return `No such image: ${task.spec.ContainerSpec.Image} (pull: ${messageOf(error)})${hintFor(task, error)}`;
 }
 
-const pullMaxMs = 30 * 60_000;
-/**
- * How long the registry may take if the image is here already: short, so that an absent registry hardly delays the
- * task.
- */
-const presentSilenceMs = 3_000;
-/** The largest size of `#asked`. For a service that was dropped from it, the registry is asked once more. */
-const askedMax = 1_000;
+/** The outcome comes first, because the docker CLI truncates a task's error. */
+function describeFallback(task: TaskItem, cached: string, error: unknown): string {
+  return `pull failed, using cached image ${cached}: ${messageOf(error)}${hintFor(task, error)}`;
+}
+
+function hintFor({ registryAuth }: TaskItem, error: unknown): string {
+  const hint = credentialsHint(messageOf(error));
+  return registryAuth === undefined && hint !== undefined ? ` - ${hint}` : "";
+}

@@ -1,0 +1,69 @@
+import type { TaskItem } from "../../../model/assignment.ts";
+import { registryOf } from "../../../model/registry-auth.ts";
+import { isSame } from "../../../model/same.ts";
+import type { TaskSpec } from "../../../model/service-spec.ts";
+import type { Engine } from "../../engine/engine.ts";
+import { type Backoff, RateLimits } from "./rate-limits.ts";
+import { SharedPull, type Waiter } from "./shared-pull.ts";
+
+interface PullOptions extends Waiter {
+  readonly stallMs: number;
+}
+
+/** Runs one pull at a time for each image and credentials, and tracks the registries' rate limits. */
+export class Puller {
+  readonly #engine: Engine;
+  readonly #onNewImage: (id: string) => void;
+  readonly #running = new Map<string, { readonly pull: SharedPull; readonly spec: TaskSpec }>();
+  readonly #rateLimits = new RateLimits();
+
+  constructor(engine: Engine, onNewImage: (id: string) => void) {
+    this.#engine = engine;
+    this.#onNewImage = onNewImage;
+  }
+
+  /** Returns the backoff while the task's registry must not be contacted. */
+  backoffFor(task: TaskItem): Backoff | undefined {
+    return this.#rateLimits.active(accountOf(task));
+  }
+
+  /** Resolves when the node has the image that the registry had for this version of the service. */
+  async pull(task: TaskItem, localId: string | undefined, options: PullOptions): Promise<void> {
+    const image = task.spec.ContainerSpec.Image;
+    const key = `${image} ${task.registryAuth ?? ""}`;
+    const found = this.#running.get(key);
+    const running = found === undefined || found.pull.isOver ? this.#start(key, task, localId, options) : found;
+    // The tag may have moved since a pull for another spec resolved it.
+    const isOutdated = running.pull.hasResponse && !image.includes("@") && !isSame(running.spec, task.spec);
+    await running.pull.join(options);
+    if (isOutdated) await this.pull(task, await this.#engine.imageId(image), options);
+  }
+
+  #start(key: string, task: TaskItem, localId: string | undefined, { stallMs }: PullOptions) {
+    const { spec, registryAuth } = task;
+    const image = spec.ContainerSpec.Image;
+    const pull = new SharedPull({
+      stallMs,
+      run: async (request) => {
+        try {
+          await this.#engine.pull(image, { ...request, registryAuth });
+        } catch (error) {
+          this.#rateLimits.recordFailure(accountOf(task), error);
+          throw error;
+        }
+        this.#rateLimits.recordSuccess(accountOf(task));
+        const id = await this.#engine.imageId(image);
+        if (id !== undefined && id !== localId) this.#onNewImage(id);
+      },
+    });
+    const running = { pull, spec };
+    const remove = (): void => void (this.#running.get(key) === running && this.#running.delete(key));
+    this.#running.set(key, running);
+    pull.done.then(remove, remove);
+    return running;
+  }
+}
+
+function accountOf({ spec, registryAuth = "" }: TaskItem): string {
+  return `${registryOf(spec.ContainerSpec.Image)} ${registryAuth}`;
+}

@@ -1,0 +1,41 @@
+import { messageOf } from "../../../base/error.ts";
+
+const backoffMs = { first: 10_000, max: 5 * 60_000 } as const;
+
+export interface Backoff {
+  /** In the time of `performance.now()`. */
+  readonly until: number;
+  readonly delayMs: number;
+  /** The registry's error. */
+  readonly reason: string;
+}
+
+/** Exponential backoff after HTTP 429. A key stands for a registry and an account, because limits cover all images. */
+export class RateLimits {
+  readonly #backoffs = new Map<string, Backoff>();
+
+  /** Returns the backoff while no pull may be started. */
+  active(key: string): Backoff | undefined {
+    const backoff = this.#backoffs.get(key);
+    return backoff !== undefined && performance.now() < backoff.until ? backoff : undefined;
+  }
+
+  recordFailure(key: string, error: unknown): void {
+    // Concurrent pulls that hit the same limit count once.
+    if (!isRateLimit(error) || this.active(key) !== undefined) return;
+    const now = performance.now();
+    for (const [other, { until }] of this.#backoffs) if (now > until + backoffMs.max) this.#backoffs.delete(other);
+    const previousMs = this.#backoffs.get(key)?.delayMs;
+    const delayMs = previousMs === undefined ? backoffMs.first : Math.min(previousMs * 2, backoffMs.max);
+    this.#backoffs.set(key, { until: now + delayMs, delayMs, reason: messageOf(error) });
+  }
+
+  recordSuccess(key: string): void {
+    this.#backoffs.delete(key);
+  }
+}
+
+/** The engine passes on neither the registry's status code nor its Retry-After header, only a message. */
+export function isRateLimit(error: unknown): boolean {
+  return /toomanyrequests|too many requests|(?:HTTP|status(?: code)?:?) 429\b/i.test(messageOf(error));
+}

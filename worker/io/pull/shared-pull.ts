@@ -1,0 +1,107 @@
+import { waitText } from "../../../base/duration.ts";
+import { abortable } from "../../../base/io/abortable.ts";
+import type { PullEvent, PullRequest } from "../../engine/engine.ts";
+import { PullProgress } from "./progress.ts";
+
+/** The registry has not responded, or the pull has stopped making progress. */
+export class PullTimeout extends Error {
+  override readonly name = "PullTimeout";
+}
+
+export interface SharedPullOptions {
+  run(request: Omit<PullRequest, "registryAuth">): Promise<void>;
+  /** The pull is cancelled after this time without progress. There is no other time limit. */
+  readonly stallMs: number;
+}
+
+export interface Waiter {
+  readonly signal: AbortSignal;
+  /** How long this waiter waits for the registry's first response. No limit if undefined. */
+  readonly responseTimeoutMs: number | undefined;
+  onProgress(message: string): void;
+}
+
+/** Each report is a Raft write for each waiting task. Short pulls cause none, and long pulls at most one per second. */
+const reportMs = { first: 3_000, min: 10_000, perWaiter: 1_000 } as const;
+/** A cancelled pull loses its layers, so it continues for this long in case a replacement task needs the same image. */
+const abandonMs = 60_000;
+
+/** A pull that any number of tasks wait for. */
+export class SharedPull {
+  readonly done: Promise<void>;
+  readonly #cancel = new AbortController();
+  readonly #progress = new PullProgress();
+  readonly #waiters = new Map<Waiter, { reported?: string }>();
+  readonly #stallTimer: NodeJS.Timeout;
+  #reportTimer: NodeJS.Timeout;
+  #abandonTimer: NodeJS.Timeout | undefined;
+  #hasResponse = false;
+  #isOver = false;
+
+  constructor({ run, stallMs }: SharedPullOptions) {
+    const { signal } = this.#cancel;
+    const stall = (): void => this.#abort(new PullTimeout(`no progress for ${waitText(stallMs)}`));
+    this.#stallTimer = setTimeout(stall, stallMs).unref();
+    this.#reportTimer = setTimeout(() => this.#report(), reportMs.first).unref();
+    this.done = abortable(run({ signal, onProgress: (event) => this.#record(event) }), signal).finally(() => {
+      this.#isOver = true;
+      for (const timer of [this.#stallTimer, this.#reportTimer, this.#abandonTimer]) clearTimeout(timer);
+    });
+  }
+
+  /** Whether the registry has responded. From then on, the tag is resolved. */
+  get hasResponse(): boolean {
+    return this.#hasResponse;
+  }
+
+  get isOver(): boolean {
+    return this.#isOver;
+  }
+
+  /** Settles with the pull. Throws PullTimeout after the waiter's timeout, or the reason of the waiter's signal. */
+  async join(waiter: Waiter): Promise<void> {
+    const { signal, responseTimeoutMs: timeoutMs } = waiter;
+    const timeout = Promise.withResolvers<never>();
+    const expire = (): void => {
+      if (!this.#hasResponse)
+        timeout.reject(new PullTimeout(`no response from the registry in ${waitText(timeoutMs ?? 0)}`));
+    };
+    const timer = timeoutMs === undefined ? undefined : setTimeout(expire, timeoutMs);
+    clearTimeout(this.#abandonTimer);
+    this.#waiters.set(waiter, {});
+    try {
+      await abortable(Promise.race([this.done, timeout.promise]), signal);
+    } finally {
+      clearTimeout(timer);
+      this.#waiters.delete(waiter);
+      if (this.#waiters.size === 0 && !this.#isOver) this.#abandon();
+    }
+  }
+
+  #abandon(): void {
+    const abort = (): void => this.#abort(new Error("no task needs the image"));
+    if (this.#hasResponse) this.#abandonTimer = setTimeout(abort, abandonMs).unref();
+    else abort();
+  }
+
+  #abort(reason: Error): void {
+    this.#isOver = true;
+    this.#cancel.abort(reason);
+  }
+
+  #record(event: PullEvent): void {
+    if (this.#isOver) return;
+    this.#hasResponse = true;
+    if (this.#progress.add(event)) this.#stallTimer.refresh();
+  }
+
+  #report(): void {
+    const message = this.#progress.describe();
+    for (const [waiter, state] of this.#waiters) {
+      if (state.reported !== message) waiter.onProgress(message);
+      state.reported = message;
+    }
+    const delayMs = Math.max(reportMs.min, this.#waiters.size * reportMs.perWaiter);
+    this.#reportTimer = setTimeout(() => this.#report(), delayMs).unref();
+  }
+}
