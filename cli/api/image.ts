@@ -1,4 +1,5 @@
 import { isImage, withTag } from "../text/image.ts";
+import { quoted } from "../text/visible.ts";
 import { type Api, ApiFailure } from "./client.ts";
 import type { Placement, TaskSpec } from "./service-spec.ts";
 
@@ -18,6 +19,8 @@ export async function pinImage(api: Api, task: TaskSpec, auth: string | undefine
   const image = withTag(task.ContainerSpec.Image);
   if (!isImage(image)) return { task }; // The daemon refuses it with a better message.
   const found = await ask(api, image, auth);
+  if (found instanceof ApiFailure)
+    return { task: pinned(task, image, []), warning: `${unpinned(image)}Cause: ${quoted(found.reason)}\n` };
   const digest = found?.Descriptor?.digest;
   if (digest === undefined) return { task: pinned(task, image, []), warning: `${unpinned(image)}\n` };
   const platforms = (found?.Platforms ?? []).map(({ architecture, os }) => ({
@@ -27,12 +30,12 @@ export async function pinImage(api: Api, task: TaskSpec, auth: string | undefine
   return { task: pinned(task, image.includes("@") ? image : `${image}@${digest}`, platforms) };
 }
 
-async function ask(api: Api, image: string, auth: string | undefined): Promise<Distribution | undefined> {
+async function ask(api: Api, image: string, auth: string | undefined): Promise<Distribution | ApiFailure | undefined> {
   const headers = auth === undefined ? {} : { "x-registry-auth": auth };
   try {
     return await api.get<Distribution>(`/distribution/${image}/json`, {}, headers);
   } catch (error) {
-    if (error instanceof ApiFailure) return undefined; // The registry gave no answer: each node will ask it.
+    if (error instanceof ApiFailure) return error;
     throw error;
   }
 }

@@ -6,6 +6,10 @@ export interface SlotView {
   readonly name: string;
   readonly state: string;
   readonly error: string;
+  /** The progress of the newest task's pull, while that takes long. */
+  readonly pullProgress?: string;
+  /** Set if the newest task uses a cached image because its pull failed. */
+  readonly imageWarning?: string;
   readonly isRunning: boolean;
   /** The task ended and no other replaces it. */
   readonly isLost: boolean;
@@ -42,6 +46,8 @@ export interface Awaited {
   readonly olderUpdate?: string | undefined;
   /** The user asked for a rollback, so a completed rollback is a success. */
   readonly isRollback?: boolean;
+  /** The pinned image that the service keeps, because the requested tag could not be resolved. */
+  readonly keptImage?: string | undefined;
 }
 
 /** How far a service is. A pure function: the same answers of the API give the same view. */
@@ -114,8 +120,11 @@ function slotOf(tasks: readonly Task[], isRestarted: boolean): Omit<SlotView, "n
   const isLost = isOver && hasFailed;
   const isDone = isOver && state === "complete";
   if (newest === undefined || !(isAlive || hasFailed || isDone)) return undefined;
+  const { Message: message = "", ImageWarning: imageWarning } = newest.Status;
   return {
     state,
+    ...(!ended.includes(state) && message.startsWith("pulling image") && { pullProgress: message }),
+    ...(imageWarning !== undefined && { imageWarning }),
     error: tasks.map((task) => task.Status.Err ?? "").find((error) => error !== "") ?? "",
     isRunning: isDone || tasks.some((task) => task.DesiredState === "running" && task.Status.State === "running"),
     isLost,

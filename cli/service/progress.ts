@@ -31,10 +31,13 @@ export function news(before: readonly Convergence[], after: readonly Convergence
     const errors = view.slots
       .map(errorLine)
       .filter((line) => line !== undefined && !oldErrors.has(withoutCountdown(line)));
+    const oldProgress = new Map(old?.slots.map((slot) => [slot.name, slot.pullProgress]));
+    const pulls = view.slots.filter(({ name, pullProgress }) => pullProgress && pullProgress !== oldProgress.get(name));
     const head = headLine(view);
     return [
       ...(old !== undefined && headLine(old) === head ? [] : [head]),
       ...errors.filter((line) => line !== undefined),
+      ...pulls.slice(0, slotsShownMax).map((slot) => visibleLine(`${slot.name}: ${slot.pullProgress}`)),
     ];
   });
 }
@@ -52,7 +55,8 @@ function headLine(view: Convergence): string {
 
 function slotLine(slot: SlotView): string {
   const error = slot.error === "" || slot.isRunning ? "" : `: ${slot.error}`;
-  return visibleLine(`${slot.name} ${slot.state}${error}`);
+  const progress = slot.pullProgress === undefined ? "" : ` (${slot.pullProgress})`;
+  return visibleLine(`${slot.name} ${slot.state}${progress}${error}`);
 }
 
 /** "restarting in 9s, attempt 2: …" is no news after "restarting in 10s, attempt 2: …". */

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import type { Service, Warnings } from "../../model/answer.ts";
+import type { Service, ServiceUpdated } from "../../model/answer.ts";
 import { type Api, ApiFailure } from "../api/client.ts";
 import type { ServiceSpec } from "../api/service-spec.ts";
 import { CliFailure } from "../failure.ts";
@@ -14,6 +14,8 @@ interface Sent {
   /** The service as it was just before. */
   readonly before: Service;
   readonly warnings: readonly string[];
+  /** The pinned image that the service keeps, because the tag could not be resolved. */
+  readonly keptImage: string | undefined;
 }
 
 /**
@@ -23,12 +25,12 @@ interface Sent {
 export async function sendSpec(api: Api, read: Service, spec: ServiceSpec, options: SendOptions = {}): Promise<Sent> {
   const { query, auth } = options;
   try {
-    const answer = await api.post<Warnings>(`/services/${read.ID}/update`, {
+    const answer = await api.post<ServiceUpdated>(`/services/${read.ID}/update`, {
       query: { version: String(read.Version.Index), ...query },
       body: spec,
       headers: auth === undefined ? {} : { "x-registry-auth": auth },
     });
-    return { before: read, warnings: (answer?.Warnings ?? []).map(quoted) };
+    return { before: read, warnings: (answer?.Warnings ?? []).map(quoted), keptImage: answer?.KeptImage };
   } catch (error) {
     if (!(error instanceof ApiFailure) || !error.reason.includes("update out of sequence")) throw error;
     const now = await api.get<Service>(`/services/${read.ID}`);

@@ -8,6 +8,7 @@ import type { WantedConfig } from "./attachment.ts";
 import { changedSpec } from "./change.ts";
 import { filledFrom } from "./environment.ts";
 import { type UpdateValues, updateFlags } from "./flags.ts";
+import { reportKeptImages } from "./kept-images.ts";
 import { fileReferences, networkIds, networksGone } from "./look-up.ts";
 import { sendSpec } from "./send-spec.ts";
 import { waitForServices } from "./wait.ts";
@@ -44,11 +45,12 @@ export const update = command({
       rollback: isRollback ? "previous" : undefined,
     };
     const sent = await sendSpec(api, service, { ...spec, TaskTemplate: pinned.task }, { query, auth });
-    const ownWarnings = "warning" in pinned && pinned.warning !== undefined ? [pinned.warning] : [];
+    const { keptImage } = sent;
+    const ownWarnings = "warning" in pinned && keptImage === undefined ? [pinned.warning ?? []].flat() : [];
     for (const warning of [...sent.warnings, ...ownWarnings]) terminal.warn(`${warning}\n`);
     terminal.print(`${name}\n`);
-    const awaited = { id: service.ID, olderUpdate: sent.before.UpdateStatus?.StartedAt, isRollback };
-    return values.detach === true ? 0 : waitForServices(context, [awaited], values);
+    const awaited = { id: service.ID, olderUpdate: sent.before.UpdateStatus?.StartedAt, isRollback, keptImage };
+    return values.detach === true ? reportKeptImages(context, [awaited]) : waitForServices(context, [awaited], values);
   },
 });
 

@@ -7,6 +7,7 @@ import { CliFailure } from "../failure.ts";
 import { redrawing } from "../redraw.ts";
 import { visibleLine } from "../text/visible.ts";
 import { type Awaited, type Convergence, viewOf } from "./convergence.ts";
+import { reportKeptImages, warnOfCachedImages } from "./kept-images.ts";
 import { complaint, news, picture } from "./progress.ts";
 
 const pollMs = 200;
@@ -69,7 +70,11 @@ async function watch(context: Context, targets: readonly Awaited[], options: Wai
       );
       const failed = views.find((_, index) => states[index] === "failed");
       if (failed !== undefined) return ended(context, failed);
-      if (states.every((state) => state === "converged")) return converged(context, views, isQuiet || isFirst);
+      if (states.every((state) => state === "converged")) {
+        if (isFirst) return 0;
+        warnOfCachedImages(context, views);
+        return reportKeptImages(context, targets) || converged(context, views, isQuiet);
+      }
       last = { views, states };
     }
     if (limitMs > 0 && now - startedAt > limitMs) return timedOut(context, last, limitMs);

@@ -1,6 +1,7 @@
 import type { Service } from "../../model/answer.ts";
 import type { Context } from "../command.ts";
 import { namespaceLabel } from "../compose/plan.ts";
+import { reportKeptImages } from "../service/kept-images.ts";
 import { waitForServices } from "../service/wait.ts";
 import { checkExternal } from "./networks.ts";
 import { pruneObjects } from "./prune.ts";
@@ -28,7 +29,8 @@ export async function deployStack(context: Context, request: StackRequest): Prom
   await checkExternal(api, plan.externalNetworks);
   const awaited = await putStack(context, request);
   if (awaited === undefined) return 1;
-  const exitCode = options.detach === true ? 0 : await waitForServices(context, awaited, options);
+  const exitCode =
+    options.detach === true ? reportKeptImages(context, awaited) : await waitForServices(context, awaited, options);
   // After a failed deploy, a rollback may need the objects of the previous compose file.
   if (exitCode === 0 && options.prune === true) await pruneObjects(context, request);
   return exitCode;

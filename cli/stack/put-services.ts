@@ -156,7 +156,7 @@ async function updateService(context: Context, before: Service, update: Update):
     const query = { ...queryOf(update), ...(keepsRun && { rerun: "false" }) };
     const sent = await sendSpec(api, before, body, { auth, query });
     for (const warning of sent.warnings) terminal.warn(`${warning}\n`);
-    return { id: before.ID, olderUpdate: sent.before.UpdateStatus?.StartedAt };
+    return { id: before.ID, olderUpdate: sent.before.UpdateStatus?.StartedAt, keptImage: sent.keptImage };
   } catch (error) {
     if (!(error instanceof CliFailure) || update.hasWaited) throw error;
     // The file defines the whole service, so it overwrites what another deploy of the stack has changed meanwhile.

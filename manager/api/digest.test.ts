@@ -41,11 +41,15 @@ test.each([
 });
 
 test.each([
-  ["the tag means what it meant", `busybox:latest@${busyboxDigest}`, "busybox:latest", ""],
   ["the registry does not know it", `absent:1@${former}`, "absent:1", ""],
   ["the service was never pinned", "busybox:1", "busybox:latest", ""],
   ["the client has pinned it", `busybox:latest@${busyboxDigest}`, `busybox:latest@${former}`, ""],
   ["it is a rollback", `busybox:latest@${former}`, "busybox:latest", "&rollback=previous"],
 ])("an update goes on as it came where %s", async (_, stored, asked, query) => {
   expect(await updated(stored, asked, query)).toMatchObject(work(asked).TaskTemplate);
+});
+
+test("a service stays pinned when its tag has not moved", async () => {
+  const stored = `busybox:latest@${busyboxDigest}`;
+  expect(await updated(stored, "busybox")).toMatchObject(work(stored).TaskTemplate);
 });

@@ -1,93 +1,160 @@
+import { isDeepStrictEqual } from "node:util";
 import { SkeinError } from "../../base/error.ts";
-import { isTagOf } from "../../model/canonical-spec.ts";
+import { printable } from "../../base/printable.ts";
+import type * as answer from "../../model/answer.ts";
+import { isSameSpec, isTagOf } from "../../model/canonical-spec.ts";
 import { isImageReference } from "../../model/parse/image-reference.ts";
-import { attemptCluster } from "./attempt.ts";
-import { type Answer, bytesOf, type Call, type Here, type LocalRoute } from "./call.ts";
+import { parseServiceSpec } from "../../model/parse/service-spec.ts";
+import { credentialsHint } from "../../model/registry-auth.ts";
+import { adjustSpec } from "./adjust-spec.ts";
+import { type Answer, type Call, type Here, json, type LocalRoute, whole } from "./call.ts";
+import { FailedLookups } from "./failed-lookups.ts";
 import { readJson } from "./http/body.ts";
-import { listOf, memberOf, objectOf, textOf } from "./json.ts";
+import { objectOf, textOf } from "./json.ts";
+import { errorMessageOf, inspectDistribution, resolveTag } from "./resolve-image.ts";
 
 /** Routes that need the current digest of a tag, which this node's engine gets from the registry. */
 export function digestRoutes(): readonly LocalRoute[] {
+  const failures = new FailedLookups();
   return [
-    { method: "GET", path: "/distribution/*", handle: getDistribution },
-    {
-      method: "POST",
-      path: "/services/:id/update",
-      handle: async (here, call) => here.cluster(await withDigest(here, call)),
-    },
+    { method: "GET", path: "/distribution/*", handle: (here, call) => getDistribution(here, call, failures) },
+    { method: "POST", path: "/services/:id/update", handle: (here, call) => updateService(here, call, failures) },
   ];
 }
 
-const registryMs = 10_000;
-
-/**
- * Clients pin a service's image to the digest in this answer. If it does not come in time, they go on without a digest.
- */
-async function getDistribution(here: Here, call: Call): Promise<Answer> {
-  const inTime = AbortSignal.timeout(registryMs);
-  try {
-    return await here.engine.relay({ ...call, signal: AbortSignal.any([call.signal, inTime]) });
-  } catch (error) {
-    if (!inTime.aborted) throw error;
-    const reason = `the registry has not answered the engine within ${registryMs / 1_000} s`;
-    throw new SkeinError("UNAVAILABLE", { reason }, error);
-  }
+/** Clients pin a service's image to the digest in this response. After an error they send the tag alone. */
+async function getDistribution(here: Here, call: Call, failures: FailedLookups): Promise<Answer> {
+  const image = call.path.replace(/^\/distribution\/|\/json$/g, "");
+  const response = await inspectDistribution(here, call, image);
+  if (response.status !== 200) failures.record(call.caller, image, errorMessageOf(response));
+  return response;
 }
 
 /**
- * Pins the image of an update, if the stored image is pinned and the client has sent only a tag, as docker 29 does: the
- * tag may have moved, and nobody would notice.
+ * Resolves the tag if a client sends a tag without a digest for a pinned service, as docker 29 always does. The leader
+ * treats the same tag as no change, so without this step a moved tag would leave the old image running.
  */
-async function withDigest(here: Here, call: Call): Promise<Call> {
-  const spec = objectOf(readJson(call));
-  const task = objectOf(spec["TaskTemplate"]);
-  const container = objectOf(task["ContainerSpec"]);
+async function updateService(here: Here, call: Call, failures: FailedLookups): Promise<Answer> {
+  const container = objectOf(objectOf(objectOf(readJson(call))["TaskTemplate"])["ContainerSpec"]);
   const image = textOf(container["Image"]);
   const isRollback = call.query.get("rollback") === "previous";
-  if (isRollback || image.includes("@") || !isImageReference(image)) return call;
-  const stored = await storedImage(here, call);
-  if (!stored.includes("@")) return call;
-  const tagged = /:[^/]+$/.test(image) ? image : `${image}:latest`;
-  const { digest, platforms } = await askRegistry(here, call, tagged);
-  // No answer, or the same digest: the leader takes the tag alone for the stored image.
-  if (digest === "" || (isTagOf(image, stored) && stored.endsWith(`@${digest}`))) return call;
+  if (isRollback || image.includes("@") || !isImageReference(image)) return here.cluster(call);
+  const lookupError = failures.take(call.caller, image);
+  const service = await readService(here, call);
+  if (service === undefined) return here.cluster(call);
+  if (!imageOf(service).includes("@")) return updateUnpinned(here, call, service, lookupError);
+  const tag = /:[^/]+$/.test(image) ? image : `${image}:latest`;
+  const resolution = await resolveTag(here, asGet(call, `/distribution/${tag}/json`), tag, service.ID);
+  if ("failure" in resolution) return updateUnresolved(here, call, { service, tag, reason: resolution.failure });
+  // An unmoved tag keeps the stored spelling and platforms, so that it is no change.
+  const isUnmoved = isTagOf(image, imageOf(service)) && imageOf(service).endsWith(`@${resolution.digest}`);
+  return here.cluster(
+    isUnmoved
+      ? withImage(call, imageOf(service), service.Spec.TaskTemplate.Placement?.Platforms)
+      : withImage(call, `${tag}@${resolution.digest}`, resolution.platforms),
+  );
+}
+
+/**
+ * The leader sees no change if an unpinned service gets the same tag again, so the user gets a warning. `lookupError` is
+ * set if the client has tried to resolve the tag.
+ */
+async function updateUnpinned(here: Here, call: Call, service: answer.Service, lookupError?: string): Promise<Answer> {
+  const response = await here.cluster(call);
+  const isRepeated = isServiceUpdateCommand(call) && isUnchanged(call, service);
+  if (response.status !== 200 || (lookupError === undefined && !isRepeated)) return response;
+  const updated = await readUpdated(here, call, service);
+  if (!isDeepStrictEqual(updated.Spec.TaskTemplate, service.Spec.TaskTemplate)) return response;
+  const [image, name] = [imageOf(service), service.Spec.Name];
+  const cause =
+    lookupError === undefined ? `image ${image} is not pinned to a digest` : describeFailure(image, lookupError);
+  const effect = `The tasks of ${name} keep the image that they started with`;
+  return withWarning(
+    response,
+    `${cause}. ${effect}. To pull the tag again, run: docker service update --force ${name}`,
+  );
+}
+
+function describeFailure(tag: string, reason: string): string {
+  const hint = credentialsHint(reason);
+  return `failed to resolve image ${tag}: ${printable(reason.trim())}${hint === undefined ? "" : ` - ${hint}`}`;
+}
+
+interface Unresolved {
+  readonly service: answer.Service;
+  readonly tag: string;
+  readonly reason: string;
+}
+
+/** A stack deploy or an update with other changes must work during a registry outage, so they only get a warning. */
+async function updateUnresolved(here: Here, call: Call, { service, tag, reason }: Unresolved): Promise<Answer> {
+  const failure = describeFailure(tag, reason);
+  const kept = `${failure}. Service ${service.Spec.Name} keeps running ${imageOf(service)}`;
+  if (isServiceUpdateCommand(call) && isUnchanged(call, service)) throw new SkeinError("UNAVAILABLE", { reason: kept });
+  const response = await here.cluster(call);
+  if (response.status !== 200) return response;
+  // The leader keeps the digest unless the update replaces the tasks anyway.
+  const updated = await readUpdated(here, call, service);
+  if (isTagOf(tag, imageOf(updated))) return withWarning(response, kept, { KeptImage: imageOf(updated) });
+  const unpinned = `Service ${service.Spec.Name} is no longer pinned to a digest: each node pulls the tag, or uses its cached image`;
+  return withWarning(response, `${failure}. ${unpinned}`);
+}
+
+/** `service update` sends at least one of these parameters; `stack deploy` sends neither. */
+function isServiceUpdateCommand({ query }: Call): boolean {
+  return query.has("registryAuthFrom") || query.has("rollback");
+}
+
+/** False for a job or a paused update, which the same spec reruns or resumes. */
+function isUnchanged(call: Call, { Spec, UpdateStatus, JobStatus }: answer.Service): boolean {
+  if (JobStatus !== undefined || UpdateStatus?.State?.endsWith("paused")) return false;
+  try {
+    return isSameSpec(Spec, adjustSpec(parseServiceSpec(readJson(call)), call.minor));
+  } catch {
+    return false; // The leader reports an invalid spec.
+  }
+}
+
+/** Undefined if there is no such service, which the leader then reports. Waits for a leader as long as the update would. */
+async function readService(here: Here, call: Call): Promise<answer.Service | undefined> {
+  const path = `/services/${encodeURIComponent(call.params["id"] ?? "")}`;
+  const { status, body } = await whole(here.cluster(asGet(call, path)));
+  const value: unknown = JSON.parse(body.toString("utf8"));
+  if (status >= 500) throw new SkeinError("UNAVAILABLE", { reason: textOf(objectOf(value)["message"]) });
+  return status === 200 ? (value as answer.Service) : undefined; // Skein's own response.
+}
+
+/** The update is committed, so a failure to read the service again must not fail the request. */
+async function readUpdated(here: Here, call: Call, previous: answer.Service): Promise<answer.Service> {
+  return (await readService(here, call).catch(() => undefined)) ?? previous;
+}
+
+function imageOf({ Spec }: answer.Service): string {
+  return Spec.TaskTemplate.ContainerSpec.Image;
+}
+
+function withImage(call: Call, Image: string, Platforms: unknown): Call {
+  const spec = objectOf(readJson(call));
+  const task = objectOf(spec["TaskTemplate"]);
   const TaskTemplate = {
     ...task,
-    ContainerSpec: { ...container, Image: `${tagged}@${digest}` },
-    Placement: { ...objectOf(task["Placement"]), Platforms: platforms },
+    ContainerSpec: { ...objectOf(task["ContainerSpec"]), Image },
+    Placement: { ...objectOf(task["Placement"]), Platforms },
   };
   return { ...call, body: Buffer.from(JSON.stringify({ ...spec, TaskTemplate })) };
 }
 
-/** The service's stored image; "" if there is no such service, which the leader will report. */
-async function storedImage(here: Here, call: Call): Promise<string> {
-  const path = `/services/${encodeURIComponent(call.params["id"] ?? "")}`;
-  const { value } = await attemptCluster(here, asking(call, path));
-  return textOf(["Spec", "TaskTemplate", "ContainerSpec", "Image"].reduce<unknown>(memberOf, value));
+async function withWarning(
+  response: Answer,
+  warning: string,
+  more: Partial<answer.ServiceUpdated> = {},
+): Promise<Answer> {
+  const { body } = await whole(Promise.resolve(response));
+  const { Warnings } = JSON.parse(body.toString("utf8")) as answer.Warnings; // Skein's own response.
+  return json(200, { Warnings: [...(Warnings ?? []), warning], ...more });
 }
 
-interface Found {
-  readonly digest: string;
-  readonly platforms: readonly { readonly Architecture: string; readonly OS: string }[];
-}
-
-async function askRegistry(here: Here, call: Call, image: string): Promise<Found> {
-  try {
-    const answer = await getDistribution(here, asking(call, `/distribution/${image}/json`));
-    const found: unknown = JSON.parse((await bytesOf(answer)).toString("utf8"));
-    const platforms = listOf(memberOf(found, "Platforms")).map((platform) => {
-      const architecture = textOf(memberOf(platform, "architecture"));
-      // Any architecture for 32-bit ARM, because nodes have many names for it.
-      return { Architecture: architecture === "arm" ? "" : architecture, OS: textOf(memberOf(platform, "os")) };
-    });
-    return { digest: textOf(memberOf(memberOf(found, "Descriptor"), "digest")), platforms };
-  } catch (error) {
-    if (call.signal.aborted) throw error;
-    return { digest: "", platforms: [] }; // As if the registry did not know it.
-  }
-}
-
-function asking(call: Call, path: string): Call {
+function asGet(call: Call, path: string): Call {
   const url = `/v1.${call.minor}${path}`;
   return { ...call, method: "GET", url, path, query: new URLSearchParams(), body: new Uint8Array() };
 }

@@ -161,7 +161,7 @@ describe("a follower", () => {
     expect(reply).toMatchObject({ status: 201, value: { ID: "idofwhatwasmade0000000000" } });
     expect(reply.headers["content-type"]).toBe("application/json");
     expect(handed).toMatchObject([
-      { method: "POST", path: "/v1.41/services/create?x=1", headers: { "x-registry-auth": "abc" } },
+      { method: "POST", path: "/v1.41/services/create?x=1", headers: { "x-registry-auth": "abc=" } },
     ]);
     expect(leader.manager.commands).toMatchObject([{ kind: "createService", registryAuth: "abc" }]);
   });
@@ -269,7 +269,7 @@ describe("info, ping, version, status", () => {
     const digest = await endpoint.get("/distribution/library/busybox:1/json", { "X-Registry-Auth": "abc" });
     expect(digest).toMatchObject({
       status: 200,
-      value: { url: "/distribution/library/busybox:1/json", headers: { "x-registry-auth": "abc" } },
+      value: { url: "/distribution/library/busybox:1/json", headers: { "x-registry-auth": "abc=" } },
     });
     expect((await endpoint.post("/volumes/create", { Name: "v", clusterVolumeSpec: {} })).status).toBe(501);
     expect(await endpoint.post("/v1.50/volumes/create", { Name: "v" })).toMatchObject({

@@ -4,7 +4,22 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { converged, docker, emptied, engine, eventually, healthy, lab, linesOf, nodeNames, root } from "./world.ts";
+import { skein as skeinInProcess } from "../../cli/test/session.ts";
+import {
+  converged,
+  docker,
+  dockerTry,
+  emptied,
+  engine,
+  eventually,
+  fetchFromClient,
+  healthy,
+  lab,
+  linesOf,
+  nodeNames,
+  root,
+  skeinTry,
+} from "./world.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "skein-registry-"));
 const registries: ChildProcess[] = [];
@@ -47,8 +62,8 @@ async function forget(host: string): Promise<void> {
 }
 
 /** The versions that the tasks' containers really run. */
-async function versions(service: string): Promise<readonly string[]> {
-  const containers = await converged(service, 5);
+async function versions(service: string, count = 5): Promise<readonly string[]> {
+  const containers = await converged(service, count);
   return await Promise.all(
     containers.map(async ({ host, id }) => {
       const env = await engine(host, "inspect", "--format", "{{range .Config.Env}}{{println .}}{{end}}", id);
@@ -118,6 +133,16 @@ test("a tag that has moved is noticed also where clients name the tag alone, as 
   registries.at(-1)?.stdin?.end();
   await docker("m1", ...update, "--force", "bare");
   expect(await versions("bare")).toEqual(five("VERSION=3"));
+  const errors = ["--no-trunc", "--filter", "desired-state=running", "--format", "{{.Error}}"] as const;
+  const cached = `pull failed, using cached image ${image}@sha256:`;
+  expect(
+    linesOf(await docker("m1", "service", "ps", "bare", ...errors)).filter((line) => line.includes(cached)),
+  ).toHaveLength(5);
+  for (const cli of [dockerTry, skeinTry]) {
+    const { code, stderr } = await cli("m1", ...update, "--image", image, "pinned");
+    expect(stderr).toMatch(/failed to resolve image .*connection refused.* keeps running \S+@sha256:/);
+    expect(code).toBe(1);
+  }
 });
 
 test("nodes pull with the credentials that the service came with, and say how to give them", async () => {
@@ -139,4 +164,63 @@ test("nodes pull with the credentials that the service came with, and say how to
   const words = ["--quiet", "--with-registry-auth", "--name", "private", "--mode", "global", ...asleep];
   await docker("m1", ...login, "service", "create", ...words, image, "sleep", "100000");
   expect(await versions("private")).toEqual(five("VERSION=3"));
+});
+
+const onWorker = ["--constraint", "node.hostname==w1", "--update-monitor", "1s", ...asleep] as const;
+
+test.each([
+  [5003, "secret"],
+  [5004, "secret1"],
+  [5005, "secret12"],
+])(
+  "a moved private tag is followed with sent and with stored credentials (port %d, password %s)",
+  async (port, password) => {
+    const address = await registry(port, `joe:${password}`);
+    const [image, name, config] = [`${address}/moved:1`, `moved-${port}`, join(folder, `docker-${port}`)];
+    mkdirSync(config);
+    writeFileSync(
+      join(config, "config.json"),
+      JSON.stringify({ auths: { [address]: { auth: btoa(`joe:${password}`) } } }),
+    );
+    const options = { host: `unix://${lab.host("m1").skeinSocket}`, environment: { DOCKER_CONFIG: config } };
+    await push(image, 1, "--config", config);
+    const create = ["service", "create", "--with-registry-auth", "--name", name, ...onWorker, image, "sleep", "100000"];
+    expect(await skeinInProcess(create, options)).toMatchObject({ exitCode: 0, stderr: "" });
+    // Each manager has the stored credentials, whether or not it is the leader.
+    for (const [version, cli, host] of [
+      [2, dockerTry, "m2"],
+      [3, skeinTry, "m3"],
+    ] as const) {
+      await push(image, version, "--config", config);
+      expect(await cli(host, "service", "update", "--quiet", "--image", image, name)).toMatchObject({
+        code: 0,
+        stderr: "",
+      });
+      expect(await versions(name, 1)).toEqual([`VERSION=${version}`]);
+    }
+  },
+);
+
+test("a pull waits out a rate limit, shows its progress, and waits for a slow registry", async () => {
+  const address = await registry(5006);
+  const image = `${address}/slow:1`;
+  const setFaults = (query: string) => fetchFromClient(`http://${address}/faults?${query}`);
+  const status = async (): Promise<string> => {
+    const [task = ""] = linesOf(await docker("m1", "service", "ps", "--quiet", "slow"));
+    return await docker("m1", "inspect", "--format", "{{.Status.State}}: {{.Status.Message}}: {{.Status.Err}}", task);
+  };
+  await push(image, 11);
+  await setFaults("isRateLimited=1");
+  await docker("m1", "service", "create", "--detach", "--name", "slow", ...onWorker, image, "sleep", "100000");
+  await eventually("the backoff", async () => /^preparing: .*registry rate limit, retrying/.test(await status()));
+  await setFaults("isRateLimited=0&blobDelayMs=6000");
+  await eventually("the progress", async () => /^preparing: pulling image: /.test(await status()));
+  expect(await versions("slow", 1)).toEqual(["VERSION=11"]);
+  expect(linesOf(await docker("m1", "service", "ps", "--quiet", "slow"))).toHaveLength(1);
+
+  await push(image, 12);
+  await setFaults("blobDelayMs=0&manifestDelayMs=4000");
+  await docker("m1", "service", "update", "--quiet", "--force", "slow");
+  expect(await versions("slow", 1)).toEqual(["VERSION=12"]);
+  expect(await status()).toBe("running: started:");
 });

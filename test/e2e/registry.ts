@@ -1,10 +1,12 @@
 import { createHash } from "node:crypto";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import { setTimeout as delay } from "node:timers/promises";
 
 /*
  * An image registry in memory (the distribution API, version 2), to which engines push and from which they pull. It
  * asks for a password if one is given. Prints a line for each manifest that is asked for, until its standard input
  * ends.
+ * `GET /faults?NAME=VALUE` sets the fields of `faults`.
  * Runs inside the client host. Usage: node registry.ts PORT [USER:PASSWORD]
  */
 
@@ -13,6 +15,7 @@ const blobs = new Map<string, Buffer>();
 const uploads = new Map<string, Buffer[]>();
 /** The keys are "name/reference", where the reference is a tag or a digest. */
 const manifests = new Map<string, { readonly type: string; readonly digest: string; readonly body: Buffer }>();
+const faults = { manifestDelayMs: 0, blobDelayMs: 0, isRateLimited: 0 };
 
 createServer((request, response) => {
   answer(request, response).catch((error: unknown) => response.writeHead(500).end(String(error)));
@@ -26,6 +29,10 @@ async function answer(request: IncomingMessage, response: ServerResponse): Promi
   };
   const { pathname, searchParams } = new URL(request.url ?? "/", "http://registry");
   const content = await bodyOf(request);
+  if (pathname === "/faults") {
+    for (const [fault, value] of searchParams) Object.assign(faults, { [fault]: Number(value) });
+    return reply(200);
+  }
   if (credentials !== undefined && request.headers.authorization !== `Basic ${btoa(credentials)}`) {
     return reply(401, { "www-authenticate": 'Basic realm="test"' });
   }
@@ -56,6 +63,11 @@ async function answer(request: IncomingMessage, response: ServerResponse): Promi
     }
     case "HEAD manifests":
     case "GET manifests": {
+      if (faults.isRateLimited === 1) {
+        const errors = [{ code: "TOOMANYREQUESTS", message: "pull rate limit reached" }];
+        return reply(429, { "content-type": "application/json" }, Buffer.from(JSON.stringify({ errors })));
+      }
+      await delay(faults.manifestDelayMs);
       const manifest = manifests.get(`${name}/${reference}`);
       if (manifest === undefined) return reply(404);
       console.log(`${name}:${reference}`);
@@ -65,6 +77,7 @@ async function answer(request: IncomingMessage, response: ServerResponse): Promi
     case "GET blobs": {
       const blob = blobs.get(reference);
       if (blob === undefined) return reply(404);
+      if (request.method === "GET") await delay(faults.blobDelayMs);
       return reply(200, { "content-type": "application/octet-stream", "docker-content-digest": reference }, blob);
     }
     default:
