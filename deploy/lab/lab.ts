@@ -252,9 +252,14 @@ export class Lab {
 }
 
 /** Starts a lab of engines without skeind, on hosts w1, w2, …, for the contract tests of the engine adapter. */
-export async function startEngines(name: string, count: number, images: readonly ImageFile[]): Promise<Lab> {
+export async function startEngines(
+  name: string,
+  count: number,
+  images: readonly ImageFile[],
+  engine?: string,
+): Promise<Lab> {
   const lab = new Lab(name);
-  await lab.up({ managers: 0, workers: count, agents: false, images });
+  await lab.up({ managers: 0, workers: count, agents: false, images, engine });
   return lab;
 }
 

@@ -11,20 +11,22 @@ import {
 import { cacheDirectory } from "../images/cache.ts";
 import { attempt, CommandError, run } from "../tools/command.ts";
 
-const suite = "trixie";
+/** Debian 13 has Docker Engine 26, and Debian unstable has 28 or newer. */
+type DebianSuite = "trixie" | "sid";
+
 const packages = ["docker.io", "containerd"];
 
 /**
- * A folder with the programs of Debian 13's engine, for labs. They are downloaded once, with package lists of their own, and not installed:
+ * A folder with the programs of that Debian suite's engine, for labs. They are downloaded once, with package lists of their own, and not installed:
  * nothing changes for the machine's own apt. The engine's other programs, such as runc, are the machine's.
  */
-export async function newerEngine(cache = cacheDirectory): Promise<string> {
+export async function newerEngine(cache = cacheDirectory, suite: DebianSuite = "trixie"): Promise<string> {
   const directory = `${cache}/engine-${suite}-${process.arch}`;
   if (existsSync(directory)) return directory;
   const work = `${directory}.part`;
   rmSync(work, { recursive: true, force: true });
   try {
-    await download(work);
+    await download(work, suite);
     const programs = `${work}/programs`;
     mkdirSync(programs);
     for (const file of readdirSync(work).filter((name) => name.endsWith(".deb"))) {
@@ -38,11 +40,19 @@ export async function newerEngine(cache = cacheDirectory): Promise<string> {
   return directory;
 }
 
-async function download(work: string): Promise<void> {
+/** A directory like that of `newerEngine`, with Debian unstable's engine and a daemon.json that selects containerd's image store. */
+export async function containerdEngine(): Promise<string> {
+  const directory = await newerEngine(cacheDirectory, "sid");
+  const settings = `${directory}/daemon.json`;
+  if (!existsSync(settings)) writeFileSync(settings, JSON.stringify({ features: { "containerd-snapshotter": true } }));
+  return directory;
+}
+
+async function download(work: string, suite: DebianSuite): Promise<void> {
   for (const folder of ["lists/partial", "cache/archives/partial", "parts"]) {
     mkdirSync(`${work}/${folder}`, { recursive: true });
   }
-  writeFileSync(`${work}/sources.list`, `deb ${await mirror()} ${suite} main\n`);
+  writeFileSync(`${work}/sources.list`, `deb ${await mirror(suite)} ${suite} main\n`);
   writeFileSync(`${work}/apt.conf`, aptSettings(work));
   for (const words of [
     ["update", "--error-on=any"],
@@ -55,7 +65,7 @@ async function download(work: string): Promise<void> {
 }
 
 /** The Debian mirror that this machine's apt uses. */
-async function mirror(): Promise<string> {
+async function mirror(suite: DebianSuite): Promise<string> {
   const { stdout } = await run(["apt-get", "indextargets", "--format", "$(REPO_URI)", "Created-By: Packages"]);
   const found = debianMirror(stdout.split("\n"));
   if (found !== undefined) return found;

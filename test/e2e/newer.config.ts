@@ -1,12 +1,13 @@
 import { defineConfig } from "vitest/config";
 import { summaryReporters } from "../runner/reporters.ts";
 
-/** A short test of a cluster on a newer engine than the machine's, in a lab of its own. */
+/** Short tests of clusters on several versions of Docker Engine. The files use one lab in turn. */
 export default defineConfig({
   test: {
     root: new URL("../../", import.meta.url).pathname,
     include: ["test/e2e/newer-engine/*.e2e.ts"],
     env: { SKEIN_LAB: process.env["SKEIN_LAB"] ?? "e2enewer" },
+    fileParallelism: false,
     testTimeout: 120_000,
     hookTimeout: 180_000,
     reporters: ["verbose", ...summaryReporters()],

@@ -1,17 +1,19 @@
 import { demoImages } from "../../deploy/images/build.ts";
+import { containerdEngine } from "../../deploy/setup/newer-engine.ts";
 import { attach } from "../../deploy/tools/command.ts";
 import { lab, labName, root } from "./world.ts";
 
 /**
  * Starts the lab with `npm start`, as a new user does, and stops it after the last file. With SKEIN_E2E_EMPTY=1 the
- * cluster starts without the demo stack.
+ * cluster starts without the demo stack, and SKEIN_E2E_STORE=containerd then selects that image store.
  */
 export async function setup(): Promise<() => Promise<void>> {
   process.env["SKEIN_LAB"] = labName; // So that every command that the tests start uses this lab.
   const keep = process.env["SKEIN_E2E_KEEP"] === "1";
   if (!keep) await must("stop");
   if (process.env["SKEIN_E2E_EMPTY"] === "1") {
-    await lab.up({ managers: 3, workers: 2, agents: true, images: await demoImages(() => undefined) });
+    const engine = process.env["SKEIN_E2E_STORE"] === "containerd" ? await containerdEngine() : undefined;
+    await lab.up({ managers: 3, workers: 2, agents: true, engine, images: await demoImages(() => undefined) });
   } else await must("start");
   return async () => {
     if (!keep) await must("stop");

@@ -1,11 +1,8 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { demoImages } from "../../../deploy/images/build.ts";
-import { newerEngine } from "../../../deploy/setup/newer-engine.ts";
+import { containerdEngine, newerEngine } from "../../../deploy/setup/newer-engine.ts";
 import { silentSteps } from "../../../deploy/tools/steps.ts";
 import { docker, engine, eventually, fetchFromClient, lab, linesOf, root } from "../world.ts";
 
@@ -13,25 +10,21 @@ const hosts = ["m1", "w1"] as const;
 
 /** The second engine is set up as Docker Engine 29 is without any settings. */
 describe.each([
-  { kind: "as it comes", oldestApi: undefined, settings: {}, shown: "1.24 overlay2" },
+  { kind: "Debian 13's engine", directory: newerEngine, oldestApi: undefined, shown: "1.24 overlay2" },
   {
-    kind: "that refuses API 1.43, and whose images containerd stores",
+    kind: "an engine that rejects API 1.43 and uses containerd's image store",
     oldestApi: "1.44",
-    settings: { features: { "containerd-snapshotter": true } },
+    directory: containerdEngine,
     shown: "1.44 overlayfs",
   },
-])("Debian 13's engine $kind", ({ oldestApi, settings, shown }) => {
-  const folder = mkdtempSync(join(tmpdir(), "skein-newer-"));
+])("$kind", ({ directory, oldestApi, shown }) => {
   let registry: ChildProcess;
   let image: string;
 
   beforeAll(async () => {
-    const programs = await newerEngine();
-    for (const name of readdirSync(programs)) symlinkSync(join(programs, name), join(folder, name));
-    writeFileSync(join(folder, "daemon.json"), JSON.stringify(settings));
     if (oldestApi !== undefined) process.env["DOCKER_MIN_API_VERSION"] = oldestApi;
     const images = await silentSteps.step("demo images", demoImages);
-    await lab.up({ managers: 1, workers: 1, agents: true, engine: folder, images });
+    await lab.up({ managers: 1, workers: 1, agents: true, engine: await directory(), images });
     const [program = "", ...rest] = lab.inside("client", [process.execPath, `${root}/test/e2e/registry.ts`]);
     registry = spawn(program, rest, { stdio: ["pipe", "pipe", "inherit"] });
     await once(registry.stdout ?? registry, "data");
@@ -43,7 +36,6 @@ describe.each([
     registry?.stdin?.end();
     await lab.down();
     delete process.env["DOCKER_MIN_API_VERSION"];
-    rmSync(folder, { recursive: true });
   });
 
   /** The page of every node's published port; each names its version and the task's host. */
