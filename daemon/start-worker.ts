@@ -6,6 +6,7 @@ import { version } from "../base/version.ts";
 import { type NodeDescription, versionLabel } from "../model/node.ts";
 import { kernelHasIpv6 } from "../overlay-net/io/forward6.ts";
 import { tcpListeners } from "../overlay-net/io/kernel/listeners.ts";
+import { readSandbox } from "../overlay-net/io/sandbox-state.ts";
 import type { Dataplane } from "../worker/dataplane.ts";
 import { descriptionOf } from "../worker/engine/description.ts";
 import type { Engine } from "../worker/engine/engine.ts";
@@ -49,6 +50,7 @@ export function workerStarter(options: WorkerStartOptions): StartWorker {
       dataplane,
       dataPathAddress,
       openPorts: (namespace) => tcpListeners(namespace)?.flatMap(({ port, on }) => (on === "loopback" ? [] : [port])),
+      readSandbox,
       folders: { secrets: memoryFolder(stateDir, "secrets"), configs: join(statePaths(stateDir).worker, "configs") },
       clock,
       chance,

@@ -14,6 +14,8 @@ export const defaultRouteOption = "skein.default-route";
  * Skein's DNS server, and its namespace may have packet rules already.
  */
 export const connectedOption = "skein.connected";
+/** Driver option on a connection that restores a lost one of a running task, whose namespace already has nftables rules. */
+export const reconnectedOption = "skein.reconnected";
 /** Label in the spec of an attachment's task: the id of a container that was connected later, and so has no labels of Skein's. */
 export const containerLabel = "skein.container";
 

@@ -45,3 +45,19 @@ export interface ContainerNetworking {
    */
   readonly gateway?: EngineAttachment;
 }
+
+/** A container's network namespace, as the kernel lists it. */
+export interface SandboxState {
+  readonly interfaces: readonly SandboxInterface[];
+  readonly hasDefaultRoute: boolean;
+}
+
+interface SandboxInterface {
+  readonly name: string;
+  /** Such as "veth". */
+  readonly kind: string;
+  readonly isUp: boolean;
+  readonly hasCarrier: boolean;
+  /** The IPv4 addresses, and the broadcast addresses of their subnets. */
+  readonly addresses: readonly string[];
+}

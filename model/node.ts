@@ -107,6 +107,8 @@ export interface NodeDescription {
   readonly fullDisks?: readonly string[];
   /** The engine's directory and skeind's, if their disk has no space or no inodes left. The node takes no new tasks then. */
   readonly exhaustedDisks?: readonly string[];
+  /** The resource settings that the kernel cannot enforce: see unsupported-limits.ts. */
+  readonly unsupportedLimits?: readonly string[];
   /** Set by versions that can lock a manager's disk. */
   readonly canLock?: boolean;
   /** Whether the kernel has IPv6. Absent in versions whose networks have one subnet. */

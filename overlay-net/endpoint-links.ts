@@ -20,11 +20,16 @@ export function overlayEndpointLinks({ endpointId, address, mtu }: Endpoint, nam
     mtu,
     peer: { link: port, mtu, namespace },
   };
-  const inside: readonly KernelChange[] = [
-    { do: "up", link: port, master: linkNames.bridge },
-    { do: "replaceForwarding", link: port, mac },
+  return { host: [host], namespace: overlayPortSetup({ endpointId, address }) } as const;
+}
+
+/** The changes that put an existing endpoint on its overlay's bridge. */
+export function overlayPortSetup({ endpointId, address }: Omit<Endpoint, "mtu">): readonly KernelChange[] {
+  const link = linkNames.port(endpointId);
+  return [
+    { do: "up", link, master: linkNames.bridge },
+    { do: "replaceForwarding", link, mac: macOf(address) },
   ];
-  return { host: [host], namespace: inside } as const;
 }
 
 /**
@@ -43,8 +48,16 @@ export function gatewayEndpointLinks({ endpointId, address, mtu }: Endpoint, sli
       group: gatewayGroup,
       peer: { link: linkNames.container(endpointId), mac, mtu },
     },
+    ...gatewayEndpointSetup({ endpointId, address }),
+  ];
+}
+
+/** The changes that route to an existing gateway endpoint. */
+export function gatewayEndpointSetup({ endpointId, address }: Omit<Endpoint, "mtu">): readonly KernelChange[] {
+  const link = linkNames.gateway(endpointId);
+  return [
     { do: "up", link },
-    { do: "replaceNeighbour", link, address, mac },
+    { do: "replaceNeighbour", link, address, mac: macOf(address) },
     { do: "replaceRoute", to: `${address}/32`, link },
   ];
 }

@@ -20,6 +20,25 @@ export interface ContainerStatus {
   readonly tty: boolean;
   /** The TCP ports that the image says it listens on; absent if only the engine's list tells of the container. */
   readonly exposedPorts?: readonly number[];
+  /** Absent unless the container runs and was inspected. */
+  readonly network?: ContainerNetwork;
+}
+
+/** The networks of a running container, according to the engine. */
+export interface ContainerNetwork {
+  /** The network that the container was created on, or "host" or "none". A disconnect does not change it. */
+  readonly mode: string;
+  /** The path of the network namespace. */
+  readonly namespace: string;
+  readonly endpoints: readonly ContainerEndpoint[];
+  /** The container has NET_ADMIN, or a runtime such as gVisor, so it may move or remove its own addresses. */
+  readonly isSelfManaged: boolean;
+}
+
+export interface ContainerEndpoint {
+  readonly network: string;
+  /** The IPv4 address without prefix length, or "". */
+  readonly address: string;
 }
 
 /** "none": the container has no health check. */

@@ -45,6 +45,8 @@ export interface PathFacts {
 
 export interface StopProgress {
   readonly because: "wanted" | "unhealthy";
+  /** The task's error, if the container is unhealthy for another reason than its health check. */
+  readonly cause?: string;
   readonly since: SteadyTime;
   /** When to send the stop signal. By then no load balancer sends traffic to the container any more. */
   readonly askAt?: SteadyTime;
@@ -246,7 +248,7 @@ function ended(facts: TaskFacts, container: ContainerStatus): Step {
 }
 
 function causeOf(facts: TaskFacts, container: ContainerStatus): string {
-  if (facts.stop?.because === "unhealthy") return "dockerexec: unhealthy container";
+  if (facts.stop?.because === "unhealthy") return facts.stop.cause ?? "dockerexec: unhealthy container";
   // The engine sets this flag if any process in the container ran out of memory. With exit code 0 the container has
   // coped with that.
   return container.outOfMemory && container.exitCode !== 0 ? "out of memory" : container.error;

@@ -1,5 +1,6 @@
 import type * as answer from "../../model/answer.ts";
 import { fullDiskMessageOf } from "../../model/full-disk.ts";
+import { disabledControllersOf } from "../../model/unsupported-limits.ts";
 import { type Answer, type ClusterRoute, json, readRoute } from "./call.ts";
 import { answerOf } from "./convert-meta.ts";
 import { convertCluster } from "./convert-swarm.ts";
@@ -17,8 +18,8 @@ const twoManagers =
   "         Refer to https://docs.docker.com/engine/swarm/admin_guide/ to configure the\n" +
   "         Swarm for fault-tolerance.";
 
-/** `skein node ls` shows all of them. */
-const diskWarningsMax = 20;
+/** `skein doctor` shows all of them. */
+const nodeWarningsMax = 20;
 
 const suspendedSchedules =
   'WARNING: Scheduled jobs are suspended, because the cluster was restored from a backup. Run "skein swarm resume".';
@@ -32,10 +33,13 @@ async function clusterInfo(manager: ReadPort): Promise<Answer> {
     const message = fullDiskMessageOf(node);
     return message === undefined ? [] : [`WARNING: node ${hostnameOf(node)}: ${message}`];
   });
+  const controllers = nodes.flatMap((node) =>
+    disabledControllersOf(node).map(({ cause, fix }) => `WARNING: node ${hostnameOf(node)}: ${cause}; ${fix}`),
+  );
   const warnings = [
     ...(managers === 2 ? [twoManagers] : []),
     ...(cluster?.schedulesSuspendedAt === undefined ? [] : [suspendedSchedules]),
-    ...fullDisks.slice(0, diskWarningsMax),
+    ...[...fullDisks, ...controllers].slice(0, nodeWarningsMax),
   ];
   const info = answerOf<answer.ClusterInfo>({
     Nodes: nodes.length,

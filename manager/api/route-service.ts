@@ -14,6 +14,7 @@ import { anyOf, type Filters, filtersOf, hasLabels } from "./filters.ts";
 import { readJson } from "./http/body.ts";
 import { strictFlag, versionOf } from "./http/query.ts";
 import { jsonList } from "./json-list.ts";
+import { withLimitWarnings } from "./limit-warnings.ts";
 import type { ManagerPort, ReadPort } from "./port.ts";
 import { randomName } from "./random-name.ts";
 import { findService, servicesOf } from "./rows.ts";
@@ -57,7 +58,7 @@ async function createService(manager: ManagerPort, call: Call, chance: Chance): 
   const registryAuth = registryAuthOf(call);
   const auth = registryAuth === undefined ? {} : { registryAuth };
   const command = { kind: "createService", spec, ...auth, ...overwriteOf(call) } as const;
-  const { id, warnings } = await manager.submit(command, call.signal);
+  const { id, warnings } = withLimitWarnings(manager, spec, await manager.submit(command, call.signal));
   const created: answer.ServiceCreated = { ID: madeId(id), ...convertWarnings(warnings) };
   return json(201, created);
 }
@@ -77,7 +78,7 @@ async function updateService(manager: ManagerPort, call: Call): Promise<Answer> 
   if (!rollback) validateServiceSpec(spec);
   const registryAuth = registryAuthOf(call);
   const { id, meta } = findService(manager.view(), call.params["id"] ?? "");
-  const { warnings } = await manager.submit(
+  const updated = await manager.submit(
     {
       kind: "updateService",
       id,
@@ -95,6 +96,7 @@ async function updateService(manager: ManagerPort, call: Call): Promise<Answer> 
     call.signal,
   );
   const now = manager.view().service(id);
+  const { warnings } = withLimitWarnings(manager, now?.spec ?? spec, updated);
   if (now?.meta.version !== meta.version) return json(200, convertWarnings(warnings));
   manager.noteAskedAgain(now);
   // Among docker's commands, only `service update` sends this. A deploy that changes nothing needs no warning.

@@ -9,6 +9,7 @@ import { type Answer, type Call, type Here, json, type LocalRoute } from "./call
 import { rfc3339 } from "./convert-meta.ts";
 import { apiVersion, apiVersionMin, minorMin } from "./http/api-version.ts";
 import { listOf, memberOf, objectOf, textOf } from "./json.ts";
+import { controllerWarningsOf } from "./limit-warnings.ts";
 import type { SwarmState } from "./port.ts";
 
 /** Routes whose answers combine the engine's data with the swarm's. */
@@ -76,7 +77,8 @@ async function getInfo(here: Here, call: Call, clock: Clock): Promise<Answer> {
   const [engine, swarm] = await Promise.all([engineInfo(here, call, clock), swarmInfo(here, call)]);
   // This warning needs no quorum, unlike those in `Swarm`, which come from the rows.
   const { fullDisks } = here.node.state();
-  const warnings = fullDisks && { Warnings: [...listOf(engine["Warnings"]), `WARNING: ${fullDisks}`] };
+  const own = [...(fullDisks ? [fullDisks] : []), ...controllerWarningsOf(engine)].map((text) => `WARNING: ${text}`);
+  const warnings = own.length > 0 && { Warnings: [...listOf(engine["Warnings"]), ...own] };
   return json(200, { ...engine, ...warnings, Swarm: swarm });
 }
 

@@ -1,5 +1,6 @@
 import { SkeinError } from "../../base/error.ts";
 import { asId } from "../../base/id.ts";
+import { enforcedMemoryLimit } from "../../model/unsupported-limits.ts";
 import type { NodeUse, TaskUse } from "../../model/usage.ts";
 import type { View } from "../../model/view.ts";
 import { type Answer, type Call, type ClusterRoute, json } from "./call.ts";
@@ -48,11 +49,12 @@ async function listTasks(manager: ManagerPort, { query }: Call): Promise<Answer>
   const nodes = new Set([...running.values()].flatMap(({ nodeId }) => nodeId ?? []));
   const found: TaskUse[] = [];
   for (const [node, reply] of await manager.usage.current([...nodes])) {
+    const row = view.node(node);
     for (const { id, usage } of reply.tasks) {
       const task = running.get(asId(id));
       if (task?.nodeId !== node) continue;
       const { disk: _, ...used } = usage;
-      const memoryLimit = task.spec.Resources?.Limits?.MemoryBytes || (view.node(node)?.description?.memoryBytes ?? 0);
+      const memoryLimit = enforcedMemoryLimit(task.spec, row) || (row?.description?.memoryBytes ?? 0);
       found.push({ id, ...used, memoryLimit });
     }
   }

@@ -1,6 +1,7 @@
 import { asId } from "../../base/id.ts";
 import { hostnameOf } from "../../model/description.ts";
 import { taskName } from "../../model/service.ts";
+import { enforcedMemoryLimit } from "../../model/unsupported-limits.ts";
 import type { MachineUsage, TaskUsage } from "../../model/usage.ts";
 import type { ManagerPort } from "./port.ts";
 
@@ -55,7 +56,7 @@ export async function usageMetrics(manager: ManagerPort): Promise<string> {
       if (task?.nodeId !== node.id) continue;
       const name = taskName(task.serviceName, task.slot, node.id, task.id);
       const labels = `${where},${label("service", task.serviceName)},${label("task", name)}`;
-      tasks.push({ ...used, labels, memoryLimit: task.spec.Resources?.Limits?.MemoryBytes ?? 0 });
+      tasks.push({ ...used, labels, memoryLimit: enforcedMemoryLimit(task.spec, node) });
     }
   }
   return textOf("skein_machine", ofMachines, machines) + textOf("skein_task", ofTasks, tasks);

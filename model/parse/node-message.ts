@@ -146,6 +146,7 @@ const description: Field<NodeDescription> = shape<NodeDescription>(
     pathMtu: count,
     fullDisks: list(words),
     exhaustedDisks: list(words),
+    unsupportedLimits: list(words),
     canLock: flag,
     hasIpv6: kept(flag),
     hasLocalNetworks: flag,

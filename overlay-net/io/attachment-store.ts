@@ -38,6 +38,8 @@ export interface EndpointRecord {
   readonly isOverride?: boolean;
   /** Set if the container got this endpoint after its creation. */
   readonly isConnected?: boolean;
+  /** Set if the endpoint replaces one that a running task has lost. */
+  readonly isReconnected?: boolean;
   /** What the interface's name in the container begins with; "eth" if absent. */
   readonly prefix?: string;
   /** The path of the container's network namespace; set while the container runs. */

@@ -21,6 +21,7 @@ import { AttachmentStore } from "./attachment-store.ts";
 import type { Doctor } from "./doctor/doctor.ts";
 import { Encryption } from "./encryption.ts";
 import { EndpointMtus } from "./endpoint-mtus.ts";
+import { EndpointRepair } from "./endpoint-repair.ts";
 import { Endpoints } from "./endpoints.ts";
 import { removeEngineNetworks } from "./engine-networks.ts";
 import { leaveFirewalldZone } from "./firewalld.ts";
@@ -110,6 +111,7 @@ class KernelDataplane implements Dataplane {
   readonly #host = new NetworkStack();
   readonly underlay: Underlay;
   readonly #endpointMtus: EndpointMtus;
+  readonly #endpointRepair: EndpointRepair;
   readonly #endpoints: Endpoints;
   readonly #overlays: Overlays;
   readonly #mesh: Mesh;
@@ -172,6 +174,7 @@ class KernelDataplane implements Dataplane {
     const tunnel = tunnelNamespace(`${options.stateDir}/wireguard`);
     this.underlay = new Underlay({ log: options.log, signal: this.#ended.signal, tunnel, onChange });
     this.#endpointMtus = new EndpointMtus(this.#store, this.#overlays, this.underlay);
+    this.#endpointRepair = new EndpointRepair(this.#store, this.#overlays, this.#host);
     this.#sandboxResolvers = new SandboxResolvers({ store: this.#store, zone: () => this.#zone, log: options.log });
     this.#endpoints = new Endpoints({
       store: this.#store,
@@ -388,6 +391,7 @@ class KernelDataplane implements Dataplane {
     this.underlay.check(this.#desired, changes.network);
     this.#forwarding.note(changes);
     const { network, rules } = changes;
+    await this.#endpointRepair.check(network);
     const now = performance.now();
     if (!network && !rules && this.#checkedAt !== undefined && now - this.#checkedAt < checkMs) return;
     this.#checkedAt = undefined;

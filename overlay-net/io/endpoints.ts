@@ -56,9 +56,10 @@ export class Endpoints implements EndpointHandler {
   }
 
   async added(sandbox: string, network: NetworkRecord): Promise<void> {
-    const { sandboxes, resolvers, reconcile } = this.#parts;
+    const { store, sandboxes, resolvers, reconcile } = this.#parts;
     const isConnected = resolvers.isWanted(sandbox);
-    sandboxes.expect(sandbox, isConnected);
+    const isReconnected = [...store.endpoints.values()].some((one) => one.sandbox === sandbox && one.isReconnected);
+    sandboxes.expect(sandbox, isConnected || isReconnected);
     if (isConnected) {
       await resolvers.expect(sandbox, sandboxes.ready(sandbox));
       await reconcile(); // For withOtherRoutes.

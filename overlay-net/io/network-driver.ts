@@ -1,7 +1,7 @@
 import { SkeinError } from "../../base/error.ts";
 import { asId } from "../../base/id.ts";
 import type { Pool } from "../../model/addressing.ts";
-import { connectedOption, defaultRouteOption } from "../../model/attachment-label.ts";
+import { connectedOption, defaultRouteOption, reconnectedOption } from "../../model/attachment-label.ts";
 import type { EngineNetwork } from "../../model/dataplane.ts";
 import { asksEncryption } from "../../model/encryption.ts";
 import { familyOf, isIpv4 } from "../../model/ip-address.ts";
@@ -146,6 +146,7 @@ export function endpointWishes(options: Readonly<Record<string, unknown>>): Part
     ...(typeof mesh === "string" && isIpv4(mesh) && { mesh }),
     ...(typeof prefix === "string" && /^[a-z]\w{0,9}$/.test(prefix) && { prefix }),
     ...(options[connectedOption] === "true" && { isConnected: true }),
+    ...(options[reconnectedOption] === "true" && { isReconnected: true }),
     ...(defaultRoute === "false" && { isAside: true }),
     ...(defaultRoute === "override" && { isOverride: true }),
   };

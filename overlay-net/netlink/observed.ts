@@ -9,6 +9,9 @@ export interface Link {
   readonly mac: string;
   readonly mtu: number;
   readonly isUp: boolean;
+  readonly hasCarrier?: boolean;
+  /** The index of the bridge that the interface is a port of. */
+  readonly master?: number | undefined;
   readonly kind: string;
   /** The index of a veth's other end, in the namespace of that. */
   readonly peer?: number | undefined;
@@ -80,6 +83,8 @@ export function linkOf(body: Uint8Array): Link {
     mac: macIn(attributes.get(1)),
     mtu: number32In(attributes.get(4)) ?? 0,
     isUp: (view.getUint32(8, true) & 1) === 1,
+    hasCarrier: (view.getUint32(8, true) & 0x10000) !== 0,
+    master: number32In(attributes.get(10)),
     kind,
     peer: number32In(attributes.get(5)),
     ...(kind === "vxlan" && {

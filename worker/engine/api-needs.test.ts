@@ -51,12 +51,16 @@ const warnings = [
 
 test.each([
   [{ SwapBytes: 5 }, /^Resources.SwapBytes cannot be honoured: Your kernel .* without swap.$/],
-  [{ MemorySwappiness: 5 }, /^Resources.MemorySwappiness cannot be honoured: Your kernel .* discarded.$/],
   [{ Limits: { NanoCPUs: 5e8 } }, /^Resources.Limits.NanoCPUs cannot be honoured: Your kernel .* discarded.$/],
 ])("%j is not left out", (Resources, reason) => {
   const { spec } = aTask("t1");
   expect(droppedReason({ ...spec, Resources }, warnings)).toMatch(reason);
   expect(droppedReason({ ...spec, Resources }, [])).toBeUndefined();
+});
+
+test("accepts a task when the engine discards its swappiness, as on cgroup v2", () => {
+  const { spec } = aTask("t1");
+  expect(droppedReason({ ...spec, Resources: { MemorySwappiness: 5 } }, warnings)).toBeUndefined();
 });
 
 test("what nobody asked for may be left out", () => {

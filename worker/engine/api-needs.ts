@@ -18,17 +18,15 @@ export function unsupportedReason(spec: TaskSpec, minor: number): string | undef
 
 /**
  * Names a limit of the spec that the engine did not apply, according to its warnings when it created the container;
- * undefined if it applied all.
+ * undefined if it applied all. Memory, pids and swappiness settings only cause warnings: see model/unsupported-limits.ts.
  */
 export function droppedReason({ Resources }: TaskSpec, warnings: readonly string[]): string | undefined {
   const left = (field: string, words: RegExp): string | undefined => {
     const warning = warnings.find((one) => words.test(one));
     return warning === undefined ? undefined : `Resources.${field} cannot be honoured: ${warning}`;
   };
-  const swappiness = Resources?.MemorySwappiness ?? -1;
   return (
     ((Resources?.Limits?.NanoCPUs ?? 0) === 0 ? undefined : left("Limits.NanoCPUs", /\bCFS\b/)) ??
-    (Resources?.SwapBytes === undefined ? undefined : left("SwapBytes", /swap limit/i)) ??
-    (swappiness < 0 ? undefined : left("MemorySwappiness", /swappiness/i))
+    (Resources?.SwapBytes === undefined ? undefined : left("SwapBytes", /swap limit/i))
   );
 }

@@ -4,6 +4,7 @@ import type { EngineInfo } from "./engine.ts";
 
 /** The node's description for the managers, from its engine's info. */
 export function descriptionOf(info: EngineInfo, hostname: string): NodeDescription {
+  const { unsupportedLimits = [] } = info;
   return {
     hostname,
     architecture: info.architecture,
@@ -17,5 +18,6 @@ export function descriptionOf(info: EngineInfo, hostname: string): NodeDescripti
       ...(info.volumeStoreId !== undefined && { [volumeStoreLabel]: info.volumeStoreId }),
     },
     plugins: info.plugins,
+    ...(unsupportedLimits.length > 0 && { unsupportedLimits }),
   };
 }

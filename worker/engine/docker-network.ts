@@ -14,8 +14,9 @@ import { explained, withConfig } from "./local-network.ts";
 export async function ensureDockerNetwork(http: DockerHttp, network: EngineNetwork, ownerLabel: string): Promise<void> {
   if (isPredefined(network)) return;
   const found = await inspect(http, network.name);
-  if (found !== undefined && isSame(found, network)) return;
-  if (found !== undefined) await discard(http, found, ownerLabel);
+  if (found !== undefined && isSame(found, network)) {
+    if (!(await removeIfAttachable(http, found, ownerLabel))) return;
+  } else if (found !== undefined) await discard(http, found, ownerLabel);
   const body = await withConfig(createBody(network, ownerLabel), network, (name) => readConfig(http, name, network));
   try {
     await http.call({ method: "POST", path: "/networks/create", body });
@@ -23,6 +24,24 @@ export async function ensureDockerNetwork(http: DockerHttp, network: EngineNetwo
     // An earlier call may have created the network although its answer got lost.
     const now = isEngineError(error, "conflict") ? await inspect(http, network.name) : undefined;
     if (now === undefined || !isSame(now, network)) throw explained(error, network);
+  }
+}
+
+/**
+ * Older versions created attachable networks, and the flag cannot be changed. Returns whether the network was removed. It stays while any
+ * container refers to it, because a stopped container cannot start after its network has got another ID.
+ */
+async function removeIfAttachable(http: DockerHttp, found: NetworkAnswer, ownerLabel: string): Promise<boolean> {
+  if (found.Attachable !== true || found.Labels?.[ownerLabel] === undefined) return false;
+  const query = { all: "1", limit: "1", filters: JSON.stringify({ network: [found.Name, found.Id] }) };
+  const users = (await http.call({ path: "/containers/json", query })) as readonly unknown[]; // The Docker API's answer.
+  if (users.length > 0) return false;
+  try {
+    await removeDockerNetwork(http, found.Name);
+    return true;
+  } catch (error) {
+    if (isEngineError(error, "conflict")) return false;
+    throw error;
   }
 }
 
@@ -104,7 +123,8 @@ function createBody(network: EngineNetwork, ownerLabel: string): Readonly<Record
     CheckDuplicate: true,
     Driver: driver,
     Internal: internal,
-    Attachable: true,
+    // When the engine leaves a swarm of its own, it disconnects all containers from attachable networks, even from local ones.
+    Attachable: false,
     IPAM: { Driver: ipamDriver, Config: pools },
     ...(network.ipv6 !== undefined && { EnableIPv6: true }),
     Options: options,

@@ -1,5 +1,6 @@
 import type { GenericResource } from "../../model/service-spec.ts";
-import type { ContainerState, ContainerStatus, Health } from "../container.ts";
+import type { LimitName } from "../../model/unsupported-limits.ts";
+import type { ContainerNetwork, ContainerState, ContainerStatus, Health } from "../container.ts";
 import type { ContainerEvent, ContainerListing, EngineInfo } from "./engine.ts";
 
 /*
@@ -26,6 +27,18 @@ export interface InspectAnswer {
     readonly Error: string;
     readonly OOMKilled: boolean;
     readonly Health?: { readonly Status: string } | null;
+  };
+  /** The SELinux label for the container's files; "" without SELinux. */
+  readonly MountLabel?: string;
+  readonly HostConfig?: {
+    readonly NetworkMode: string;
+    readonly Privileged: boolean;
+    readonly CapAdd: readonly string[] | null;
+    readonly Runtime?: string;
+  };
+  readonly NetworkSettings?: {
+    readonly SandboxKey: string;
+    readonly Networks: Readonly<Record<string, { readonly IPAddress?: string }>> | null;
   };
 }
 
@@ -61,6 +74,7 @@ export interface NetworkAnswer {
   readonly Name: string;
   readonly Driver: string;
   readonly Internal: boolean;
+  readonly Attachable?: boolean;
   readonly ConfigOnly?: boolean;
   readonly EnableIPv6?: boolean;
   readonly Labels: Readonly<Record<string, string>> | null;
@@ -80,10 +94,16 @@ export interface InfoAnswer {
   readonly GenericResources?: readonly GenericResource[] | null;
   readonly Labels: readonly string[] | null;
   readonly Plugins: Readonly<Record<string, readonly string[] | null>>;
+  /** Such as "name=selinux" and "name=seccomp,profile=default". */
+  readonly SecurityOptions?: readonly string[] | null;
+  readonly CgroupVersion?: string;
+  readonly MemoryLimit?: boolean;
+  readonly PidsLimit?: boolean;
 }
 
 export function containerStatus(answer: InspectAnswer): ContainerStatus {
   const { Id, Name, Config, State } = answer;
+  const network = State.Running ? containerNetwork(answer) : undefined;
   return {
     id: Id,
     name: Name.replace(/^\//, ""),
@@ -98,6 +118,22 @@ export function containerStatus(answer: InspectAnswer): ContainerStatus {
     stopSignal: Config.StopSignal || "SIGTERM",
     tty: Config.Tty ?? false,
     exposedPorts: Object.keys(Config.ExposedPorts ?? {}).flatMap(tcpPort),
+    ...(network !== undefined && { network }),
+  };
+}
+
+function containerNetwork({ HostConfig, NetworkSettings }: InspectAnswer): ContainerNetwork | undefined {
+  if (HostConfig === undefined || NetworkSettings === undefined) return undefined;
+  const { NetworkMode, Privileged, CapAdd, Runtime = "runc" } = HostConfig;
+  const hasNetAdmin = Privileged || (CapAdd ?? []).some((name) => /^(CAP_)?(NET_ADMIN|ALL)$/i.test(name));
+  return {
+    mode: NetworkMode === "default" ? "bridge" : NetworkMode,
+    namespace: NetworkSettings.SandboxKey,
+    endpoints: Object.entries(NetworkSettings.Networks ?? {}).map(([network, { IPAddress = "" }]) => ({
+      network,
+      address: IPAddress,
+    })),
+    isSelfManaged: hasNetAdmin || !/^(runc|crun|nvidia|io\.containerd\.runc\.v\d)$/.test(Runtime),
   };
 }
 
@@ -123,7 +159,28 @@ export function engineInfo(answer: InfoAnswer): EngineInfo {
     genericResources: answer.GenericResources ?? [],
     labels: Object.fromEntries((answer.Labels ?? []).map(splitLabel)),
     plugins,
+    unsupportedLimits: unsupportedLimits(answer),
+    ...(hasSecurityOption(answer, "selinux") && { hasSelinux: true }),
+    ...(hasSecurityOption(answer, "userns") && remappedRoot(answer)),
   };
+}
+
+function unsupportedLimits({ MemoryLimit, PidsLimit, CgroupVersion }: InfoAnswer): readonly LimitName[] {
+  return [
+    ...(MemoryLimit === false ? (["memory"] as const) : []),
+    ...(PidsLimit === false ? (["pids"] as const) : []),
+    ...(MemoryLimit === false || CgroupVersion === "2" ? (["swappiness"] as const) : []),
+  ];
+}
+
+function hasSecurityOption({ SecurityOptions }: InfoAnswer, name: string): boolean {
+  return (SecurityOptions ?? []).some((option) => option.split(",").includes(`name=${name}`));
+}
+
+/** The API has no field for the mapping, but with userns-remap the engine's data is in a subdirectory named "UID.GID". */
+function remappedRoot({ DockerRootDir }: InfoAnswer): Pick<EngineInfo, "remappedRoot"> {
+  const [, uid, gid] = /\/(\d+)\.(\d+)$/.exec(DockerRootDir) ?? [];
+  return uid === undefined ? {} : { remappedRoot: { uid: Number(uid), gid: Number(gid) } };
 }
 
 /** Undefined for an event that does not concern a task's container. */

@@ -37,7 +37,9 @@ import { imageDirectory, type StoreAnswer } from "./image-directory.ts";
 import { withInterfaceSysctls } from "./interface-sysctls.ts";
 import { jsonLines } from "./json-lines.ts";
 import { LogFrames } from "./log-frames.ts";
+import { withManagedPlugins } from "./managed-plugins.ts";
 import type { ContainerPlan } from "./plan.ts";
+import { relabel } from "./selinux.ts";
 
 /** Docker Engine, 20.10 or newer, behind a unix socket. Its answers are cast to the types in docker-shapes.ts. */
 export class DockerEngine implements Engine {
@@ -56,8 +58,8 @@ export class DockerEngine implements Engine {
   }
 
   /**
-   * Read once, and again after the engine has restarted or has read its settings anew: for each answer it starts three
-   * programs.
+   * Cached until the engine restarts, reloads its configuration, or enables or disables a plugin, because the engine
+   * starts three processes for each response.
    */
   async info(): Promise<EngineInfo> {
     const info = this.#info ?? this.#freshInfo();
@@ -71,7 +73,8 @@ export class DockerEngine implements Engine {
   }
 
   async #freshInfo(): Promise<EngineInfo> {
-    const query = { filters: JSON.stringify({ type: ["daemon"], event: ["reload"] }) };
+    const event = ["reload", "enable", "disable", "remove"];
+    const query = { filters: JSON.stringify({ type: ["daemon", "plugin"], event }) };
     const news = await this.#http.open({ path: "/events", query, signal: this.#closed.signal, endless: true });
     // Called at an event, and at the end of the stream.
     const forget = (): void => {
@@ -80,7 +83,9 @@ export class DockerEngine implements Engine {
     };
     news.once("data", forget).once("close", forget).on("error", forget);
     const answer = (await this.#http.call({ path: "/info" })) as InfoAnswer & StoreAnswer;
-    return { ...engineInfo(answer), directory: imageDirectory(answer), volumeStoreId: await storeIdOf(answer) };
+    const info = engineInfo(answer);
+    const plugins = await withManagedPlugins(this.#http, info.plugins);
+    return { ...info, plugins, directory: imageDirectory(answer), volumeStoreId: await storeIdOf(answer) };
   }
 
   async imageId(image: string): Promise<string | undefined> {
@@ -113,6 +118,11 @@ export class DockerEngine implements Engine {
     if (dropped === undefined) return made.Id;
     await this.remove(made.Id);
     throw new EngineError("refused", dropped);
+  }
+
+  async relabel(containerId: string, paths: readonly string[]): Promise<void> {
+    const answer = (await this.#http.call({ path: `/containers/${containerId}/json` })) as InspectAnswer;
+    await relabel(paths, answer.MountLabel ?? "");
   }
 
   async connect(containerId: string, leg: EngineAttachment): Promise<void> {

@@ -1,6 +1,7 @@
 import type { EngineAttachment, EngineNetwork } from "../../model/dataplane.ts";
 import type { Labels } from "../../model/meta.ts";
 import type { GenericResource } from "../../model/service-spec.ts";
+import type { LimitName } from "../../model/unsupported-limits.ts";
 import type { ContainerState, ContainerStatus, Health } from "../container.ts";
 import type { ContainerPlan } from "./plan.ts";
 import type { VolumeStore } from "./volume-store.ts";
@@ -28,6 +29,8 @@ export interface Engine {
    * answers pings.
    */
   create(plan: ContainerPlan, patience?: AbortSignal): Promise<string>;
+  /** Gives files that the container mounts its SELinux label. */
+  relabel?(containerId: string, paths: readonly string[]): Promise<void>;
   connect(containerId: string, leg: EngineAttachment): Promise<void>;
   /** Does nothing if the container runs already. `patience` as for `create`: a volume's server may be slow, or dead. */
   start(containerId: string, patience?: AbortSignal): Promise<void>;
@@ -90,6 +93,16 @@ export interface EngineInfo {
   readonly directory: string;
   /** See `VolumeInventory.storeId`. */
   readonly volumeStoreId?: string;
+  /** The resource settings that the engine discards, because the kernel cannot enforce them. */
+  readonly unsupportedLimits?: readonly LimitName[];
+  readonly hasSelinux?: boolean;
+  /** Set with userns-remap: the host's IDs of root in containers. */
+  readonly remappedRoot?: FileOwner;
+}
+
+export interface FileOwner {
+  readonly uid: number;
+  readonly gid: number;
 }
 
 export interface ContainerListing {

@@ -2,14 +2,15 @@ import type { Clock } from "../../base/clock.ts";
 import { SkeinError } from "../../base/error.ts";
 import type { NodeId, TaskId } from "../../base/id.ts";
 import type { Assignments, TaskItem } from "../../model/assignment.ts";
-import { defaultRouteOption } from "../../model/attachment-label.ts";
-import type { ContainerNetworking } from "../../model/dataplane.ts";
+import { defaultRouteOption, reconnectedOption } from "../../model/attachment-label.ts";
+import type { ContainerNetworking, EngineAttachment } from "../../model/dataplane.ts";
 import type { NodeDescription } from "../../model/node.ts";
 import { expandTemplates } from "../../model/template/expand.ts";
+import { discardedFields } from "../../model/unsupported-limits.ts";
 import type { ContainerStatus } from "../container.ts";
 import type { Dataplane } from "../dataplane.ts";
 import { withDockerSocket } from "../docker-socket.ts";
-import { type Engine, isEngineError } from "../engine/engine.ts";
+import { type Engine, type FileOwner, isEngineError } from "../engine/engine.ts";
 import { hostsFile, needsHostsFile } from "../engine/hosts-file.ts";
 import type { ContainerPlan } from "../engine/plan.ts";
 import { publishedWithoutNetwork } from "../late-ports.ts";
@@ -65,7 +66,14 @@ export class Actions {
    * release a volume.
    */
   async create(task: TaskItem, patience: AbortSignal): Promise<ContainerStatus> {
-    const plan = await this.#withHosts(await this.#plan(task), task.id);
+    const { engine, log } = this.#options;
+    const { remappedRoot, hasSelinux = false, unsupportedLimits = [] } = await engine.info();
+    for (const field of discardedFields(task.spec, unsupportedLimits))
+      log("warn", "the task runs without a resource setting", {
+        task: task.id,
+        reason: `the kernel cannot enforce Resources.${field}`,
+      });
+    const plan = await this.#withHosts(await this.#plan(task, remappedRoot), task.id, remappedRoot);
     const { hostname } = await this.#options.describe();
     await this.#volumes.renew({ plan, task, hostname, assignments: this.#options.assignments() });
     for (const { network } of plan.networking.attachments) await this.networks.ensure(network);
@@ -74,6 +82,8 @@ export class Actions {
       const { id } = container;
       if (plan.networking.gateway === undefined) this.#onMesh.add(task.id);
       if (needsHostsFile(plan)) await this.payloads.writeHosts(task.id, hostsFile(plan, id));
+      const files = plan.files.map(({ source }) => source);
+      if (hasSelinux && files.length > 0) await engine.relabel?.(id, files);
       for (const leg of plan.networking.attachments.slice(1)) await this.#connect(id, leg);
       return container;
     } catch (error) {
@@ -108,10 +118,29 @@ export class Actions {
     }
   }
 
+  /** Connects a running container again to networks that the engine has disconnected it from. */
+  async reconnect(containerId: string, attachments: readonly EngineAttachment[]): Promise<void> {
+    this.networks.doubt(); // An engine that leaves a swarm of its own also removes the networks.
+    for (const attachment of attachments) {
+      await this.networks.ensure(attachment.network);
+      const driverOptions = { ...attachment.driverOptions, [reconnectedOption]: "true" };
+      await unlessConnected(this.#options.engine.connect(containerId, { ...attachment, driverOptions }));
+    }
+  }
+
+  /** Repeats `openPorts` for a task without an overlay network, if its gateway network is no longer among the `connected` networks. */
+  async restoreLatePorts(task: TaskItem, containerId: string, connected: readonly string[]): Promise<void> {
+    const { dataplane, assignments } = this.#options;
+    const { gateway } = dataplane.networkingOf({ ...task, ports: [] }, assignments());
+    if (gateway === undefined || connected.includes(gateway.network.name) || !this.#onMesh.delete(task.id)) return;
+    this.networks.doubt();
+    await this.openPorts(({ id }) => (id === task.id ? containerId : undefined));
+  }
+
   /** The plan with a file for /etc/hosts, if the container needs one. Its content follows when the container's id is known. */
-  async #withHosts(plan: ContainerPlan, id: TaskId): Promise<ContainerPlan> {
+  async #withHosts(plan: ContainerPlan, id: TaskId, remappedRoot: FileOwner | undefined): Promise<ContainerPlan> {
     if (!needsHostsFile(plan)) return plan;
-    const source = await this.payloads.writeHosts(id, "");
+    const source = await this.payloads.writeHosts(id, "", remappedRoot);
     return { ...plan, files: [...plan.files, { source, target: "/etc/hosts", isWritable: true }] };
   }
 
@@ -123,7 +152,7 @@ export class Actions {
     return { dns: [], attachments: [gateway] };
   }
 
-  async #plan(task: TaskItem): Promise<ContainerPlan> {
+  async #plan(task: TaskItem, remappedRoot: FileOwner | undefined): Promise<ContainerPlan> {
     const { nodeId, assignments, socket } = this.#options;
     const { hostname, architecture, os } = await this.#options.describe();
     const node = { id: nodeId, hostname, architecture, os };
@@ -133,7 +162,7 @@ export class Actions {
       labels: containerLabels(task, nodeId),
       spec: withDockerSocket(expandTemplates(task, node), socket),
       networking: await this.#networkingOf(task, now),
-      files: await this.payloads.write(task, node, now),
+      files: await this.payloads.write(task, node, now, remappedRoot),
     };
   }
 

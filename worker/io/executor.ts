@@ -246,6 +246,8 @@ export class Executor {
       else log("debug", `${deed.do}: trying again`, { task: record.id, reason });
       return;
     }
+    // Somebody may have removed a network, which older engines notice only at the start.
+    if (deed.do === "start") this.#options.actions.networks.doubt();
     log("warn", `${deed.do} failed`, { task: record.id, reason });
     const text = deed.do === "start" ? `starting container failed: ${withCause(reason)}` : reason;
     // The engine sets an exit code for a failed start. If the inspection fails too, the report has no exit code.

@@ -9,6 +9,7 @@ import type { Assignments, TaskItem } from "../../model/assignment.ts";
 import { pathInContainer } from "../../model/container-file.ts";
 import type { FileTarget } from "../../model/service-spec.ts";
 import type { TemplateNode } from "../../model/template/context.ts";
+import type { FileOwner } from "../engine/engine.ts";
 import { type PayloadData, payloadData } from "../payload-data.ts";
 
 export interface PayloadFile {
@@ -29,6 +30,8 @@ export interface PayloadFolders {
   readonly configs: string;
 }
 
+const hostRoot: FileOwner = { uid: 0, gid: 0 };
+
 /** Writes secrets and configs as files for containers, in a folder for each task. Secrets are only in memory. */
 export class Payloads {
   readonly #folders: PayloadFolders;
@@ -40,9 +43,14 @@ export class Payloads {
 
   /**
    * Writes the secrets and configs that the task references. Throws NOT_FOUND while one of them has not been assigned,
-   * INVALID on a bad template.
+   * INVALID on a bad template. `root` has the host's IDs of root in the container, by which the owners are shifted.
    */
-  async write(task: TaskItem, node: TemplateNode, assignments: Assignments): Promise<readonly PayloadFile[]> {
+  async write(
+    task: TaskItem,
+    node: TemplateNode,
+    assignments: Assignments,
+    root: FileOwner = hostRoot,
+  ): Promise<readonly PayloadFile[]> {
     // All payloads are read before the first is written, so that an error leaves no files behind.
     const wanted: (Wanted & PayloadData)[] = [];
     for (const one of wantedBy(task)) {
@@ -54,7 +62,7 @@ export class Payloads {
       const folder = await this.#folderOf(one.isSecret ? "secret" : "config", task.id);
       const source = join(folder, `${index}-${one.id}`); // A task can use a secret twice, with two modes.
       await writeFile(source, one.bytes, { mode: 0o600 });
-      await chown(source, Number(one.file.UID), Number(one.file.GID));
+      await chown(source, root.uid + Number(one.file.UID), root.gid + Number(one.file.GID));
       await chmod(source, one.file.Mode);
       files.push({ source, target: pathInContainer(one.kind, one.file) });
     }
@@ -62,9 +70,10 @@ export class Payloads {
   }
 
   /** Writes the file that becomes the container's /etc/hosts. Returns its path, which stays the same. */
-  async writeHosts(id: TaskId, text: string): Promise<string> {
+  async writeHosts(id: TaskId, text: string, remappedRoot?: FileOwner): Promise<string> {
     const path = join(await this.#folderOf("config", id), "hosts");
     await writeFile(path, text, { mode: 0o644 });
+    if (remappedRoot !== undefined) await chown(path, remappedRoot.uid, remappedRoot.gid);
     return path;
   }
 

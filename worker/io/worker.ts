@@ -16,6 +16,7 @@ import { type AwaitedChange, ConnectedContainers, hasChange, isTaskOf } from "./
 import { DataPath } from "./data-path.ts";
 import { Disk, type Remembered } from "./disk.ts";
 import { doctorTopics } from "./doctor-topics.ts";
+import { EndpointMonitor, type ReadSandbox } from "./endpoint-monitor.ts";
 import { Executor } from "./executor.ts";
 import { Fitness } from "./fitness.ts";
 import { ImageCleaner } from "./image-cleaner.ts";
@@ -51,6 +52,7 @@ export interface WorkerOptions {
   /** Where the kernel describes processes; "/proc" if absent. */
   readonly processes?: string;
   readonly openPorts?: OpenPorts;
+  readonly readSandbox?: ReadSandbox;
   readonly clock: Clock;
   readonly chance: Chance;
   readonly log: Log;
@@ -117,6 +119,7 @@ class Running implements Worker {
   readonly #imageCleaner: ImageCleaner;
   readonly #executor: Executor;
   readonly #watcher: Watcher;
+  readonly #endpointMonitor: EndpointMonitor;
   readonly #connected: ConnectedContainers;
   readonly #logs: LogDesk;
   readonly #session: Session;
@@ -185,6 +188,14 @@ class Running implements Worker {
     });
     this.#connected = new ConnectedContainers(engine, (record) => this.#executor.look(record), signal);
     this.#watcher = new Watcher({ ...common, watched: this.#watched() });
+    this.#endpointMonitor = new EndpointMonitor({
+      ...common,
+      executor: this.#executor,
+      actions: this.#actions,
+      readSandbox: options.readSandbox,
+      processes: options.processes ?? "/proc",
+      assignments: () => this.#assignments,
+    });
     this.#logs = new LogDesk(engine, (task) => this.#executor.records.get(task)?.containerId, signal);
     this.#usage = new UsageRecorder({
       ...common,
@@ -262,6 +273,7 @@ class Running implements Worker {
     };
     const runs = [this.#watcher.run(), this.#session.run(), this.#imageCleaner.run(this.#abort.signal)];
     this.#ended = Promise.all(runs.map((run) => run.catch(crash)));
+    this.#endpointMonitor.run(this.#abort.signal).catch(crash); // Not awaited at the stop, because the engine can hang.
     this.#diskMonitor.run(this.#abort.signal).catch(crash); // Not awaited at the stop, because statfs can hang.
   }
 

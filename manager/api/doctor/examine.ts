@@ -15,6 +15,7 @@ import { fullDiskMessageOf } from "../../../model/full-disk.ts";
 import { splitHostPort } from "../../../model/host-port.ts";
 import type { Node } from "../../../model/node.ts";
 import { choice, list, readDocument, shape, textUpTo, whole } from "../../../model/parse/schema.ts";
+import { disabledControllersOf } from "../../../model/unsupported-limits.ts";
 import type { ManagerPort } from "../port.ts";
 import { type ClockReading, judgeClocks } from "./clocks.ts";
 import { judgeProbes } from "./judge.ts";
@@ -98,6 +99,8 @@ class Run {
       this.report.add("node", [node], { cause: `was not tested: ${fullDisk}`, remedy });
       return false;
     }
+    for (const { cause, fix } of disabledControllersOf(node))
+      this.report.add("node", [node], { cause, remedy: fix, isWarning: true });
     if (questions.knows("doctor")) return true;
     const cause = "runs a former version of Skein, and was not tested";
     this.report.add("node", [node], { cause, remedy: "upgrade it", isWarning: true });

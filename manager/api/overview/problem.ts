@@ -9,6 +9,7 @@ import { modeOf, type Service } from "../../../model/service.ts";
 import { isStopped } from "../../../model/service-stop.ts";
 import type { View } from "../../../model/view.ts";
 import { problemsOfCertificates } from "./certificate-problem.ts";
+import { controllerProblemsOf } from "./disabled-controllers.ts";
 import { fullDiskOf } from "./full-disk.ts";
 import { problemsOfJob } from "./job-problem.ts";
 import { problemsOfPreviousEntry } from "./previous-entry.ts";
@@ -49,7 +50,8 @@ function ofRestore(view: View): readonly Problem[] {
 
 function ofNode(node: Node): readonly Problem[] {
   const { status, meta } = node;
-  if (status.state === "ready" || status.state === "unknown") return fullDiskOf(node);
+  if (status.state === "ready" || status.state === "unknown")
+    return [...fullDiskOf(node), ...controllerProblemsOf(node)];
   const name = hostnameOf(node);
   const about = { kind: "node", id: node.id, name } as const;
   const cause = status.message === "" ? "it gives no sign of life" : status.message;

@@ -12,7 +12,7 @@ const hosts = ["m1", "w1"] as const;
 describe.each([
   { kind: "Debian 13's engine", directory: newerEngine, oldestApi: undefined, shown: "1.24 overlay2" },
   {
-    kind: "an engine that rejects API 1.43 and uses containerd's image store",
+    kind: "containerd's store, minimum API 1.44",
     oldestApi: "1.44",
     directory: containerdEngine,
     shown: "1.44 overlayfs",

@@ -1,4 +1,4 @@
-import { readlinkSync } from "node:fs";
+import { readdirSync, readlinkSync } from "node:fs";
 import { kernelText, numberIn, type Reading, ticksPerSecond, trafficIn } from "./kernel-files.ts";
 
 /** Where the kernel shows processes and everything else: "/proc" and "/sys". */
@@ -40,10 +40,9 @@ export function containerMeter({ proc, sys }: KernelFolders, id: string, pid: nu
   if (groups.size === 0) return undefined;
   const isUnified = !groups.has("cpuacct");
   const { cpu, memory, cache, oom, io } = versions[isUnified ? 2 : 1];
-  const text = (controller: string, file: string): string => {
-    const group = isUnified ? groups.get("") : `/${controller}${groups.get(controller)}`;
-    return kernelText(`${sys}/fs/cgroup${group}/${file}`);
-  };
+  const directoryOf = (controller: string): string =>
+    `${sys}/fs/cgroup${isUnified ? groups.get("") : `/${controller}${groups.get(controller)}`}`;
+  const text = (controller: string, file: string): string => kernelText(`${directoryOf(controller)}/${file}`);
   // On the host's network a container would count all of the machine's traffic as its own.
   const hasOwnNetwork = networkOf(`${proc}/${pid}`) !== networkOf(`${proc}/self`);
   const ofProcesses = processesDiskUse(proc);
@@ -57,7 +56,11 @@ export function containerMeter({ proc, sys }: KernelFolders, id: string, pid: nu
         ? ofProcesses(text("blkio", "cgroup.procs"))
         : { read: sumIn(disks, io.read), written: sumIn(disks, io.written) };
       const traffic = trafficIn(hasOwnNetwork ? kernelText(`${proc}/${pid}/net/dev`) : "", (name) => name !== "lo");
-      const bytes = Number(text("memory", memory)) - numberIn(text("memory", "memory.stat"), cache);
+      const charged = text("memory", memory);
+      const bytes =
+        charged === ""
+          ? residentBytes(proc, directoryOf("cpuacct"))
+          : Number(charged) - numberIn(text("memory", "memory.stat"), cache);
       // Read last: if the group is still there, so it was for the other files.
       const time = text("cpuacct", cpu.file);
       if (time === "") return undefined;
@@ -83,6 +86,24 @@ function processesDiskUse(proc: string): (pids: string) => { readonly read: numb
     before = sums;
     return { ...counted };
   };
+}
+
+/**
+ * The resident set sizes of all processes in a cgroup and below it, for kernels without the memory controller. Pages that processes share are
+ * counted for each process; the exact figure in smaps_rollup would take a walk through all page tables.
+ */
+function residentBytes(proc: string, group: string): number {
+  const pids = kernelText(`${group}/cgroup.procs`).match(/\d+/g) ?? [];
+  const own = sumIn(pids.map((pid) => kernelText(`${proc}/${pid}/status`)).join(""), /^VmRSS:\s+(\d+) kB/gm) * 1024;
+  return subgroupsOf(group).reduce((sum, name) => sum + residentBytes(proc, `${group}/${name}`), own);
+}
+
+function subgroupsOf(group: string): readonly string[] {
+  try {
+    return readdirSync(group, { withFileTypes: true }).flatMap((entry) => (entry.isDirectory() ? [entry.name] : []));
+  } catch {
+    return []; // The container has just exited.
+  }
 }
 
 /** The container's group for each controller, "" being version 2. A process such as systemd moves to a group below it. */

@@ -169,3 +169,17 @@ test("a disk is full from 90 % of space or inodes, and until it is clearly empti
   }
   expect(said).toEqual([undefined, "/engine", "/engine", undefined, "/engine"]);
 });
+
+test("measures the resident memory of a task's processes when the memory controller is disabled", async () => {
+  const processes = {
+    [`sys/fs/cgroup/${scope}/cgroup.procs`]: "8",
+    [`sys/fs/cgroup/${scope}/init.scope/cgroup.procs`]: "7",
+    "proc/7/status": "VmHWM:\t 900 kB\nVmRSS:\t  100 kB",
+    "proc/8/status": "VmRSS:\t  25 kB",
+  };
+  const withoutController = twoMinutes(2).map((files) => ({
+    ...Object.fromEntries(Object.entries(files).filter(([path]) => !path.includes("/memory."))),
+    ...processes,
+  }));
+  expect(await lastMinute(await recorded(withoutController), "t1")).toMatchObject({ memory: 128_000 });
+});

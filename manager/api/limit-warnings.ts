@@ -1,0 +1,22 @@
+import type { ServiceSpec } from "../../model/service-spec.ts";
+import { disabledControllers, limitWarnings } from "../../model/unsupported-limits.ts";
+import type { ReadPort } from "./port.ts";
+
+/** Adds a warning to a command's result for each resource setting of the service that some nodes cannot enforce. */
+export function withLimitWarnings<Result extends { readonly warnings: readonly string[] }>(
+  manager: Pick<ReadPort, "view">,
+  spec: ServiceSpec,
+  result: Result,
+): Result {
+  const added = limitWarnings(spec.TaskTemplate, () => manager.view().nodes());
+  return { ...result, warnings: [...result.warnings, ...added] };
+}
+
+/** The fixes for the cgroup controllers that an engine's `/info` reports as missing. The engine's own warnings name no fix. */
+export function controllerWarningsOf(info: Readonly<Record<string, unknown>>): readonly string[] {
+  const missing = [
+    ...(info["MemoryLimit"] === false ? ["memory"] : []),
+    ...(info["PidsLimit"] === false ? ["pids"] : []),
+  ];
+  return disabledControllers(missing).map(({ cause, fix }) => `${cause}; ${fix}`);
+}

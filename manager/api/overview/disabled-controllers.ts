@@ -1,0 +1,18 @@
+import { hostnameOf } from "../../../model/description.ts";
+import type { Problem } from "../../../model/live.ts";
+import type { Node } from "../../../model/node.ts";
+import { disabledControllersOf } from "../../../model/unsupported-limits.ts";
+
+/** One problem for each cgroup controller that the node lacks. */
+export function controllerProblemsOf(node: Node): readonly Problem[] {
+  const name = hostnameOf(node);
+  return disabledControllersOf(node).map((controller) => ({
+    id: `cgroup-${controller.name}/${node.id}`,
+    level: "warning",
+    about: { kind: "node", id: node.id, name },
+    title: `Node ${name} does not enforce ${controller.name} limits`,
+    cause: `${controller.cause}: ${controller.fix}. To check the result on ${name}, run:`,
+    since: node.meta.createdAt,
+    command: "docker info",
+  }));
+}

@@ -1,0 +1,83 @@
+import { gatewayEndpointSetup, overlayPortSetup } from "../endpoint-links.ts";
+import { linkNames } from "../link-name.ts";
+import type { KernelChange } from "../netlink/change.ts";
+import type { AttachmentStore, EndpointRecord } from "./attachment-store.ts";
+import { NetworkStack } from "./kernel/network-stack.ts";
+import { isNamespace } from "./namespace.ts";
+import type { Overlays } from "./overlays.ts";
+
+/** The namespaces of overlays send no notifications to the host, so they are polled. */
+const overlayCheckMs = 5_000;
+
+type Endpoint = readonly [id: string, record: EndpointRecord];
+
+/**
+ * Repairs the outer ends of containers' veth pairs: an interface that is down, has left its bridge or has lost its route. A deleted pair
+ * cannot be repaired, so the worker replaces that task.
+ */
+export class EndpointRepair {
+  readonly #store: Pick<AttachmentStore, "endpoints" | "network" | "overlayIdOf">;
+  readonly #overlays: Pick<Overlays, "get">;
+  readonly #host: NetworkStack;
+  #isHostVerified = false;
+  #overlaysCheckedAt = Number.NEGATIVE_INFINITY;
+
+  constructor(store: AttachmentStore, overlays: Pick<Overlays, "get">, host: NetworkStack) {
+    this.#store = store;
+    this.#overlays = overlays;
+    this.#host = host;
+  }
+
+  /** `hasHostChanged`: another program has changed links or routes of the host since the last call. */
+  async check(hasHostChanged: boolean, now = performance.now()): Promise<void> {
+    if (hasHostChanged || !this.#isHostVerified) {
+      this.#isHostVerified = false;
+      await this.#repairGatewayLinks();
+      this.#isHostVerified = true;
+    }
+    if (now - this.#overlaysCheckedAt < overlayCheckMs) return;
+    this.#overlaysCheckedAt = now;
+    const byOverlay = Map.groupBy(this.#joined(), ([, { network }]) => this.#store.overlayIdOf(network));
+    for (const [overlay, endpoints] of byOverlay) {
+      if (overlay !== undefined) await repairPorts(this.#overlays.get(overlay).path, endpoints);
+    }
+  }
+
+  /** The endpoints whose interfaces were set up completely. */
+  #joined(): readonly Endpoint[] {
+    return [...this.#store.endpoints].filter(([, { sandbox }]) => sandbox !== undefined);
+  }
+
+  async #repairGatewayLinks(): Promise<void> {
+    const endpoints = this.#joined().filter(([, { network }]) => this.#store.network(network)?.kind === "gateway");
+    if (endpoints.length === 0) return;
+    const [links, routes] = [await this.#host.links(), await this.#host.routes()];
+    const routed = new Set(routes.map(({ to, link }) => `${to} ${link}`));
+    const changes = endpoints.flatMap(([endpointId, { address }]): readonly KernelChange[] => {
+      const link = links.find(({ name }) => name === linkNames.gateway(endpointId));
+      // Linux deletes the route when the interface goes down.
+      const isIntact = link === undefined || routed.has(`${address}/32 ${link.index}`);
+      return isIntact ? [] : gatewayEndpointSetup({ endpointId, address });
+    });
+    await this.#host.forgo(changes);
+  }
+}
+
+async function repairPorts(namespace: string, endpoints: readonly Endpoint[]): Promise<void> {
+  const stack = new NetworkStack(namespace);
+  try {
+    const links = new Map((await stack.links()).map((link) => [link.name, link]));
+    const bridge = links.get(linkNames.bridge);
+    if (bridge === undefined) return;
+    const changes = endpoints.flatMap(([endpointId, { address }]): readonly KernelChange[] => {
+      const port = links.get(linkNames.port(endpointId));
+      const isIntact = port === undefined || (port.isUp && port.master === bridge.index);
+      return isIntact ? [] : overlayPortSetup({ endpointId, address });
+    });
+    await stack.forgo(changes);
+  } catch (error) {
+    if (isNamespace(namespace)) throw error;
+  } finally {
+    await stack.close();
+  }
+}

@@ -1,0 +1,174 @@
+import type { Clock, SteadyTime } from "../../base/clock.ts";
+import { messageOf, SkeinError } from "../../base/error.ts";
+import { waitAbout } from "../../base/io/coalesced-wait.ts";
+import type { Assignments, TaskItem } from "../../model/assignment.ts";
+import type { ContainerNetworking, SandboxState } from "../../model/dataplane.ts";
+import type { ContainerNetwork } from "../container.ts";
+import type { Dataplane } from "../dataplane.ts";
+import { isEngineError } from "../engine/engine.ts";
+import { findInterfaceFault, reconnectionsOf, requiredNetworks } from "../task-endpoints.ts";
+import type { Actions } from "./actions.ts";
+import type { Executor } from "./executor.ts";
+import type { Log } from "./log.ts";
+import type { TaskRecord } from "./task-record.ts";
+import { kernelText } from "./usage/kernel-files.ts";
+
+/** Reads the network namespace at a path; undefined if the namespace no longer exists. */
+export type ReadSandbox = (namespace: string) => Promise<SandboxState | undefined>;
+
+export interface EndpointMonitorOptions {
+  readonly executor: Pick<Executor, "records" | "advance">;
+  readonly actions: Pick<Actions, "reconnect" | "restoreLatePorts" | "networks">;
+  readonly dataplane: Pick<Dataplane, "networkingOf">;
+  readonly readSandbox: ReadSandbox | undefined;
+  /** Where the kernel describes processes: "/proc". */
+  readonly processes: string;
+  readonly clock: Pick<Clock, "monotonic">;
+  readonly log: Log;
+  assignments(): Assignments;
+}
+
+const periodMs = 5_000;
+/** How often a container is checked although its routes are unchanged. A lost carrier changes no route. */
+const fullCheckMs = 30_000;
+/** How many checks in a row must fail until the task is replaced. A single one may coincide with a change that is in progress. */
+const failuresMax = { inside: 2, outside: 4, reconnect: 3 } as const;
+
+/** The last state of a container in which all its endpoints worked. */
+interface Verified {
+  readonly routes: string;
+  readonly at: SteadyTime;
+  readonly hasDefaultRoute: boolean;
+}
+
+interface RunningTask {
+  readonly task: TaskItem;
+  readonly id: string;
+  readonly pid: number;
+  readonly network: ContainerNetwork;
+}
+
+/**
+ * Finds running tasks that have lost a network endpoint. It reconnects a container that the engine has disconnected, and fails any other such
+ * task, so that the managers replace it. Most checks only read the container's routing table, which changes with almost every loss.
+ */
+export class EndpointMonitor {
+  readonly #options: EndpointMonitorOptions;
+  readonly #verified = new WeakMap<TaskRecord, Verified>();
+  readonly #failures = new WeakMap<TaskRecord, number>();
+
+  constructor(options: EndpointMonitorOptions) {
+    this.#options = options;
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      await waitAbout(periodMs, signal).catch(() => undefined); // Rejects only on the signal, which ends the loop.
+      await this.check(signal);
+    }
+  }
+
+  async check(signal?: AbortSignal): Promise<void> {
+    for (const record of [...this.#options.executor.records.values()]) {
+      if (signal?.aborted) return;
+      try {
+        await this.#checkTask(record);
+      } catch (error) {
+        if (isEngineError(error, "away")) return;
+        // A SkeinError means that the assignments are still incomplete.
+        const level = error instanceof SkeinError ? "debug" : "warn";
+        this.#options.log(level, "failed to check network endpoints", { task: record.id, reason: messageOf(error) });
+      }
+    }
+  }
+
+  async #checkTask(record: TaskRecord): Promise<void> {
+    const { executor, actions, dataplane, assignments, processes, clock } = this.#options;
+    const before = runningTaskOf(record);
+    if (before === undefined) return;
+    const routes = kernelText(`${processes}/${before.pid}/net/route`);
+    const verified = this.#verified.get(record);
+    const hasChanged = verified?.routes !== routes || this.#failures.has(record);
+    if (!hasChanged && clock.monotonic() - verified.at < fullCheckMs) return;
+    if (hasChanged) {
+      await record.refresh();
+      executor.advance(record);
+    }
+    const running = runningTaskOf(record);
+    if (running === undefined) return;
+    const { task, network } = running;
+    const networking = dataplane.networkingOf(task, assignments());
+    const required = requiredNetworks(task, networking, network);
+    const connected = network.endpoints.map((endpoint) => endpoint.network);
+    const disconnected = required.filter((name) => !connected.includes(name));
+    if (disconnected.length > 0) return await this.#reconnect(record, running, { networking, disconnected });
+    await actions.restoreLatePorts(task, running.id, connected);
+
+    const own = [
+      ...required,
+      ...networking.attachments.map((one) => one.network.name),
+      networking.gateway?.network.name,
+    ];
+    const endpoints = required.length === 0 ? [] : network.endpoints.filter((one) => own.includes(one.network));
+    const sandbox = endpoints.length === 0 ? undefined : await this.#options.readSandbox?.(network.namespace);
+    const fault = sandbox && findInterfaceFault(endpoints, sandbox, network.isSelfManaged);
+    if (fault !== undefined) return this.#failed(record, fault.reason, fault.isOutside ? "outside" : "inside");
+    // Linux deletes the routes of an interface that goes down, and does not restore them when it comes up.
+    if (sandbox?.hasDefaultRoute === false && verified?.hasDefaultRoute === true && !network.isSelfManaged)
+      return this.#failed(record, "the default route was deleted", "inside");
+    this.#failures.delete(record);
+    this.#verified.set(record, { routes, at: clock.monotonic(), hasDefaultRoute: sandbox?.hasDefaultRoute ?? false });
+  }
+
+  async #reconnect(
+    record: TaskRecord,
+    { task, id }: RunningTask,
+    {
+      networking,
+      disconnected,
+    }: { readonly networking: ContainerNetworking; readonly disconnected: readonly string[] },
+  ): Promise<void> {
+    const { actions, log } = this.#options;
+    const reason = `the container was disconnected from network ${disconnected.join(", ")}`;
+    const attachments = reconnectionsOf(task, networking, disconnected);
+    if (attachments === undefined) return this.#replace(record, reason);
+    if ((this.#failures.get(record) ?? 0) >= failuresMax.reconnect) return this.#replace(record, reason);
+    try {
+      await actions.reconnect(id, attachments);
+      log("warn", "reconnected a task to its networks", { task: task.id, reason });
+    } catch (error) {
+      if (isEngineError(error, "away")) throw error;
+      this.#failed(record, `${reason}, and reconnecting it failed: ${messageOf(error)}`, "reconnect");
+      return;
+    }
+    // The attempt counts as failed until the next check finds the endpoints: the engine may have kept a stale one.
+    this.#failures.set(record, (this.#failures.get(record) ?? 0) + 1);
+  }
+
+  #failed(record: TaskRecord, reason: string, kind: keyof typeof failuresMax): void {
+    const failures = (this.#failures.get(record) ?? 0) + 1;
+    this.#failures.set(record, failures);
+    if (failures >= failuresMax[kind]) this.#replace(record, reason);
+  }
+
+  /** Stops the container like an unhealthy one, so the replacement starts only after the container has released its volumes. */
+  #replace(record: TaskRecord, reason: string): void {
+    const { executor, actions, clock, log } = this.#options;
+    if (runningTaskOf(record) === undefined) return;
+    log("warn", "stopping a task that has lost a network endpoint", { task: record.id, reason });
+    actions.networks.doubt(); // The network itself may have been removed.
+    record.learn({
+      stop: { because: "unhealthy", since: clock.monotonic(), cause: `network endpoint lost: ${reason}` },
+    });
+    executor.advance(record);
+  }
+}
+
+/** Undefined unless the task's container runs and is meant to keep running. Standalone containers are their user's to connect. */
+function runningTaskOf({ facts: { item, container, report, gone, stop } }: TaskRecord): RunningTask | undefined {
+  if (item?.desiredState !== "running" || item.spec.Runtime === "attachment" || gone || stop !== undefined)
+    return undefined;
+  if (report?.state !== "running" && report?.state !== "starting") return undefined;
+  if (container?.state !== "running" || container.network === undefined) return undefined;
+  return { task: item, id: container.id, pid: container.pid, network: container.network };
+}

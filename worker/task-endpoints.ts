@@ -1,0 +1,73 @@
+import type { TaskItem } from "../model/assignment.ts";
+import type { ContainerNetworking, EngineAttachment, SandboxState } from "../model/dataplane.ts";
+import { localDrivers } from "../model/local-network.ts";
+import type { ContainerEndpoint, ContainerNetwork } from "./container.ts";
+
+/**
+ * The names of the engine networks that the task's container must stay connected to. A task without an overlay network may have got its
+ * gateway network late, or never, so that network is required only if the container was created on it.
+ */
+export function requiredNetworks(
+  task: TaskItem,
+  { attachments }: ContainerNetworking,
+  { mode }: ContainerNetwork,
+): readonly string[] {
+  if (mode === "host" || mode === "none") return [];
+  const ofUser = attachments.slice(0, task.attachments.length);
+  const required = ofUser.some(isOfSkeinDriver) ? attachments : ofUser;
+  return [...new Set([mode, ...required.map(({ network }) => network.name)])];
+}
+
+function isOfSkeinDriver({ network }: EngineAttachment): boolean {
+  return !localDrivers.includes(network.driver) && network.driver !== network.name;
+}
+
+/**
+ * The attachments that restore the disconnected networks; undefined if only a new container can restore them. The engine's own drivers may
+ * assign another address, and sysctls of an interface are applied only when the container starts.
+ */
+export function reconnectionsOf(
+  task: TaskItem,
+  { attachments, gateway }: ContainerNetworking,
+  disconnected: readonly string[],
+): readonly EngineAttachment[] | undefined {
+  const sysctls = Object.keys(task.spec.ContainerSpec.Sysctls ?? {});
+  if (sysctls.some((name) => /^net\.\w+\.\w+\.eth\d/.test(name))) return undefined;
+  const found = [...attachments, ...(gateway === undefined ? [] : [gateway])].filter(
+    (attachment) => isOfSkeinDriver(attachment) && disconnected.includes(attachment.network.name),
+  );
+  return found.length === disconnected.length ? found : undefined;
+}
+
+export interface InterfaceFault {
+  readonly reason: string;
+  /** The fault is at the other end of the veth pair, where the data plane may still repair it. */
+  readonly isOutside?: true;
+}
+
+/** Compares the endpoints that the engine lists with the interfaces in the container's network namespace. */
+export function findInterfaceFault(
+  endpoints: readonly ContainerEndpoint[],
+  { interfaces }: SandboxState,
+  isSelfManaged: boolean,
+): InterfaceFault | undefined {
+  if (isSelfManaged) {
+    // VPN clients and virtual machines move addresses to interfaces of their own, so only the interfaces are counted.
+    const present = interfaces.filter(({ kind, isUp }) => isUp && ["veth", "macvlan", "ipvlan"].includes(kind));
+    if (present.length < endpoints.length) return { reason: "a network interface was deleted or is down" };
+    const working = present.filter(({ kind, hasCarrier }) => hasCarrier || kind !== "veth");
+    return working.length < endpoints.length
+      ? { reason: "a network interface has no carrier", isOutside: true }
+      : undefined;
+  }
+  for (const { network, address } of endpoints) {
+    if (address === "") continue; // The network has only IPv6.
+    const found = interfaces.find(({ addresses }) => addresses.includes(address));
+    if (found === undefined) return { reason: `no interface has the address ${address} of network ${network}` };
+    const subject = `interface ${found.name} of network ${network}`;
+    if (!found.isUp) return { reason: `${subject} is down` };
+    // A macvlan interface has no carrier while the host's cable is unplugged, which a new container would not fix.
+    if (found.kind === "veth" && !found.hasCarrier) return { reason: `${subject} has no carrier`, isOutside: true };
+  }
+  return undefined;
+}
