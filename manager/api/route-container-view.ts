@@ -3,6 +3,7 @@ import { parseExact } from "./engine/exact-json.ts";
 import { booleanFilter, parseFilters } from "./filters.ts";
 import { listOf, memberOf, objectOf, textOf } from "./json.ts";
 import { ownNetworks, swarmIdOf } from "./network-lookup.ts";
+import { withRequestedEndpoints } from "./standalone/endpoint-view.ts";
 import { withInspectedPorts, withListedPorts } from "./standalone/port-view.ts";
 
 /**
@@ -47,9 +48,10 @@ function withoutTasks(answer: WholeAnswer, limit: string): WholeAnswer {
 async function getContainer({ engines, node }: Here, call: Call): Promise<Answer> {
   const { engine, url } = await engines.targetOf(call.url, call.caller, call.signal);
   const answer = await whole(engine.relay(call, url));
-  const withPorts = (container: unknown): unknown => withInspectedPorts(objectOf(container), node.hostPorts());
+  const asRequested = (container: unknown): unknown =>
+    withRequestedEndpoints(withInspectedPorts(objectOf(container), node.hostPorts()));
   const isManaged = answer.body.includes('"skein.');
-  return withSwarmIds(isManaged ? changed(answer, withPorts) : answer, await ownNetworks(engine, call.signal));
+  return withSwarmIds(isManaged ? changed(answer, asRequested) : answer, await ownNetworks(engine, call.signal));
 }
 
 /**

@@ -20,7 +20,9 @@ export function withInspectedPorts(container: Document, hostPorts: HostPorts): D
   ]);
   // A container that a tool has copied to a network of the engine still has the label.
   const isEnginePublishing = Object.keys(objectOf(host["PortBindings"])).length > 0;
-  const requested = isEnginePublishing ? undefined : parsePortsLabel(objectOf(memberOf(container["Config"], "Labels")));
+  const requested = isEnginePublishing
+    ? undefined
+    : (parsePortsLabel(objectOf(memberOf(container["Config"], "Labels"))) ?? bindingsOfTask(published));
   return {
     ...container,
     ...(requested && { HostConfig: { ...host, ...requested } }),
@@ -28,6 +30,16 @@ export function withInspectedPorts(container: Document, hostPorts: HostPorts): D
       NetworkSettings: { ...network, Ports: { ...objectOf(network["Ports"]), ...Object.fromEntries(Ports) } },
     }),
   };
+}
+
+/** The container of a task has no label with its ports. Swarm binds each host-mode port to all addresses. */
+function bindingsOfTask(published: ReadonlyMap<string, readonly ListedPort[]>): Document | undefined {
+  if (published.size === 0) return undefined;
+  const bindings = [...published].map(([key, ports]) => [
+    key,
+    [...new Set(ports.map(({ PublicPort }) => PublicPort))].map((port) => ({ HostIp: "", HostPort: `${port}` })),
+  ]);
+  return { PortBindings: Object.fromEntries(bindings) };
 }
 
 /** For an item of the response to `GET /containers/json`. */

@@ -1,0 +1,26 @@
+import { expect, test } from "vitest";
+import { requestOption } from "../../../model/standalone.ts";
+import { withRequestedEndpoints } from "./endpoint-view.ts";
+
+function inspect(request: object | undefined, Running: boolean): unknown {
+  const endpoint = {
+    Aliases: ["c0ffee"],
+    IPAMConfig: { IPv4Address: "10.0.1.7" },
+    DriverOpts: request && { [requestOption]: JSON.stringify(request) },
+  };
+  const shown = withRequestedEndpoints({ State: { Running }, NetworkSettings: { Networks: { shop: endpoint } } });
+  const { DriverOpts: _, ...fields } = JSON.parse(JSON.stringify(shown)).NetworkSettings.Networks.shop;
+  return fields;
+}
+
+test("shows the requested aliases before the engine's aliases", () => {
+  expect(inspect({ Aliases: ["db", "c0ffee"] }, true)).toEqual({
+    Aliases: ["db", "c0ffee"],
+    IPAMConfig: { IPv4Address: "10.0.1.7" },
+  });
+});
+
+test("shows the address of a stopped container only if the user requested it", () => {
+  expect(inspect({ Aliases: [] }, false)).toEqual({ Aliases: ["c0ffee"], IPAMConfig: {} });
+  expect(inspect({ Aliases: [], Address: "10.0.1.7" }, false)).toEqual(inspect(undefined, false));
+});

@@ -1,0 +1,33 @@
+import { requestOption } from "../../../model/standalone.ts";
+import type { Document } from "../engine/container-legs.ts";
+import { listOf, memberOf, objectOf } from "../json.ts";
+import { parseLabel } from "./port-bindings.ts";
+
+/**
+ * Shows the aliases and static addresses that the user requested for a standalone container. The engine has no aliases,
+ * because its resolver would answer with local containers only. Tools such as Watchtower recreate containers from these
+ * fields.
+ */
+export function withRequestedEndpoints(container: Document): Document {
+  const settings = objectOf(container["NetworkSettings"]);
+  const endpoints = Object.entries(objectOf(settings["Networks"]));
+  if (endpoints.length === 0) return container;
+  const isRunning = memberOf(container["State"], "Running") === true;
+  const shown = endpoints.map(([name, endpoint]) => [name, withRequest(objectOf(endpoint), isRunning)]);
+  return { ...container, NetworkSettings: { ...settings, Networks: Object.fromEntries(shown) } };
+}
+
+function withRequest(endpoint: Document, isRunning: boolean): Document {
+  const request = parseLabel(memberOf(endpoint["DriverOpts"], requestOption));
+  if (request === undefined) return endpoint;
+  const aliases = listOf(request["Aliases"]);
+  const withAliases = (field: string): Document =>
+    aliases.length > 0 && field in endpoint ? { [field]: [...new Set([...aliases, ...listOf(endpoint[field])])] } : {};
+  return {
+    ...endpoint,
+    ...withAliases("Aliases"),
+    ...(isRunning && withAliases("DNSNames")),
+    // A stopped container may lose an address that was allocated for it.
+    ...(!isRunning && { IPAMConfig: { IPv4Address: request["Address"], IPv6Address: request["IPv6Address"] } }),
+  };
+}
