@@ -1,17 +1,19 @@
 import { StringDecoder } from "node:string_decoder";
 import type { Node, Service, Task } from "../../model/answer.ts";
 import { type Api, ApiFailure, chunksOf } from "../api/client.ts";
+import { AwayFailure } from "../api/outage.ts";
 import { type Context, command } from "../command.ts";
 import { CliFailure } from "../failure.ts";
 import { present, text, type Values } from "../flag.ts";
 import { sinceText } from "../text/since.ts";
 import { shortId } from "../text/table.ts";
 import { quoted, visibleLine, visibleLog } from "../text/visible.ts";
+import { followFrames } from "./follow-logs.ts";
 import { type Frame, frameReader, type LogLine, parseLogLine } from "./log-frames.ts";
 
 const flags = {
   details: present("Show extra details that the log driver has"),
-  follow: present("Keep showing new lines", "f"),
+  follow: present("Follow log output, across node failures and leader changes", "f"),
   "no-resolve": present("Show ids instead of names"),
   "no-task-ids": present("Leave the task ids out"),
   "no-trunc": present("Show whole task ids"),
@@ -44,7 +46,12 @@ export const logs = command({
       stdout: "1",
       tail: values.tail ?? "all",
     };
-    const print = isTty ? rawPrinter(context) : framePrinter(context, values, slots);
+    const printFrame = framePrinter(context, values, slots);
+    if (values.follow === true && !isTty) {
+      for await (const frame of followFrames(context, path, query)) await printFrame(frame);
+      return 0;
+    }
+    const print = isTty ? rawPrinter(context) : chunkPrinter(printFrame);
     for await (const chunk of chunksOf(await context.api.stream(path, query, context.signal))) await print(chunk);
     return 0;
   },
@@ -74,11 +81,10 @@ function rawPrinter({ terminal }: Context): (chunk: Buffer) => Promise<void> {
   return async (chunk) => terminal.exact.print(decoder.write(chunk));
 }
 
-function framePrinter(context: Context, values: Values<typeof flags>, slots: number): (chunk: Buffer) => Promise<void> {
+function framePrinter(context: Context, values: Values<typeof flags>, slots: number): (frame: Frame) => Promise<void> {
   const { terminal } = context;
   const prefix = prefixer(context.api, values, String(slots).length);
-  const framesIn = frameReader();
-  const print = async (frame: Frame): Promise<void> => {
+  return async (frame) => {
     if (frame.stream === "system") throw new CliFailure(`error from daemon in stream: ${quoted(frame.text)}`);
     const isError = frame.stream === "stderr";
     const isRead = isError ? terminal.isWarned : terminal.isInteractive;
@@ -88,6 +94,10 @@ function framePrinter(context: Context, values: Values<typeof flags>, slots: num
     if (isError) terminal.exact.warn(line);
     else terminal.exact.print(line);
   };
+}
+
+function chunkPrinter(print: (frame: Frame) => Promise<void>): (chunk: Buffer) => Promise<void> {
+  const framesIn = frameReader();
   return async (chunk) => {
     for (const frame of framesIn(chunk)) await print(frame);
   };
@@ -126,12 +136,12 @@ function prefixer(api: Api, values: Values<typeof flags>, width: number): (line:
   };
 }
 
-/** The object, or undefined if it is gone: its old log lines are still worth showing. */
+/** The object, or undefined if it is gone or the managers are unavailable: its log lines are still worth showing. */
 async function orNothing<Answer>(asked: Promise<Answer>): Promise<Answer | undefined> {
   try {
     return await asked;
   } catch (error) {
-    if (error instanceof ApiFailure && error.status === 404) return undefined;
+    if (error instanceof AwayFailure || (error instanceof ApiFailure && error.status === 404)) return undefined;
     throw error;
   }
 }

@@ -20,6 +20,7 @@ import { handedCall, handedRequest } from "./handed-call.ts";
 import { failureAnswer, pageNotFound } from "./http/failure.ts";
 import { createMatcher, type RouteMatcher } from "./http/match-route.ts";
 import { type ApiSocket, type CallerOf, createEdge } from "./http/server.ts";
+import { localLogRoutes } from "./logs/follow.ts";
 import type { ClusterAccess, HandedRequest, HandedResponse, NodePort } from "./port.ts";
 import { changeAtPresumedLeader } from "./presumed-leader.ts";
 import { RefusedRequests, refusalsRoute } from "./refused-requests.ts";
@@ -133,6 +134,7 @@ export function localRoutesWith({ clock, log }: Pick<ApiOptions, "clock" | "log"
     ...statusRoutes(),
     ...whoamiRoutes(),
     ...liveRoutes(clock),
+    ...localLogRoutes(clock),
   ];
 }
 

@@ -1,4 +1,7 @@
-import type { LogRecord } from "./port.ts";
+import type { TimedLine } from "../../base/log-position.ts";
+import type { Call } from "./call.ts";
+import { laxFlag } from "./http/query.ts";
+import type { LogOrigin, LogRecord } from "./port.ts";
 
 export interface LogFormat {
   /** Whether each line is in a frame whose header tells the stream. A terminal's output has no frames. */
@@ -9,19 +12,40 @@ export interface LogFormat {
 
 const streams = { stdout: 1, stderr: 2, error: 3 } as const;
 
-/** One log record as bytes of Docker's log stream: timestamp, then details, then text. */
+export function logFormatOf({ query }: Call, isTerminal: boolean): LogFormat {
+  return { framed: !isTerminal, timestamps: laxFlag(query, "timestamps"), details: laxFlag(query, "details") };
+}
+
+/** Since API 1.42 the content type shows whether the stream has frames. */
+export function logHeaders({ minor }: Call, { framed }: LogFormat): Readonly<Record<string, string>> {
+  return { "content-type": `application/vnd.docker.${framed && minor >= 42 ? "multiplexed-stream" : "raw-stream"}` };
+}
+
+/** One log record as bytes of Docker's log stream: timestamp, then details, then text. Empty for a record that clients do not see. */
 export function convertLog(record: LogRecord, format: LogFormat): Uint8Array {
-  if (record.kind === "error") {
-    return frame(streams.error, Buffer.from(`Error grabbing logs: ${record.message}\n`), format);
+  switch (record.kind) {
+    case "line":
+      return convertLine(record, detailsOf(record), format);
+    case "warning": {
+      // Docker's stream has no frame for warnings, so a warning is a line on stderr.
+      const timestamp = new Date(record.at).toISOString().replace("Z", "000000Z");
+      const text = Buffer.from(`skein: warning: ${record.message}\n`);
+      return convertLine({ stream: "stderr", timestamp, text }, `${detailsOf(record)},skein.warning=true`, format);
+    }
+    case "error":
+      return frame(streams.error, Buffer.from(`Error grabbing logs: ${record.message}\n`), format);
+    default:
+      return new Uint8Array();
   }
-  const timestamp = format.timestamps ? `${record.timestamp} ` : "";
-  const details = format.details ? `${detailsOf(record)} ` : "";
-  const payload = Buffer.concat([Buffer.from(timestamp + details), record.text]);
-  return frame(streams[record.stream], payload, format);
+}
+
+function convertLine({ stream, timestamp, text }: TimedLine, details: string, format: LogFormat): Uint8Array {
+  const prefix = `${format.timestamps ? `${timestamp} ` : ""}${format.details ? `${details} ` : ""}`;
+  return frame(streams[stream], Buffer.concat([Buffer.from(prefix), text]), format);
 }
 
 /** The details of a line. `docker service logs` cannot print a line without these three, sorted by key. */
-function detailsOf(line: LogRecord & { readonly kind: "line" }): string {
+function detailsOf(line: LogOrigin): string {
   return [
     ["com.docker.swarm.node.id", line.nodeId],
     ["com.docker.swarm.service.id", line.serviceId],

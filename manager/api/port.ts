@@ -1,6 +1,7 @@
 import type { Duplex } from "node:stream";
 import type { Instant } from "../../base/clock.ts";
 import type { NodeId, ServiceId, TaskId } from "../../base/id.ts";
+import type { LogPosition } from "../../base/log-position.ts";
 import type { AttachedTask, HandContainer } from "../../model/attached-task.ts";
 import type { BackupHeader, RestoreResult } from "../../model/backup.ts";
 import type { CaConfig, SwarmSpec } from "../../model/cluster.ts";
@@ -247,8 +248,8 @@ export interface ManagerPort extends ReadPort {
   /** A new key for managers that are locked after a restart. */
   mintUnlockKey(): string;
   /**
-   * The log lines of these tasks as they arrive. Ends when all logs have ended; with `follow`, never. Problems are
-   * reported as `error` records.
+   * The log lines of these tasks as they arrive. Ends when all logs have ended; with `follow`, a service's never.
+   * Problems are reported as `error` records, or with `follow` as `warning` records.
    */
   logs(request: LogsRequest, signal: AbortSignal): AsyncIterable<LogRecord>;
   /** Committed changes from now on, each with the row before it. Ends with an error when the reader is too slow. */
@@ -270,20 +271,40 @@ export interface LogsRequest {
   readonly tail: string;
   /** Unix seconds with fraction, or "". */
   readonly since: string;
+  readonly resume?: LogResume;
 }
+
+/** The progress of a client that follows logs. */
+export interface LogResume {
+  readonly startedAt: Instant;
+  /** False in the client's first request. */
+  readonly isReconnect: boolean;
+  readonly positions: ReadonlyMap<TaskId, LogPosition>;
+  /** Tasks whose logs the client has received completely. */
+  readonly finished: ReadonlySet<TaskId>;
+}
+
+export interface LogOrigin {
+  readonly nodeId: NodeId;
+  readonly serviceId: ServiceId;
+  readonly taskId: TaskId;
+}
+
 export type LogRecord =
-  | {
+  | (LogOrigin & {
       readonly kind: "line";
-      readonly nodeId: NodeId;
-      readonly serviceId: ServiceId;
-      readonly taskId: TaskId;
       readonly stream: "stdout" | "stderr";
       /** RFC 3339 with nine digits, as the engine gave it. */
       readonly timestamp: string;
       /** Without timestamp, with its newline. */
       readonly text: Uint8Array;
-    }
-  | { readonly kind: "error"; readonly message: string };
+    })
+  /** The docker CLI exits on an error, and continues after a warning. */
+  | { readonly kind: "error"; readonly message: string }
+  | (LogOrigin & { readonly kind: "warning"; readonly at: Instant; readonly message: string })
+  /** For the manager that resumes the stream: the task's log is complete, or the task no longer exists. */
+  | { readonly kind: "finished" | "removed"; readonly taskId: TaskId }
+  | { readonly kind: "heartbeat" };
 
 export interface CommittedChange {
   readonly change: Change;

@@ -1,8 +1,9 @@
 import { SkeinError } from "../../base/error.ts";
 import type { Answer, Call, ClusterRoute } from "./call.ts";
-import { convertLog, type LogFormat } from "./convert-log.ts";
+import { convertLog, logFormatOf, logHeaders } from "./convert-log.ts";
 import { laxFlag } from "./http/query.ts";
-import type { LogsRequest, ManagerPort } from "./port.ts";
+import { encodeRecord, parseResume, type RecordStreamInfo, recordsHeader } from "./logs/record-stream.ts";
+import type { LogRecord, LogsRequest, ManagerPort } from "./port.ts";
 import { findService, findTask } from "./rows.ts";
 
 export function logRoutes(): readonly ClusterRoute[] {
@@ -26,30 +27,35 @@ async function taskLogs(manager: ManagerPort, call: Call): Promise<Answer> {
   return stream(manager, call, { request: { ...wanted, target: { kind: "task", id: task.id } }, isTerminal });
 }
 
-/**
- * Answers a stream of log lines. A terminal's output has no frames; since API 1.42 the content type tells which it is.
- */
+/** Responds with records to a manager that can resume the stream, and otherwise in Docker's format. */
 function stream(manager: ManagerPort, call: Call, logs: { request: LogsRequest; isTerminal: boolean }): Answer {
   const { request, isTerminal } = logs;
-  const format: LogFormat = {
-    framed: !isTerminal,
-    timestamps: laxFlag(call.query, "timestamps"),
-    details: laxFlag(call.query, "details"),
-  };
-  const type = !isTerminal && call.minor >= 42 ? "multiplexed-stream" : "raw-stream";
-  return {
-    status: 200,
-    headers: { "content-type": `application/vnd.docker.${type}` },
-    body: linesOf(manager, request, { format, signal: call.signal }),
-  };
+  if (request.follow && call.headers[recordsHeader] !== undefined) {
+    const resume = parseResume(call, manager.now());
+    const info: RecordStreamInfo = { id: request.target.id, isTerminal, startedAt: resume.startedAt };
+    const headers = { "content-type": "application/x-ndjson", [recordsHeader]: JSON.stringify(info) };
+    return {
+      status: 200,
+      headers,
+      body: encoded(() => manager.logs({ ...request, resume }, call.signal), encodeRecord),
+    };
+  }
+  const format = logFormatOf(call, isTerminal);
+  const body = encoded(
+    () => manager.logs(request, call.signal),
+    (record) => convertLog(record, format),
+  );
+  return { status: 200, headers: logHeaders(call, format), body };
 }
 
-async function* linesOf(
-  manager: ManagerPort,
-  request: LogsRequest,
-  { format, signal }: { readonly format: LogFormat; readonly signal: AbortSignal },
+async function* encoded(
+  read: () => AsyncIterable<LogRecord>,
+  encode: (record: LogRecord) => Uint8Array,
 ): AsyncGenerator<Uint8Array> {
-  for await (const record of manager.logs(request, signal)) yield convertLog(record, format);
+  for await (const record of read()) {
+    const bytes = encode(record);
+    if (bytes.length > 0) yield bytes;
+  }
 }
 
 function selection(query: URLSearchParams): Omit<LogsRequest, "target"> {

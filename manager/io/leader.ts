@@ -135,6 +135,7 @@ export class Leader implements ManagerPort {
     this.relay = new LogRelay({
       ...asking,
       view: () => store.state,
+      now: () => clock.now(),
       onCommit: (listener) => store.onCommit(listener),
     });
     this.tunnels = new Tunnels({

@@ -9,6 +9,7 @@ import type { Session } from "./session.ts";
 
 test("a worker that publishes is answered with headers at once, so that it need not keep what it has sent", () => {
   const relay = new LogRelay({
+    now: () => 0,
     view: () => createState(),
     sessionOf: () => undefined,
     onCommit: () => () => undefined,
@@ -24,6 +25,7 @@ test("a worker that publishes is answered with headers at once, so that it need 
 test("whoever follows a service without tasks is told as well that this manager leads no longer", async () => {
   let listeners = 0;
   const relay = new LogRelay({
+    now: () => 0,
     view: () => createState(),
     sessionOf: () => undefined,
     onCommit: () => {
@@ -46,6 +48,7 @@ test("whoever follows a service without tasks is told as well that this manager 
 test("a task that was given up before it had a container has no log, and that is no trouble", async () => {
   const rejected = sampleTask("t1", { state: "rejected", node: "w1" });
   const relay = new LogRelay({
+    now: () => 0,
     view: () => stateOf([{ table: "task", id: rejected.id, row: rejected }], 1),
     sessionOf: () => undefined,
     onCommit: () => () => undefined,
@@ -67,6 +70,7 @@ test("lines come while another node is slow; if that goes, it is named at the en
   const session = { send: (message: skein.v1.ManagerMessage.$Properties) => asked.push(message) } as unknown as Session;
   let minted = 0;
   const relay = new LogRelay({
+    now: () => 0,
     view: () =>
       stateOf(
         [

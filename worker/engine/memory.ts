@@ -1,3 +1,4 @@
+import { parseSince, timestampNanos } from "../../base/log-position.ts";
 import type { EngineAttachment, EngineNetwork } from "../../model/dataplane.ts";
 import type { Mount } from "../../model/service-spec.ts";
 import { isLocalVolume } from "../../model/volume-affinity.ts";
@@ -281,7 +282,8 @@ export class MemoryEngine implements Engine {
     // There is no await since `before` was read, so no line is lost in between.
     const after = request.follow && held.status.state === "running" ? held.logFeed.branch(signal) : [];
     const count = request.tail === "all" ? before.length : Number(request.tail);
-    yield* before.slice(Math.max(0, before.length - count));
+    const since = parseSince(request.since);
+    yield* before.slice(Math.max(0, before.length - count)).filter((line) => timestampNanos(line.timestamp) >= since);
     for await (const line of after) if (wanted(line)) yield line;
   }
 

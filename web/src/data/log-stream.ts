@@ -8,6 +8,8 @@ export interface LogLine {
   /** RFC 3339. */
   readonly at: string;
   readonly text: string;
+  /** Whether a manager wrote the line, with the manager's time. */
+  readonly isWarning: boolean;
 }
 
 const headerBytes = 8;
@@ -83,5 +85,11 @@ const codes = /\u001b\[[0-9;?]*[A-Za-z]|\u001b\][^\u0007]*\u0007|[\u0000-\u0008\
 function lineOf({ stream, text }: Frame): Omit<LogLine, "key"> {
   const [, at = "", details = "", said = text] = /^(\S+T\S+) (\S*) ?(.*)$/s.exec(text) ?? [];
   const task = /com\.docker\.swarm\.task\.id=(\w+)/.exec(details)?.[1] ?? "";
-  return { stream, task, at, text: said.replace(codes, "").trimEnd() };
+  return {
+    stream,
+    task,
+    at,
+    isWarning: details.includes("skein.warning=true"),
+    text: said.replace(codes, "").trimEnd(),
+  };
 }

@@ -29,7 +29,8 @@ export function Logs({ path }: { readonly path: string }): ReactNode {
       let said = "";
       for await (const part of followLogs(path, signal)) {
         const more = part.filter(({ task, at }) => at > (known.get(task) ?? ""));
-        for (const { task, at } of more) if (at >= (latest.get(task) ?? "")) latest.set(task, at);
+        for (const { task, at, isWarning } of more)
+          if (!isWarning && at >= (latest.get(task) ?? "")) latest.set(task, at);
         // What the managers say themselves has no time, and would be sorted out of sight.
         said = part.findLast(({ at }) => at === "")?.text ?? said;
         setProblem(said);

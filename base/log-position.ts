@@ -1,0 +1,94 @@
+/*
+ * The position of a reader in a task's log. Docker Engine can restart a log only at a timestamp, and several lines may share a timestamp.
+ * So a reader resumes slightly early, and drops the bytes that it has already received.
+ */
+
+export interface TimedLine {
+  readonly stream: "stdout" | "stderr";
+  /** RFC 3339, by the clock of the task's node. */
+  readonly timestamp: string;
+  readonly text: Uint8Array;
+}
+
+export interface StreamPosition {
+  /** The timestamp of the last line. */
+  readonly timestamp: string;
+  /** The number of bytes received with this timestamp. */
+  readonly bytes: number;
+}
+
+/** The streams have separate positions, because the engine may write their lines out of timestamp order. */
+export interface LogPosition {
+  /** The timestamp of the first line. Earlier lines were excluded by `tail` or `since`. */
+  readonly first: string;
+  readonly stdout?: StreamPosition;
+  readonly stderr?: StreamPosition;
+}
+
+const nanosPerSecond = 1_000_000_000n;
+
+export function advancePosition(
+  position: LogPosition | undefined,
+  { stream, timestamp, text }: TimedLine,
+): LogPosition {
+  const last = position?.[stream];
+  const bytes = text.length + (last?.timestamp === timestamp ? last.bytes : 0);
+  return { first: timestamp, ...position, [stream]: { timestamp, bytes } };
+}
+
+/** The time to resume from, in nanoseconds: a second before the last line, to include late lines of the other stream. */
+export function resumeNanos({ first, stdout, stderr }: LogPosition): bigint {
+  const last = laterOf(timestampNanos(stdout?.timestamp ?? first), timestampNanos(stderr?.timestamp ?? first));
+  return laterOf(timestampNanos(first), last - nanosPerSecond);
+}
+
+export function laterOf(left: bigint, right: bigint): bigint {
+  return left > right ? left : right;
+}
+
+export function earlierOf(left: bigint, right: bigint): bigint {
+  return left < right ? left : right;
+}
+
+/** Nanoseconds since 1970; 0 for an invalid timestamp. */
+export function timestampNanos(timestamp: string): bigint {
+  const fraction = /\.(\d+)/.exec(timestamp)?.[1] ?? "";
+  const ms = Date.parse(timestamp.replace(/\.\d+/, ""));
+  return ms > 0 ? parseSince(`${ms / 1_000}.${fraction}`) : 0n;
+}
+
+/** Converts the API's `since` (Unix seconds with an optional fraction, or "") to nanoseconds. */
+export function parseSince(since: string): bigint {
+  const [seconds = "", fraction = ""] = since.split(".");
+  return BigInt(seconds) * nanosPerSecond + BigInt(fraction.slice(0, 9).padEnd(9, "0"));
+}
+
+export function formatSince(nanos: bigint): string {
+  return nanos === 0n ? "" : `${nanos / nanosPerSecond}.${String(nanos % nanosPerSecond).padStart(9, "0")}`;
+}
+
+/** Drops the part of a resumed log that the reader has already received. */
+export class ReplayFilter {
+  /** The streams that have not caught up yet. */
+  readonly #pending = new Map<TimedLine["stream"], { readonly nanos: bigint; bytes: number }>();
+
+  constructor(position: LogPosition) {
+    for (const stream of ["stdout", "stderr"] as const) {
+      const { timestamp, bytes } = position[stream] ?? { timestamp: position.first, bytes: 0 };
+      this.#pending.set(stream, { nanos: timestampNanos(timestamp), bytes });
+    }
+  }
+
+  /** The new bytes of the line; undefined if there are none. */
+  filter({ stream, timestamp, text }: TimedLine): Uint8Array | undefined {
+    const pending = this.#pending.get(stream);
+    if (pending === undefined) return text;
+    const nanos = timestampNanos(timestamp);
+    if (nanos < pending.nanos) return undefined;
+    const skipped = nanos === pending.nanos ? Math.min(pending.bytes, text.length) : 0;
+    pending.bytes -= skipped;
+    // Later lines pass even if the node's clock is set back.
+    if (nanos > pending.nanos || pending.bytes === 0) this.#pending.delete(stream);
+    return skipped === text.length ? undefined : text.subarray(skipped);
+  }
+}

@@ -1,0 +1,111 @@
+import { setTimeout as delay } from "node:timers/promises";
+import { nanosPerMs } from "../../base/clock.ts";
+import {
+  advancePosition,
+  earlierOf,
+  formatSince,
+  type LogPosition,
+  laterOf,
+  parseSince,
+  ReplayFilter,
+  resumeNanos,
+  type TimedLine,
+  timestampNanos,
+} from "../../base/log-position.ts";
+import { chunksOf } from "../api/client.ts";
+import { AwayFailure } from "../api/outage.ts";
+import type { Context } from "../command.ts";
+import { type Frame, frameReader, parseLogLine } from "./log-frames.ts";
+
+type Query = Readonly<Record<string, string>>;
+
+const reconnectDelayMs = 500;
+
+/**
+ * Follows a multiplexed log, and reconnects when the daemon restarts. The daemon itself handles all other interruptions. The frames have
+ * the format that the query asks for.
+ */
+export async function* followFrames(
+  { api, signal, terminal }: Context,
+  path: string,
+  query: Query,
+): AsyncGenerator<Frame> {
+  let progress: LogProgress | undefined;
+  let isConnected = true;
+  for (;;) {
+    try {
+      const response = await api.stream(
+        path,
+        { ...query, ...progress?.rewind(), details: "1", timestamps: "1" },
+        signal,
+      );
+      progress ??= new LogProgress(query, Date.parse(response.headers.date ?? "") || Date.now());
+      if (!isConnected) terminal.warn("skein: warning: reconnected to the daemon; resuming logs\n");
+      isConnected = true;
+      const framesIn = frameReader();
+      for await (const chunk of chunksOf(response)) yield* progress.accept(framesIn(chunk));
+      return;
+    } catch (error) {
+      if (!(error instanceof AwayFailure) || progress === undefined || signal.aborted) throw error;
+    }
+    if (isConnected)
+      terminal.warn("skein: warning: lost the connection to the daemon; logs will resume when it is available\n");
+    isConnected = false;
+    await delay(reconnectDelayMs, undefined, { signal });
+  }
+}
+
+/** The lines that have been printed, as a position per task. */
+class LogProgress {
+  readonly #query: Query;
+  readonly #startNanos: bigint;
+  readonly #positions = new Map<string, LogPosition>();
+  #replays = new Map<string, ReplayFilter>();
+  /** After a reconnect, the time before which the lines of a task without a position are dropped. */
+  #floorNanos = 0n;
+
+  constructor(query: Query, startedAtMs: number) {
+    this.#query = query;
+    this.#startNanos = BigInt(startedAtMs) * BigInt(nanosPerMs);
+  }
+
+  /** Prepares for a new stream, and returns the range to request. The API has one `since` for all tasks, so the earliest applies. */
+  rewind(): Query {
+    this.#replays = new Map([...this.#positions].map(([taskId, position]) => [taskId, new ReplayFilter(position)]));
+    if (this.#query["tail"] === "all") return {};
+    this.#floorNanos = laterOf(this.#startNanos, parseSince(this.#query["since"] ?? ""));
+    const times = [...this.#positions.values()].map(resumeNanos);
+    return {
+      tail: "all",
+      since: formatSince(times.reduce(earlierOf, this.#floorNanos)),
+    };
+  }
+
+  /** The frames that are new, without the timestamps and details that the user has not asked for. */
+  *accept(frames: readonly Frame[]): Generator<Frame> {
+    for (const frame of frames) {
+      const { stream } = frame;
+      if (stream === "system") {
+        yield frame;
+        continue;
+      }
+      const { taskId, timestamp = "", details, text } = parseLogLine(frame.text, true);
+      const isWarning = details.includes("skein.warning=true");
+      const fresh = isWarning ? text : this.#advance(taskId, { stream, timestamp, text: Buffer.from(text) });
+      if (fresh === undefined) continue;
+      const allDetails = frame.text.slice(timestamp.length + 1, frame.text.length - text.length);
+      const prefix = `${"timestamps" in this.#query ? `${timestamp} ` : ""}${"details" in this.#query ? allDetails : ""}`;
+      yield { stream, text: prefix + fresh };
+    }
+  }
+
+  #advance(taskId: string, line: TimedLine): string | undefined {
+    const position = this.#positions.get(taskId);
+    if (position === undefined && timestampNanos(line.timestamp) < this.#floorNanos) return undefined;
+    const replay = this.#replays.get(taskId);
+    const text = replay === undefined ? line.text : replay.filter(line);
+    if (text === undefined) return undefined;
+    this.#positions.set(taskId, advancePosition(position, { ...line, text }));
+    return Buffer.from(text).toString("utf8");
+  }
+}

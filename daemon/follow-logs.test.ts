@@ -1,0 +1,132 @@
+import { spawn } from "node:child_process";
+import { existsSync } from "node:fs";
+import { fileURLToPath } from "node:url";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { present } from "../base/assert.ts";
+import { docker } from "../cli/test/cluster.ts";
+import { inNewWorlds } from "./test/new-worlds.ts";
+import { type Machine, until, type World } from "./test/world.ts";
+
+/* Real command-line clients follow logs on real nodes while nodes stop and start. */
+
+let world: World;
+inNewWorlds((fresh) => {
+  world = fresh;
+});
+
+const clients = {
+  docker: [docker],
+  skein: [process.execPath, fileURLToPath(new URL("../cli/main.ts", import.meta.url))],
+} as const;
+
+interface Follower {
+  readonly output: { stdout: string; stderr: string; exitCode?: number | null };
+  /** The text of the lines on stdout, without prefixes. */
+  lines(): string[];
+  sees(text: string): Promise<unknown>;
+}
+
+function follow(client: keyof typeof clients, { socket }: Machine, ...words: string[]): Follower {
+  const [program, ...args] = clients[client];
+  const env = { DOCKER_HOST: `unix://${socket}`, SKEIN_HOST: `unix://${socket}`, DOCKER_CONFIG: "/nonexistent" };
+  const child = spawn(program, [...args, "service", "logs", "--follow", ...words], { env });
+  const output: Follower["output"] = { stdout: "", stderr: "" };
+  for (const stream of ["stdout", "stderr"] as const) {
+    child[stream].setEncoding("utf8").on("data", (text: string) => {
+      output[stream] += text;
+    });
+  }
+  child.on("close", (code) => {
+    output.exitCode = code;
+  });
+  onTestFinished(() => void child.kill());
+  return {
+    output,
+    lines: () =>
+      output.stdout
+        .split("\n")
+        .slice(0, -1)
+        .map((line) => line.replace(/^.*\| /, "")),
+    sees: (text) =>
+      until(`${client} to print "${text}"`, async () => {
+        if ((output.stdout + output.stderr).includes(text)) return true;
+        if (output.exitCode !== undefined) throw new Error(`${client} exited: ${output.stderr}`);
+        return false;
+      }),
+  };
+}
+
+/** Starts the managers and the worker w1, which runs the only task of the service "web". */
+async function startCluster(managerCount: number) {
+  const first = await world.start("m1");
+  await first.ask("POST", "/swarm/init", {});
+  const { JoinTokens } = (await first.ask("GET", "/swarm")).body;
+  const join = async (name: string, JoinToken: string): Promise<Machine> => {
+    const machine = await world.start(name);
+    expect((await machine.ask("POST", "/swarm/join", { RemoteAddrs: [first.address], JoinToken })).status).toBe(200);
+    return machine;
+  };
+  const others: Machine[] = [];
+  for (let number = 2; number <= managerCount; number += 1) others.push(await join(`m${number}`, JoinTokens.Manager));
+  const worker = await join("w1", JoinTokens.Worker);
+  const TaskTemplate = { ContainerSpec: { Image: "busybox" }, Placement: { Constraints: ["node.role==worker"] } };
+  await first.ask("POST", "/services/create", { Name: "web", Labels: { "skein.on-lost": "keep" }, TaskTemplate });
+  const taskId: string = await until("a running task", async () => {
+    const [task] = (await first.ask("GET", "/tasks")).body;
+    return task?.Status.State === "running" && task.ID;
+  });
+  /** The lines share a timestamp, so that a resumed log cannot be cut by time alone. */
+  const print = (...lines: string[]): void => {
+    const timestamp = new Date().toISOString().replace("Z", "000000Z");
+    for (const line of lines) worker.engine.print(`web.1.${taskId}`, "stdout", line, timestamp);
+  };
+  return { first, others, worker, taskId, print };
+}
+
+const seeAll = (followers: readonly Follower[], text: string): Promise<unknown> =>
+  Promise.all(followers.map(({ sees }) => sees(text)));
+
+describe.runIf(existsSync(docker))("a followed log", () => {
+  test("warns while a node is unavailable, and then resumes without losing or repeating lines", async () => {
+    const { first, worker, taskId, print } = await startCluster(1);
+    print("old", "a");
+    print("b");
+    const early = [follow("docker", first, "web"), follow("skein", first, taskId)];
+    await seeAll(early, "| b");
+    await worker.stop();
+    const late = [follow("docker", first, "--tail=1", "web"), follow("skein", first, "--raw", "--tail=0", "web")];
+    await seeAll([...early, ...late], "is not available");
+    print("c", "c", "d");
+    await world.start("w1");
+    await seeAll([...early, ...late], "is available again");
+    print("end");
+    await seeAll([...early, ...late], "end\n");
+    for (const { lines } of early) expect(lines()).toEqual(["old", "a", "b", "c", "c", "d", "end"]);
+    for (const { lines } of late) expect(lines()).toEqual(["c", "c", "d", "end"]);
+  });
+
+  test("resumes after a leader change, and with skein also after a restart of the client's own manager", async () => {
+    const { first, others, taskId, print } = await startCluster(3);
+    const second = present(others[0], "m2");
+    expect(first.node.leads).toBe(true);
+    print("old");
+    print("a");
+    const followers = [
+      follow("docker", second, "--tail=1", "web"),
+      follow("docker", second, "--tail=1", "--raw", taskId),
+      follow("skein", second, "--tail=1", "web"),
+      follow("skein", first, "--tail=1", "web"),
+    ];
+    await seeAll(followers, "a\n");
+    print("a", "b");
+    await seeAll(followers, "b\n");
+    await first.stop();
+    print("c", "d");
+    await seeAll(followers, "warning: lost the connection");
+    await seeAll(followers.slice(0, 3), "d\n");
+    await world.start("m1");
+    print("last");
+    await seeAll(followers, "last\n");
+    for (const { lines } of followers) expect(lines()).toEqual(["a", "a", "b", "c", "d", "last"]);
+  });
+});

@@ -1,0 +1,163 @@
+import type { Clock } from "../../../base/clock.ts";
+import { type ErrorCode, SkeinError } from "../../../base/error.ts";
+import { asId, type TaskId } from "../../../base/id.ts";
+import { wait } from "../../../base/io/wait.ts";
+import { advancePosition, type LogPosition } from "../../../base/log-position.ts";
+import { type Answer, bytesOf, type Call, type Here, type LocalRoute } from "../call.ts";
+import { convertLog, type LogFormat, logFormatOf, logHeaders } from "../convert-log.ts";
+import { laxFlag } from "../http/query.ts";
+import { memberOf } from "../json.ts";
+import { wholeLines } from "../merge.ts";
+import type { LogOrigin, LogRecord } from "../port.ts";
+import { decodeRecords, type RecordStreamInfo, recordRequest, recordsHeader } from "./record-stream.ts";
+
+/** The leader sends a heartbeat every second. A partition closes no connection, so only silence reveals it. */
+const silenceMs = 8_000;
+const reconnectDelayMs = 500;
+/** Errors that mean that this node is no longer a manager. */
+const permanentErrors: readonly ErrorCode[] = ["NOT_MANAGER", "WORKER_ONLY", "NOT_IN_SWARM"];
+
+type Collection = "services" | "tasks";
+
+/** The manager that the client is connected to serves a followed log, so that the stream outlives the leader. */
+export function localLogRoutes(clock: Clock): readonly LocalRoute[] {
+  return (["services", "tasks"] as const).map((collection) => ({
+    method: "GET",
+    path: `/${collection}/:id/logs`,
+    handle: async (here, call) => {
+      if (!laxFlag(call.query, "follow")) return here.cluster(call);
+      const connection = await connect(here, recordRequest(call));
+      const header = connection.answer.headers[recordsHeader];
+      if (header === undefined) return connection.answer;
+      const info = JSON.parse(header) as RecordStreamInfo; // Another manager has written it.
+      const format = logFormatOf(call, info.isTerminal);
+      const stream = new FollowedLog({ here, call, clock, collection, info, format });
+      return { status: 200, headers: logHeaders(call, format), body: stream.read(connection) };
+    },
+  }));
+}
+
+interface Connection {
+  readonly answer: Answer;
+  readonly close: () => void;
+}
+
+async function connect(here: Here, call: Call): Promise<Connection> {
+  const closed = new AbortController();
+  const answer = await here.cluster({ ...call, signal: AbortSignal.any([call.signal, closed.signal]) });
+  return { answer, close: () => closed.abort() };
+}
+
+/** The records of a connection in batches. Ends when the connection ends, fails or goes silent. */
+async function* recordsOf({ answer: { body }, close }: Connection): AsyncGenerator<readonly LogRecord[]> {
+  if (body instanceof Uint8Array) return;
+  let timer = setTimeout(close, silenceMs);
+  try {
+    for await (const lines of wholeLines(body)) {
+      // Time spent waiting for a slow client is not silence.
+      clearTimeout(timer);
+      yield decodeRecords(lines);
+      timer = setTimeout(close, silenceMs);
+    }
+  } catch {
+    // The caller handles every end of the connection alike: it warns and reconnects.
+  } finally {
+    clearTimeout(timer);
+    close();
+  }
+}
+
+interface FollowedLogOptions {
+  readonly here: Here;
+  readonly call: Call;
+  readonly clock: Clock;
+  readonly collection: Collection;
+  readonly info: RecordStreamInfo;
+  readonly format: LogFormat;
+}
+
+/** One client's stream. Stores the client's position in each task's log, and resumes there with the next leader. */
+class FollowedLog {
+  readonly #options: FollowedLogOptions;
+  readonly #positions = new Map<TaskId, LogPosition>();
+  readonly #finished = new Set<TaskId>();
+  /** The origin of the last line. The docker CLI has cached its names, and could not look up other names without a leader. */
+  #origin: LogOrigin | undefined;
+
+  constructor(options: FollowedLogOptions) {
+    this.#options = options;
+  }
+
+  async *read(first: Connection): AsyncGenerator<Uint8Array> {
+    const { call, info } = this.#options;
+    for (let connection = first; ; ) {
+      for await (const records of recordsOf(connection)) yield* this.#render(records);
+      if (call.signal.aborted || [...this.#finished].some((id) => id === info.id)) return;
+      yield* this.#warn("lost the connection to the leader; logs will resume when a leader is available");
+      const next = await this.#reconnect();
+      if (typeof next === "string") {
+        yield* this.#render([{ kind: "error", message: `failed to resume the log stream: ${next}` }]);
+        return;
+      }
+      yield* this.#warn("reconnected to the leader; resuming logs");
+      connection = next;
+    }
+  }
+
+  /** Retries until a leader responds. Returns the reason if the stream cannot be resumed. */
+  async #reconnect(): Promise<Connection | string> {
+    const { here, call, collection, info } = this.#options;
+    const path = `/${collection}/${info.id}/logs`;
+    const resume = {
+      startedAt: info.startedAt,
+      isReconnect: true,
+      positions: this.#positions,
+      finished: this.#finished,
+    };
+    const request = recordRequest({ ...call, path, url: `/v1.${call.minor}${path}?${call.query}` }, resume);
+    for (;;) {
+      await wait(reconnectDelayMs, call.signal);
+      try {
+        const connection = await connect(here, request);
+        const { answer } = connection;
+        if (answer.headers[recordsHeader] !== undefined) return connection;
+        if (answer.status === 200) {
+          connection.close();
+          return "the new leader runs an older version of Skein";
+        }
+        const message = memberOf(JSON.parse((await bytesOf(answer)).toString("utf8")), "message");
+        if (answer.status < 500) return String(message);
+      } catch (error) {
+        if (error instanceof SkeinError && (error.http < 500 || permanentErrors.includes(error.code)))
+          return error.clientText;
+      }
+    }
+  }
+
+  #warn(message: string): Generator<Uint8Array> {
+    const { clock, format } = this.#options;
+    // A client that asks for details rejects a line without a valid origin.
+    if (this.#origin === undefined && format.details) return this.#render([]);
+    return this.#render([{ kind: "warning", ...(this.#origin ?? noOrigin), at: clock.now(), message }]);
+  }
+
+  *#render(records: readonly LogRecord[]): Generator<Uint8Array> {
+    for (const record of records) this.#track(record);
+    const bytes = Buffer.concat(records.map((record) => convertLog(record, this.#options.format)));
+    if (bytes.length > 0) yield bytes;
+  }
+
+  #track(record: LogRecord): void {
+    if (record.kind === "line") {
+      const { nodeId, serviceId, taskId } = record;
+      this.#origin = { nodeId, serviceId, taskId };
+      this.#positions.set(taskId, advancePosition(this.#positions.get(taskId), record));
+    } else if (record.kind === "finished" || record.kind === "removed") {
+      this.#positions.delete(record.taskId);
+      if (record.kind === "finished") this.#finished.add(record.taskId);
+      else this.#finished.delete(record.taskId);
+    }
+  }
+}
+
+const noOrigin: LogOrigin = { nodeId: asId(""), serviceId: asId(""), taskId: asId("") };

@@ -1,0 +1,78 @@
+import { asId, type TaskId } from "../../../base/id.ts";
+import type { LogPosition, StreamPosition } from "../../../base/log-position.ts";
+import { count, flag, list, readDocument, shape, text } from "../../../model/parse/schema.ts";
+import type { Call } from "../call.ts";
+import { readJson } from "../http/body.ts";
+import type { LogRecord, LogResume } from "../port.ts";
+
+/*
+ * The protocol between the manager that a client is connected to and the leader, for followed logs. The request carries the client's
+ * positions, and the response has one JSON record per line. An older leader ignores the request header and responds in Docker's format.
+ */
+
+export const recordsHeader = "skein-log-records";
+
+/** The value of `recordsHeader` in the response. */
+export interface RecordStreamInfo {
+  /** The full id of the service or task. A name could refer to another service later. */
+  readonly id: string;
+  readonly isTerminal: boolean;
+  readonly startedAt: number;
+}
+
+interface ResumeBody {
+  readonly startedAt: number;
+  readonly isReconnect: boolean;
+  readonly finished: readonly string[];
+  readonly positions: readonly (LogPosition & { readonly taskId: string })[];
+}
+
+const tasksMax = 1_000_000;
+const streamPosition = shape<StreamPosition>(
+  { timestamp: text, bytes: count },
+  { defaults: { timestamp: "", bytes: 0 } },
+);
+const position = shape<ResumeBody["positions"][number]>(
+  { taskId: text, first: text, stdout: streamPosition, stderr: streamPosition },
+  { defaults: { taskId: "", first: "" } },
+);
+const resumeBody = shape<ResumeBody>(
+  { startedAt: count, isReconnect: flag, finished: list(text, tasksMax), positions: list(position, tasksMax) },
+  { defaults: { startedAt: 0, isReconnect: false, finished: [], positions: [] } },
+);
+
+/** The call as a request for records. `resume` is absent in the first request. */
+export function recordRequest(call: Call, resume?: LogResume): Call {
+  const headers = { ...call.headers, [recordsHeader]: "1", "content-type": "application/json" };
+  const positions = [...(resume?.positions ?? [])].map(([taskId, known]) => ({ taskId, ...known }));
+  const body = resume === undefined ? {} : { ...resume, finished: [...resume.finished], positions };
+  return { ...call, headers, body: Buffer.from(JSON.stringify(body)) };
+}
+
+/** Reads a request for records. A first request starts at `now`. Throws BAD_REQUEST. */
+export function parseResume(call: Call, now: number): LogResume {
+  const { startedAt, isReconnect, finished, positions } = readDocument(resumeBody, readJson(call));
+  return {
+    startedAt: isReconnect ? startedAt : Math.floor(now),
+    isReconnect,
+    finished: new Set(finished.map((id): TaskId => asId(id))),
+    positions: new Map(positions.map(({ taskId, ...known }) => [asId<"task">(taskId), known])),
+  };
+}
+
+export function encodeRecord(record: LogRecord): Uint8Array {
+  const json = record.kind === "line" ? { ...record, text: Buffer.from(record.text).toString("base64") } : record;
+  return Buffer.from(`${JSON.stringify(json)}\n`);
+}
+
+/** Decodes a chunk that contains only whole lines. */
+export function decodeRecords(lines: Uint8Array): readonly LogRecord[] {
+  return Buffer.from(lines)
+    .toString("utf8")
+    .split("\n")
+    .slice(0, -1)
+    .map((line) => {
+      const record = JSON.parse(line) as LogRecord; // Another manager has written it.
+      return record.kind === "line" ? { ...record, text: Buffer.from(String(record.text), "base64") } : record;
+    });
+}

@@ -1,0 +1,137 @@
+import type { NodeId, TaskId } from "../../../base/id.ts";
+import { isTerminal, type Task } from "../../../model/task.ts";
+import type { CommittedChange, LogsRequest } from "../../api/port.ts";
+import { hasLog, type LogReader, nodeName, type PlacedTask, type RelayPort, tasksOfTarget } from "./log-source.ts";
+import { type FollowContext, TaskFollower } from "./task-follower.ts";
+
+/** The period of retries and heartbeats. */
+export const followTickMs = 1_000;
+/** Ticks before a warning about a node that is not marked down. Workers need a moment to connect to a new leader. */
+const reconnectGraceTicks = 3;
+
+/** Follows the logs of a service or a task, including tasks that start later, and warns about unavailable nodes. */
+export class LogFollower {
+  readonly #context: FollowContext;
+  readonly #followers = new Map<TaskId, TaskFollower>();
+  readonly #finished: Set<TaskId>;
+  /** For each node without a session, the number of checks that it has missed. */
+  readonly #missing = new Map<NodeId, number>();
+  readonly #warned = new Set<NodeId>();
+
+  constructor(reader: LogReader, request: LogsRequest, port: RelayPort) {
+    this.#finished = new Set(request.resume?.finished);
+    this.#context = {
+      reader,
+      request,
+      port,
+      startedAt: request.resume?.startedAt ?? port.now(),
+      warn: (task, message) => this.#warn(task, message),
+      onFinished: ({ id }) => this.#finish(id),
+    };
+  }
+
+  start(): void {
+    const { reader, request, port } = this.#context;
+    const timer = setInterval(() => this.#tick(), followTickMs);
+    const unsubscribe = port.onCommit((changes) => this.#committed(changes));
+    reader.onClose(() => {
+      clearInterval(timer);
+      unsubscribe();
+    });
+    const known = [...this.#finished, ...(request.resume?.positions.keys() ?? [])];
+    for (const id of known) if (port.view().task(id) === undefined) this.#forget(id);
+    for (const task of tasksOfTarget(port.view(), request)) this.#follow(task, request.resume?.isReconnect === true);
+    this.#checkNodes();
+  }
+
+  #follow(task: Task, isLate: boolean): void {
+    const { request } = this.#context;
+    if (this.#finished.has(task.id)) return;
+    const known = this.#followers.get(task.id);
+    if (known !== undefined) {
+      if (isTerminal(task)) known.connect();
+    } else if (hasLog(task)) {
+      const follower = new TaskFollower(task, this.#context, {
+        position: request.resume?.positions.get(task.id),
+        isLate,
+      });
+      this.#followers.set(task.id, follower);
+      follower.connect();
+    } else if (request.target.kind === "task" && isTerminal(task)) this.#finish(task.id);
+  }
+
+  #committed(changes: readonly CommittedChange[]): void {
+    const { target } = this.#context.request;
+    for (const { change } of changes) {
+      if (change.table !== "task") continue;
+      const { id, row } = change;
+      if (row === undefined)
+        this.#removed(id as TaskId); // The table is "task".
+      else if (target.id === (target.kind === "service" ? row.serviceId : row.id)) this.#follow(row, true);
+    }
+  }
+
+  /** A task that is still being read finishes when its stream ends. */
+  #removed(id: TaskId): void {
+    if (this.#finished.has(id)) this.#forget(id);
+    else if (this.#context.request.target.id === id && !this.#followers.has(id)) this.#finish(id);
+  }
+
+  #finish(taskId: TaskId): void {
+    const { reader, request, port } = this.#context;
+    this.#followers.delete(taskId);
+    this.#finished.add(taskId);
+    reader.records.push({ kind: "finished", taskId });
+    if (request.target.kind === "task") reader.close();
+    else if (port.view().task(taskId) === undefined) this.#forget(taskId);
+  }
+
+  /** Keeps the memory of a long-running stream bounded. */
+  #forget(taskId: TaskId): void {
+    this.#finished.delete(taskId);
+    this.#context.reader.records.push({ kind: "removed", taskId });
+  }
+
+  #tick(): void {
+    const { records } = this.#context.reader;
+    this.#checkNodes();
+    for (const follower of this.#followers.values()) follower.tick();
+    if (records.weight === 0) records.push({ kind: "heartbeat" });
+  }
+
+  /** Warns once per outage of a node. */
+  #checkNodes(): void {
+    const { port } = this.#context;
+    const view = port.view();
+    const tasks = [...this.#followers.values()].map(({ task }) => task).filter(({ id }) => view.task(id) !== undefined);
+    for (const [nodeId, task] of new Map(tasks.map((one) => [one.nodeId, one]))) {
+      const name = nodeName(view, nodeId);
+      if (port.sessionOf(nodeId) !== undefined) {
+        this.#missing.delete(nodeId);
+        if (this.#warned.delete(nodeId)) this.#warn(task, `node ${name} is available again; resuming its logs`);
+        continue;
+      }
+      const missed = (this.#missing.get(nodeId) ?? 0) + 1;
+      this.#missing.set(nodeId, missed);
+      const state = view.node(nodeId)?.status.state;
+      if (state === undefined) {
+        this.#warn(task, `node ${name} was removed; its logs are incomplete`);
+        this.#finishTasksOn(nodeId);
+      } else if (!this.#warned.has(nodeId) && (state === "down" || missed > reconnectGraceTicks)) {
+        this.#warned.add(nodeId);
+        this.#warn(task, `node ${name} is not available; its logs will resume when the node reconnects`);
+      }
+    }
+  }
+
+  #finishTasksOn(nodeId: NodeId): void {
+    for (const follower of this.#followers.values()) if (follower.task.nodeId === nodeId) follower.tick();
+  }
+
+  #warn({ id: taskId, serviceId, nodeId }: PlacedTask, message: string): void {
+    const { reader, port } = this.#context;
+    // The docker CLI inspects the task of each line, and exits if the task does not exist.
+    if (port.view().task(taskId) === undefined) return;
+    reader.records.push({ kind: "warning", nodeId, serviceId, taskId, at: port.now(), message });
+  }
+}

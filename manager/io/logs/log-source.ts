@@ -1,0 +1,149 @@
+import type { Instant } from "../../../base/clock.ts";
+import type { NodeId } from "../../../base/id.ts";
+import type { TimedLine } from "../../../base/log-position.ts";
+import { hostnameOf } from "../../../model/description.ts";
+import { compareStates, type Task } from "../../../model/task.ts";
+import type { View } from "../../../model/view.ts";
+import type { CommittedChange, LogRecord, LogsRequest } from "../../api/port.ts";
+import { AsyncQueue } from "../async-queue.ts";
+import type { Session } from "../session.ts";
+
+export interface RelayPort {
+  readonly view: () => View;
+  readonly now: () => Instant;
+  readonly sessionOf: (node: NodeId) => Session | undefined;
+  readonly onCommit: (listener: (changes: readonly CommittedChange[]) => void) => () => void;
+  readonly mint: () => string;
+}
+
+/** Bytes that are buffered for a slow client. Above this, the workers are paused. */
+const bufferBytesMax = 4 * 1024 * 1024;
+/** Estimated bytes of a log record without its text. */
+const recordBytes = 400;
+
+export type SourceEnd =
+  | { readonly kind: "complete" }
+  /** The connection to the node was lost. */
+  | { readonly kind: "disconnected"; readonly message: string }
+  /** The node failed to read the log. */
+  | { readonly kind: "failed"; readonly message: string };
+
+export interface SourceListener {
+  onLine(line: TimedLine): void;
+  onEnd(end: SourceEnd): void;
+}
+
+/** One request to a worker for the log of one task. */
+export interface LogSource extends SourceListener {
+  readonly id: string;
+  readonly node: NodeId;
+  readonly session: Session;
+  readonly reader: LogReader;
+  /** Whether the worker has begun to send the log. */
+  hasBegun: boolean;
+}
+
+export type PlacedTask = Task & { readonly nodeId: NodeId };
+
+/** Whether the task has had a container, and therefore has a log. */
+export function hasLog(task: Task): task is PlacedTask {
+  const { state, containerId } = task.status;
+  return task.nodeId !== undefined && containerId !== undefined && compareStates(state, "starting") >= 0;
+}
+
+export function tasksOfTarget(view: View, { target }: LogsRequest): readonly Task[] {
+  if (target.kind === "service") return [...view.tasksOfService(target.id)];
+  const task = view.task(target.id);
+  return task === undefined ? [] : [task];
+}
+
+/** The node's hostname, or its id if it has none. */
+export function nodeName(view: View, id: NodeId): string {
+  const node = view.node(id);
+  return (node === undefined ? "" : hostnameOf(node)) || id;
+}
+
+/** The buffer of one client, and the requests to workers that fill the buffer. */
+export class LogReader {
+  readonly records: AsyncQueue<LogRecord>;
+  readonly #port: RelayPort;
+  /** The open sources of all readers, by id. */
+  readonly #registry: Map<string, LogSource>;
+  readonly #sources = new Set<LogSource>();
+  readonly #paused = new Set<{ resume(): unknown }>();
+  readonly #closed = new AbortController();
+
+  constructor(port: RelayPort, registry: Map<string, LogSource>) {
+    this.#port = port;
+    this.#registry = registry;
+    this.records = new AsyncQueue({
+      onTaken: (left) => {
+        if (left < bufferBytesMax / 2) this.#resume();
+      },
+      onClosed: () => this.close(),
+      weightOf: (record) => recordBytes + (record.kind === "line" ? record.text.length : 0),
+    });
+  }
+
+  /** Registers cleanup. Call it before the reader can close. */
+  onClose(listener: () => void): void {
+    this.#closed.signal.addEventListener("abort", listener, { once: true });
+  }
+
+  /** Requests a task's log from its node. Returns undefined if the node has no session. */
+  open(task: PlacedTask, request: Omit<LogsRequest, "target">, listener: SourceListener): LogSource | undefined {
+    const session = this.#port.sessionOf(task.nodeId);
+    if (session === undefined || this.#closed.signal.aborted) return undefined;
+    const source: LogSource = {
+      id: this.#port.mint(),
+      node: task.nodeId,
+      session,
+      reader: this,
+      hasBegun: false,
+      onLine: (line) => {
+        if (this.#sources.has(source)) listener.onLine(line);
+      },
+      onEnd: (end) => {
+        if (this.#remove(source)) listener.onEnd(end);
+      },
+    };
+    this.#sources.add(source);
+    this.#registry.set(source.id, source);
+    const { follow, stdout, stderr, tail, since } = request;
+    session.send({ logRequest: { id: source.id, taskId: task.id, follow, stdout, stderr, tail, since } });
+    return source;
+  }
+
+  /** Cancels a request without calling its listener. */
+  cancel(source: LogSource): void {
+    if (this.#remove(source)) this.#port.sessionOf(source.node)?.send({ logCancel: { id: source.id } });
+  }
+
+  pushLine({ id: taskId, serviceId, nodeId }: PlacedTask, line: TimedLine): void {
+    this.records.push({ kind: "line", nodeId, serviceId, taskId, ...line });
+  }
+
+  pauseIfFull(call: { pause(): unknown; resume(): unknown }): void {
+    if (this.records.weight <= bufferBytesMax) return;
+    call.pause();
+    this.#paused.add(call);
+  }
+
+  /** Ends the stream after the buffered records, with the error if there is one. */
+  close(error?: unknown): void {
+    this.records.close(error);
+    this.#closed.abort();
+    for (const source of this.#sources) this.cancel(source);
+    this.#resume();
+  }
+
+  #remove(source: LogSource): boolean {
+    this.#registry.delete(source.id);
+    return this.#sources.delete(source);
+  }
+
+  #resume(): void {
+    for (const call of this.#paused) call.resume();
+    this.#paused.clear();
+  }
+}

@@ -1,0 +1,157 @@
+import { type Instant, nanosPerMs } from "../../../base/clock.ts";
+import {
+  advancePosition,
+  formatSince,
+  type LogPosition,
+  laterOf,
+  parseSince,
+  ReplayFilter,
+  resumeNanos,
+  type TimedLine,
+  timestampNanos,
+} from "../../../base/log-position.ts";
+import { isTerminal } from "../../../model/task.ts";
+import type { LogsRequest } from "../../api/port.ts";
+import type { LogReader, LogSource, PlacedTask, RelayPort, SourceEnd } from "./log-source.ts";
+
+export interface FollowContext {
+  readonly reader: LogReader;
+  readonly request: LogsRequest;
+  readonly port: RelayPort;
+  /** When the client began to follow, perhaps under a previous leader. */
+  readonly startedAt: Instant;
+  warn(task: PlacedTask, message: string): void;
+  /** Called once, when the task has no more lines. */
+  onFinished(task: PlacedTask): void;
+}
+
+const retryTicksMax = 16;
+/** Failed reads after which the log of a terminated task is abandoned. */
+const failuresMax = 3;
+
+type Range = Pick<LogsRequest, "tail" | "since">;
+
+/** Follows the log of one task, and requests the rest again after each interruption. */
+export class TaskFollower {
+  readonly task: PlacedTask;
+  readonly #context: FollowContext;
+  #position: LogPosition | undefined;
+  #source: LogSource | undefined;
+  /** Whether the next request is made later than the client's, so that `tail` could cut off lines written in between. */
+  #isLate: boolean;
+  #ignoresTail = false;
+  #isFinished = false;
+  #retries = 0;
+  #retryInTicks = 0;
+  #failures = 0;
+  #lastFailure = "";
+
+  constructor(
+    task: PlacedTask,
+    context: FollowContext,
+    start: { readonly position: LogPosition | undefined; readonly isLate: boolean },
+  ) {
+    this.task = task;
+    this.#context = context;
+    this.#position = start.position;
+    this.#isLate = start.isLate;
+  }
+
+  /** Reconnects if the node has a new session or a retry is due. */
+  tick(): void {
+    const { port, reader } = this.#context;
+    const { id, nodeId } = this.task;
+    if (this.#source !== undefined) {
+      if (this.#source.session === port.sessionOf(nodeId)) return;
+      reader.cancel(this.#source);
+      this.#source = undefined;
+    }
+    this.#retryInTicks -= 1;
+    if (port.view().task(id) === undefined || port.view().node(nodeId) === undefined) this.#finish();
+    else if (this.#retryInTicks <= 0) this.connect();
+  }
+
+  /** Requests the rest of the log, unless a request is open. */
+  connect(): void {
+    if (this.#source !== undefined || this.#isFinished) return;
+    const { reader, request } = this.#context;
+    const range = this.#range();
+    const position = this.#position;
+    const replay = position && new ReplayFilter(position);
+    const checksTail = this.#isLate && range.tail !== "all";
+    const wasTerminal = this.#isTerminal();
+    this.#isLate = true;
+    const onLine = (line: TimedLine): void => {
+      if (checksTail && this.#position === undefined && timestampNanos(line.timestamp) > this.#startNanos()) {
+        this.#restartWithoutTail();
+        return;
+      }
+      const text = replay === undefined ? line.text : replay.filter(line);
+      if (text !== undefined) this.#deliver({ ...line, text });
+    };
+    const onEnd = (end: SourceEnd): void => this.#ended(end, wasTerminal && this.#position === position);
+    this.#source = reader.open(this.task, { ...request, ...range }, { onLine, onEnd });
+  }
+
+  #range(): Range {
+    const { request, startedAt } = this.#context;
+    const { tail, since } = request;
+    if (this.#position !== undefined) return { tail: "all", since: formatSince(resumeNanos(this.#position)) };
+    if (!this.#isLate) return { tail, since };
+    if (tail === "all" || this.task.meta.createdAt >= startedAt) return { tail: "all", since };
+    if (!this.#ignoresTail && Number(tail) > 0) return { tail, since };
+    return { tail: "all", since: formatSince(laterOf(parseSince(since), this.#startNanos())) };
+  }
+
+  /** The task has written at least `tail` lines since the client began to follow. */
+  #restartWithoutTail(): void {
+    if (this.#source !== undefined) this.#context.reader.cancel(this.#source);
+    this.#source = undefined;
+    this.#ignoresTail = true;
+    this.connect();
+  }
+
+  #deliver(line: TimedLine): void {
+    this.#position = advancePosition(this.#position, line);
+    this.#retries = 0;
+    this.#failures = 0;
+    this.#context.reader.pushLine(this.task, line);
+  }
+
+  /**
+   * A stream also ends without an error when the engine or the worker restarts. So a log is complete only when a request that was made
+   * after the task terminated has returned nothing new.
+   */
+  #ended(end: SourceEnd, isDrained: boolean): void {
+    this.#source = undefined;
+    if (end.kind === "failed") this.#noteFailure(end.message);
+    const isAbandoned = this.#failures >= failuresMax && this.#isTerminal();
+    if (isAbandoned || (end.kind === "complete" && isDrained)) this.#finish();
+    else if (end.kind === "complete" && this.#isTerminal()) this.connect();
+    else {
+      this.#retryInTicks = Math.min(2 ** this.#retries, retryTicksMax);
+      this.#retries += 1;
+    }
+  }
+
+  #noteFailure(message: string): void {
+    this.#failures += 1;
+    if (message !== this.#lastFailure)
+      this.#context.warn(this.task, `failed to read the log of task ${this.task.id}: ${message}`);
+    this.#lastFailure = message;
+  }
+
+  #finish(): void {
+    this.#isFinished = true;
+    this.#context.onFinished(this.task);
+  }
+
+  #isTerminal(): boolean {
+    const task = this.#context.port.view().task(this.task.id);
+    return task === undefined || isTerminal(task);
+  }
+
+  #startNanos(): bigint {
+    return BigInt(Math.floor(this.#context.startedAt)) * BigInt(nanosPerMs);
+  }
+}
