@@ -47,7 +47,7 @@ function findUnusualSeparator(text: string): YamlMistake | undefined {
 }
 
 /**
- * Finds an unusual space that leaves the YAML valid but changes its meaning: in an unquoted key, at the start of an unquoted value, or
+ * Finds an unusual space that leaves the YAML valid but changes its meaning: in an unquoted key, at the start or end of an unquoted value, or
  * after the colon of what was meant as `key: value`.
  */
 export function findMisreadSpace(document: Document, text: string): YamlMistake | undefined {
@@ -61,7 +61,8 @@ export function findMisreadSpace(document: Document, text: string): YamlMistake 
       const startsLine = /(?:^|\n) *$/.test(text.slice(Math.max(0, start - 200), start));
       const index = source.search(unusualSpace);
       const isSeparator = startsLine && /^(?:-|[\w.-]+:)$/.test(source.slice(0, index));
-      if (index < 0 || !(role === "key" || index === 0 || isSeparator)) return undefined;
+      const isAtEdge = /(?:^|\n *)$/.test(source.slice(0, index)) || source.slice(index + 1).trim() === "";
+      if (index < 0 || !(role === "key" || isAtEdge || isSeparator)) return undefined;
       mistake = { offset: start + index, message: describeSpace(source.charAt(index)) };
       return visit.BREAK;
     },

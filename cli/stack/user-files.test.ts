@@ -88,6 +88,8 @@ test.each([
   ["a no-break space before a value", web("hostname: \u00a0web"), /4:15 .*no-break space/],
   ["a no-break space before a variable", web("environment:\n      \u00a0A: b"), /5:7 .*no-break space/],
   ["a no-break space after a dash", web("command:\n      -\u00a0run"), /5:8 .*no-break space/],
+  ["a no-break space after a value", base.replace("nginx", "nginx\u00a0"), /3:17 .*no-break space/],
+  ["a no-break space that joins two list items", web("command:\n      - a\n       \u00a0- b"), /6:8 .*no-break space/],
   ["a zero-width space", web("labels: { a\u200b: b }"), /4:16 .*zero-width character \(U\+200B\)/],
   [
     "CR line endings",
