@@ -114,6 +114,27 @@ describe("a deploy right after stack rm", () => {
   });
 });
 
+test.runIf(hasDocker).each(["skein", "docker"] as const)(
+  "%s finds a network with capitals in --network name=",
+  async (client) => {
+    await run(client, "network", "create", "-d", "overlay", "Back");
+    await run(
+      client,
+      "service",
+      "create",
+      "-d",
+      "--no-resolve-image",
+      "--name=web",
+      "--network=name=Back,alias=www",
+      "web:1",
+    );
+    const { state } = cluster.world;
+    expect(state.serviceByName("web")?.spec.TaskTemplate.Networks).toEqual([
+      { Target: state.networkByName("Back")?.id, Aliases: ["www"] },
+    ]);
+  },
+);
+
 describe("--prune", () => {
   const before = {
     services: { web: { image: "web:1", networks: ["front", "back"], secrets: ["key"], configs: ["site", "extra"] } },

@@ -135,7 +135,11 @@ function rankOf(network: unknown, key: string): number {
  */
 async function askCluster(here: Here, call: Call, key: string): Promise<Attempt> {
   const path = `/networks/${encodeURIComponent(key)}`;
-  const url = `/v1.${call.minor}${path}${strictFlag(call.query, "verbose") ? "?verbose=true" : ""}`;
+  const query = new URLSearchParams({
+    ...(strictFlag(call.query, "verbose") && { verbose: "true" }),
+    ...(call.query.get("scope") === "swarm" && { scope: "swarm" }),
+  });
+  const url = `/v1.${call.minor}${path}${query.size > 0 ? `?${query}` : ""}`;
   const asked = { ...call, method: "GET", path, url, body: new Uint8Array() };
   const attempt = await attemptCluster(here, asked);
   if (attempt.refusal === undefined) return attempt;

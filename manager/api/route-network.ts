@@ -129,7 +129,12 @@ async function createNetwork(manager: ManagerPort, call: Call): Promise<Answer> 
 
 async function getNetwork(manager: ReadPort, { params, query }: Call): Promise<Answer> {
   const view = manager.view();
-  const network = findNetwork(view, params["id"] ?? "");
+  const key = params["id"] ?? "";
+  // As in Swarm, names in the scope "swarm" match in any letter case. The docker CLI sends `--network name=Name` in lower case.
+  const isNamed = ({ spec, removedAt }: Network): boolean =>
+    removedAt === undefined && spec.Name !== key && spec.Name.toLowerCase() === key.toLowerCase();
+  const named = query.get("scope") === "swarm" ? [...view.networks()].find(isNamed) : undefined;
+  const network = findNetwork(view, named?.id ?? key);
   return json(200, { ...convertNetwork(network), ...(strictFlag(query, "verbose") && membersOf(view, network)) });
 }
 
