@@ -37,7 +37,7 @@ export function tooNew(container: Container, spoken: number): string | undefined
 /** The first release of Docker Engine with that minor version of the API. */
 const releases: Readonly<Record<number, string>> = {
   ...{ 42: "23", 43: "24", 44: "25", 45: "26", 46: "27", 47: "27.2" },
-  ...{ 48: "28", 49: "28.1", 50: "28.2" },
+  ...{ 48: "28", 49: "28.1", 50: "28.2", 52: "29" },
 };
 
 /** The error for something that needs API 1.`minor`, on a node whose engine speaks 1.`spoken`. */

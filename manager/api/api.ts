@@ -31,6 +31,7 @@ import { clusterVolumeRoutes } from "./route-cluster-volume.ts";
 import { containerRoutes } from "./route-container.ts";
 import { containerViewRoutes } from "./route-container-view.ts";
 import { digestRoutes } from "./route-digest.ts";
+import { engineCompatRoutes } from "./route-engine-compat.ts";
 import { eventRoutes } from "./route-event.ts";
 import { explainRoutes } from "./route-explain.ts";
 import { infoRoutes } from "./route-info.ts";
@@ -130,6 +131,7 @@ export function localRoutesWith({ clock, log }: Pick<ApiOptions, "clock" | "log"
     ...volumeRoutes(),
     ...systemRoutes(clock, log),
     ...digestRoutes(),
+    ...engineCompatRoutes(),
     ...metricsRoutes(),
     ...statusRoutes(),
     ...whoamiRoutes(),

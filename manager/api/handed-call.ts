@@ -12,8 +12,18 @@ export const callerHeader = "skein-caller";
  */
 const limitedPrefix = "/skein/v1/as/";
 
+/**
+ * Older leaders reject a URL with an API version above 1.50. So a forwarded URL has at most that version, and this header
+ * has the client's minor version.
+ */
+const minorHeader = "skein-api-minor";
+const forwardedMinorMax = 50;
+
 /** A client's call as a follower hands it to the leader. */
-export function handedRequest({ method, url, headers, body, caller }: Call): HandedRequest {
+export function handedRequest(call: Call): HandedRequest {
+  const { method, body, caller, minor } = call;
+  const url = minor > forwardedMinorMax ? call.url.replace(/^\/v\d+\.\d+/, `/v1.${forwardedMinorMax}`) : call.url;
+  const headers = { ...call.headers, [minorHeader]: String(minor) };
   const named = Buffer.from(JSON.stringify(caller)).toString("base64url");
   if (caller.role !== "admin") return { method, path: `${limitedPrefix}${named}${url}`, headers, body };
   return { method, path: url, headers: { ...headers, [callerHeader]: named }, body };
@@ -22,7 +32,7 @@ export function handedRequest({ method, url, headers, body, caller }: Call): Han
 /** The call that a follower has handed over. Throws BAD_REQUEST. */
 export function handedCall(request: HandedRequest, signal: AbortSignal): Call {
   const { method, body } = request;
-  const { [callerHeader]: named, ...headers } = request.headers;
+  const { [callerHeader]: named, [minorHeader]: minor, ...headers } = request.headers;
   const [, limited, rest = ""] = /^\/skein\/v1\/as\/([\w-]+)(\/.*)$/s.exec(request.path) ?? [];
   const url = limited === undefined ? request.path : rest;
   const { path, query } = splitUrl(url);
@@ -36,7 +46,7 @@ export function handedCall(request: HandedRequest, signal: AbortSignal): Call {
     query: new URLSearchParams(query),
     headers,
     body,
-    minor: version.minor,
+    minor: Number(minor) || version.minor,
     caller: callerIn(limited ?? named),
     signal,
   };

@@ -53,6 +53,7 @@ const meant: Readonly<Record<AccessRole, string>> = {
     POST /images/create        POST /images/load             POST /images/prune           GET /images/search
     POST /images/{}/push       POST /images/{}/tag           DELETE /images/{}            GET /images/{}/get
     GET /images/get            POST /commit                  POST /build                  POST /build/prune
+    GET /images/{}/attestations
     POST /session              POST /skein/v1/doctor
     POST /volumes/create       POST /volumes/prune           PUT /volumes/{}              DELETE /volumes/{}
     POST /plugins/pull         POST /plugins/create          GET /plugins/privileges      DELETE /plugins/{}

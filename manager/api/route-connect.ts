@@ -8,6 +8,7 @@ import type { NetworkAttachmentConfig } from "../../model/service-spec.ts";
 import { type Answer, type Call, empty, type Here, type LocalRoute, whole } from "./call.ts";
 import { type Container, connectionChanges, containerFrom } from "./connections.ts";
 import { attachmentOf, type Document, type Leg, originalRequestOf } from "./engine/container-legs.ts";
+import { refuseUnknownConnectFields } from "./engine/older-engine.ts";
 import { readJson } from "./http/body.ts";
 import { listOf, memberOf, objectOf, textOf } from "./json.ts";
 import { ownNetworks, swarmIdOf } from "./network-lookup.ts";
@@ -39,6 +40,7 @@ export function connectRoutes(): readonly LocalRoute[] {
     method: "POST",
     path,
     handle: async (here, call) => {
+      if (call.minor >= 54) refuseUnknownConnectFields(objectOf(readJson(call)), await here.engine.minor());
       const { id } = await inspect(here, call, textOf(memberOf(readJson(call), "Container")));
       if (id === "") return await relay(here, call);
       const answer = (queues.get(id) ?? Promise.resolve()).then(() => perform(here, call, id, action));

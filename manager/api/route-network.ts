@@ -36,6 +36,7 @@ import {
   swarmIdOf,
 } from "./network-lookup.ts";
 import { membersOf } from "./network-members.ts";
+import { networkStatus } from "./network-status.ts";
 import type { ManagerPort, ReadPort } from "./port.ts";
 import { pruneNetworks } from "./prune-networks.ts";
 import { connectRoutes } from "./route-connect.ts";
@@ -127,7 +128,7 @@ async function createNetwork(manager: ManagerPort, call: Call): Promise<Answer> 
   return json(201, created);
 }
 
-async function getNetwork(manager: ReadPort, { params, query }: Call): Promise<Answer> {
+async function getNetwork(manager: ReadPort, { params, query, minor }: Call): Promise<Answer> {
   const view = manager.view();
   const key = params["id"] ?? "";
   // As in Swarm, names in the scope "swarm" match in any letter case. The docker CLI sends `--network name=Name` in lower case.
@@ -135,7 +136,11 @@ async function getNetwork(manager: ReadPort, { params, query }: Call): Promise<A
     removedAt === undefined && spec.Name !== key && spec.Name.toLowerCase() === key.toLowerCase();
   const named = query.get("scope") === "swarm" ? [...view.networks()].find(isNamed) : undefined;
   const network = findNetwork(view, named?.id ?? key);
-  return json(200, { ...convertNetwork(network), ...(strictFlag(query, "verbose") && membersOf(view, network)) });
+  return json(200, {
+    ...convertNetwork(network),
+    ...(minor >= 52 && { Status: networkStatus(view, network) }),
+    ...(strictFlag(query, "verbose") && membersOf(view, network)),
+  });
 }
 
 async function removeNetwork(manager: ManagerPort, { params, signal }: Call): Promise<Answer> {

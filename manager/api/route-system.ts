@@ -8,6 +8,7 @@ import { attemptCluster } from "./attempt.ts";
 import { type Answer, type Call, type Here, json, type LocalRoute } from "./call.ts";
 import { rfc3339 } from "./convert-meta.ts";
 import { apiVersion, apiVersionMin, minorMin } from "./http/api-version.ts";
+import { withNegotiatedFormat } from "./http/event-format.ts";
 import { listOf, memberOf, objectOf, textOf } from "./json.ts";
 import { controllerWarningsOf } from "./limit-warnings.ts";
 import type { SwarmState } from "./port.ts";
@@ -19,7 +20,11 @@ export function systemRoutes(clock: Clock, log: ApiLog): readonly LocalRoute[] {
     { method: "HEAD", path: "/_ping", handle: ping },
     { method: "GET", path: "/version", handle: getVersion },
     { method: "GET", path: "/info", handle: (here, call) => getInfo(here, call, clock) },
-    { method: "GET", path: "/events", handle: (here, call) => watchAll(here, call, { clock, log }) },
+    {
+      method: "GET",
+      path: "/events",
+      handle: async (here, call) => withNegotiatedFormat(await watchAll(here, call, { clock, log }), call),
+    },
   ];
 }
 

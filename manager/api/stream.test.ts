@@ -89,7 +89,7 @@ describe("events", () => {
     const headers = { accept: "application/json-seq" };
     const reply = await endpoint.open("GET", `/events?until=${seconds(sample.at - 1)}`, { headers });
     const shown = (await bytesOf(reply)).toString().trim().split("\n");
-    expect(shown.map((line): unknown => JSON.parse(line))).toEqual([events[0], own, events[1]]);
+    expect(shown.map((line): unknown => JSON.parse(line.replace("\u001e", "")))).toEqual([events[0], own, events[1]]);
     expect((await endpoint.get("/events?until=yesterday")).status).toBe(400);
   });
 

@@ -161,7 +161,7 @@ describe("a follower", () => {
     expect(reply).toMatchObject({ status: 201, value: { ID: "idofwhatwasmade0000000000" } });
     expect(reply.headers["content-type"]).toBe("application/json");
     expect(handed).toMatchObject([
-      { method: "POST", path: "/v1.41/services/create?x=1", headers: { "x-registry-auth": "abc=" } },
+      { method: "POST", path: "/v1.41/services/create?x=1", headers: { "x-registry-auth": "abc" } },
     ]);
     expect(leader.manager.commands).toMatchObject([{ kind: "createService", registryAuth: "abc" }]);
   });
@@ -222,7 +222,7 @@ describe("info, ping, version, status", () => {
       pragma: "no-cache",
       swarm: "active/manager",
       "builder-version": "2",
-      "api-version": "1.50",
+      "api-version": "1.55",
     });
     expect(await endpoint.send("HEAD", "/v1.41/_ping", undefined, {})).toMatchObject({ status: 200, text: "" });
   });

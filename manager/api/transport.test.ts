@@ -23,7 +23,7 @@ test("every answer says who speaks, and JSON ends with a line", async () => {
   const reply = await endpoint.get("/v1.41/services");
   expect(reply.status).toBe(200);
   expect(reply.headers).toMatchObject({
-    "api-version": "1.50",
+    "api-version": "1.55",
     ostype: "linux",
     server: "Docker/28.2.2 (linux)",
     "docker-experimental": "false",
@@ -38,8 +38,8 @@ describe("versions", () => {
   });
 
   test.each([
-    ["/v1.51/services", "client version 1.51 is too new. Maximum supported API version is 1.50"],
-    ["/v2.0/images/json", "client version 2.0 is too new. Maximum supported API version is 1.50"],
+    ["/v1.56/services", "client version 1.56 is too new. Maximum supported API version is 1.55"],
+    ["/v2.0/images/json", "client version 2.0 is too new. Maximum supported API version is 1.55"],
     [
       "/v1.23/nodes",
       "client version 1.23 is too old. Minimum supported API version is 1.24, please upgrade your client to a newer version",

@@ -29,7 +29,7 @@ test.each([
   ["/v1.50/images/json", "/v1.50/images/json"],
   ["/v1.44/containers/json?all=1", "/v1.44/containers/json?all=1"],
   ["/v1.24/containers/json?all=1", "/v1.44/containers/json?all=1"],
-  ["/images/json", "/v1.50/images/json"],
+  ["/v1.55/images/json", "/v1.52/images/json"],
   [`/v1.41/volumes/prune?filters=${encodeURIComponent('{"label":["a"]}')}`, `/v1.44/volumes/prune?filters=${all}`],
   ["/v1.42/volumes/prune", "/v1.44/volumes/prune"],
 ])("an engine with API 1.44 to 1.52 is asked for %s as %s", async (url, asked) => {
@@ -44,4 +44,9 @@ test.each([
 ])("an engine with API 1.12 to 1.41 is asked for %s as %s", async (url, asked) => {
   const engine = await engineWith({ ApiVersion: "1.41", MinAPIVersion: "1.12" });
   expect(await engine.pathFor(url)).toBe(asked);
+});
+
+test("a request without a version has Skein's newest version when the engine is newer", async () => {
+  const engine = await engineWith({ ApiVersion: "1.60", MinAPIVersion: "1.44" });
+  expect(await engine.pathFor("/images/json")).toBe("/v1.55/images/json");
 });

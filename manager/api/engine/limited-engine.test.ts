@@ -131,7 +131,7 @@ describe("whoever only looks", () => {
 
   test("gets nothing past Skein by asking for another protocol", async () => {
     const socket = connect(endpoint.socketPath);
-    socket.end("GET /v1.41/images/json HTTP/1.1\r\nHost: docker\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n");
+    socket.end("GET /v1.41/volumes HTTP/1.1\r\nHost: docker\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n");
     expect(await text(socket)).toMatch(/^HTTP\/1\.1 400 [\s\S]*cannot go on in another protocol/);
     expect(endpoint.engine.requests.filter((line) => line.startsWith("UPGRADE"))).toEqual([]);
   });

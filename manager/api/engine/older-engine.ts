@@ -14,6 +14,8 @@ interface Parameter {
   readonly path: RegExp;
   readonly name: string;
   readonly minor: number;
+  /** Whether these values need that version. By default, any value does. */
+  isNew?(values: readonly string[]): boolean;
 }
 
 const parameters: readonly Parameter[] = [
@@ -24,6 +26,14 @@ const parameters: readonly Parameter[] = [
   { path: /^\/images\/.+$/, name: "platforms", minor: 50 },
   { path: /^\/build\/prune$/, name: "max-used-space", minor: 48 },
   { path: /^\/build\/prune$/, name: "min-free-space", minor: 48 },
+  { path: /^\/images\/(.+\/)?(get|load)$/, name: "platform", minor: 52, isNew: (values) => values.length > 1 },
+  {
+    path: /^\/images\/json$/,
+    name: "identity",
+    minor: 54,
+    isNew: ([value = ""]) => !/^(|0|no|false|none)$/i.test(value),
+  },
+  { path: /^\/containers\/[^/]+\/logs$/, name: "format", minor: 54, isNew: ([value]) => value !== "" },
 ];
 
 /**
@@ -32,9 +42,14 @@ const parameters: readonly Parameter[] = [
  */
 export function inOlderWords(url: string, spoken: number): string {
   const { path, query } = splitUrl(url);
+  if (spoken < 55 && /^\/images\/.+\/attestations$/.test(path))
+    throw refuse(engineTooOld("GET /images/{name}/attestations", { minor: 55, spoken }));
   if (query === "") return url;
   const asked = new URLSearchParams(query);
-  const unknown = parameters.find((one) => spoken < one.minor && one.path.test(path) && asked.has(one.name));
+  const unknown = parameters.find(
+    (one) =>
+      spoken < one.minor && one.path.test(path) && asked.has(one.name) && (one.isNew?.(asked.getAll(one.name)) ?? true),
+  );
   if (unknown !== undefined) throw refuse(engineTooOld(unknown.name, { minor: unknown.minor, spoken }));
   const isRenamed = path === "/build/prune" && spoken < 48;
   return isRenamed ? `${path}?${query.replace(/(^|&)reserved-space=/, "$1keep-storage=")}` : url;
@@ -66,6 +81,27 @@ export function refuseUnknownFields(body: Document, spoken: number): void {
   if (reason !== undefined) throw refuse(reason);
   const field = fields.find(({ minor, isSet }) => spoken < minor && isSet(host, legsOf(body)));
   if (field !== undefined) throw refuse(engineTooOld(field.name, { minor: field.minor, spoken }));
+}
+
+const deviceLimits = [
+  "BlkioWeightDevice",
+  "BlkioDeviceReadBps",
+  "BlkioDeviceWriteBps",
+  "BlkioDeviceReadIOps",
+  "BlkioDeviceWriteIOps",
+];
+
+/** Throws BAD_REQUEST for a container update with per-device I/O limits, which engines before API 1.55 ignore. */
+export function refuseUnknownUpdateFields(body: Document, spoken: number): void {
+  // Many clients send empty lists for limits that the user did not mention.
+  const field = deviceLimits.find((name) => spoken < 55 && listOf(body[name]).length > 0);
+  if (field !== undefined) throw refuse(engineTooOld(field, { minor: 55, spoken }));
+}
+
+/** Throws BAD_REQUEST for a `network connect` with a MAC address, which engines before API 1.54 ignore. */
+export function refuseUnknownConnectFields(body: Document, spoken: number): void {
+  if (spoken < 54 && textOf(memberOf(body["EndpointConfig"], "MacAddress")) !== "")
+    throw refuse(engineTooOld("EndpointConfig.MacAddress", { minor: 54, spoken }));
 }
 
 interface Field {

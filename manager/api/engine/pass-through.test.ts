@@ -23,7 +23,7 @@ describe("plain requests", () => {
       body: '{"Image":"x"}',
       headers: { "x-registry-auth": "abc", "content-type": "application/json" },
     });
-    expect(reply.headers["api-version"]).toBe("1.50");
+    expect(reply.headers["api-version"]).toBe("1.55");
   });
 
   test.each([

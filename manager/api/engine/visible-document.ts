@@ -59,7 +59,15 @@ function withNames(image: unknown, own: ReadonlySet<string>): unknown {
   if (!namesIn(image).some((name) => own.has(name))) return undefined;
   const visible = (key: string): readonly unknown[] =>
     listOf(memberOf(image, key)).filter((name) => own.has(textOf(name)));
-  return { ...objectOf(image), RepoTags: visible("RepoTags"), RepoDigests: visible("RepoDigests") };
+  // `Identity` lists every repository that the image was pulled from.
+  const { Identity: _, Manifests, ...rest } = objectOf(image);
+  const manifests = Array.isArray(Manifests) && { Manifests: Manifests.map(withoutIdentity) };
+  return { ...rest, ...manifests, RepoTags: visible("RepoTags"), RepoDigests: visible("RepoDigests") };
+}
+
+function withoutIdentity(manifest: unknown): unknown {
+  const { Identity, ...ImageData } = objectOf(memberOf(manifest, "ImageData"));
+  return Identity === undefined ? manifest : { ...objectOf(manifest), ImageData };
 }
 
 /** The layers of an image, of which some may be images of other stacks. */
@@ -79,14 +87,16 @@ export const showVolumes: Show = (answer, objects) => ({
 export const showVolume: Show = (volume, objects) => (objects.hasVolume(volume) ? volume : undefined);
 
 export const showUsage: Show = (usage, objects, ask) => {
-  const { Images, Containers, Volumes, ...rest } = objectOf(usage);
+  // The summaries of API 1.52 are dropped, because they cover every stack's objects.
+  const { Images, Containers, Volumes, BuildCache, LayersSize, BuilderSize } = objectOf(usage);
   return {
-    ...rest,
+    LayersSize,
+    BuilderSize,
     // An engine leaves out what the client has not asked for.
     ...(Images !== undefined && { Images: showImages(Images, objects, ask) }),
     ...(Containers !== undefined && { Containers: showContainers(Containers, objects, ask) }),
     ...(Volumes !== undefined && { Volumes: listOf(Volumes).filter((volume) => objects.hasVolume(volume)) }),
-    ...(rest["BuildCache"] !== undefined && { BuildCache: [] }),
+    ...(BuildCache !== undefined && { BuildCache: [] }),
   };
 };
 

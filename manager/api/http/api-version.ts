@@ -1,7 +1,7 @@
 import { SkeinError } from "../../../base/error.ts";
 
 export const minorMin = 24;
-export const minorMax = 50;
+export const minorMax = 55;
 export const apiVersion = `1.${minorMax}`;
 export const apiVersionMin = `1.${minorMin}`;
 

@@ -1,4 +1,4 @@
-/** Every method and path of the Docker Engine API 1.50, as its description (api/swagger.yaml of moby) names them. */
+/** Every method and path of the Docker Engine API 1.55, as its description (api/swagger.yaml of moby) names them. */
 export const dockerRoutes: readonly string[] = [
   "GET /containers/json",
   "POST /containers/create",
@@ -31,6 +31,7 @@ export const dockerRoutes: readonly string[] = [
   "POST /images/create",
   "GET /images/{name}/json",
   "GET /images/{name}/history",
+  "GET /images/{name}/attestations",
   "POST /images/{name}/push",
   "POST /images/{name}/tag",
   "DELETE /images/{name}",

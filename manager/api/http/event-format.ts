@@ -1,0 +1,30 @@
+import type { Answer, Call } from "../call.ts";
+
+const jsonSequence = "application/json-seq";
+const mediaTypes: readonly string[] = ["application/jsonl", "application/x-ndjson", jsonSequence];
+
+/** Gives a response of whole JSON lines the media type that the client accepts, as Docker Engine 29 does for events. */
+export function withNegotiatedFormat(response: Answer, { headers, minor }: Call): Answer {
+  if (response.status !== 200) return response;
+  const type = findAcceptedType(headers["accept"] ?? "") ?? (minor >= 52 ? "application/jsonl" : "application/json");
+  const body = type === jsonSequence ? toJsonSequence(response.body) : response.body;
+  return { status: 200, headers: { "content-type": type }, body };
+}
+
+/** Wildcards select no type. */
+function findAcceptedType(accept: string): string | undefined {
+  const offers = accept.split(",").map((offer) => ({
+    type: (offer.split(";", 1)[0] ?? "").trim().toLowerCase(),
+    quality: Number(/;\s*q=([\d.]+)/.exec(offer)?.[1] ?? 1),
+  }));
+  const known = offers.filter(({ type, quality }) => mediaTypes.includes(type) && quality > 0);
+  return known.sort((left, right) => right.quality - left.quality)[0]?.type;
+}
+
+/** RFC 7464: a record separator precedes each JSON text. */
+async function* toJsonSequence(body: Answer["body"]): AsyncGenerator<Uint8Array> {
+  for await (const lines of body instanceof Uint8Array ? [body] : body) {
+    const text = Buffer.from(lines).toString("utf8");
+    yield Buffer.from(text.replace(/[^\n]+/g, "\u001e$&"));
+  }
+}

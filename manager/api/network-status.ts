@@ -1,0 +1,56 @@
+import { configsOf, ipv4PoolsOf } from "../../model/addressing.ts";
+import type { Network } from "../../model/network.ts";
+import { isTerminal } from "../../model/task.ts";
+import type { View } from "../../model/view.ts";
+
+interface SubnetStatus {
+  readonly IPsInUse: number;
+  readonly DynamicIPsAvailable: number;
+}
+
+interface NetworkStatus {
+  readonly IPAM: { readonly Subnets: Readonly<Record<string, SubnetStatus>> };
+}
+
+/** The `Status` of a network from API 1.52 on. As in Docker, reserved addresses count as in use. */
+export function networkStatus(view: View, network: Network): NetworkStatus {
+  const allocated = [
+    ...[...view.services()].flatMap(({ endpoint }) => endpoint.virtualIps),
+    ...[...view.tasks()].filter((task) => !isTerminal(task)).flatMap(({ attachments }) => attachments),
+  ].filter(({ networkId, address }) => networkId === network.id && address !== "");
+  const configs = configsOf(network.spec, 4);
+  const subnets = ipv4PoolsOf(network).map(({ subnet, gateway }, index): [string, SubnetStatus] => {
+    const { IPRange, AuxiliaryAddresses = {} } = configs[index] ?? {};
+    const [whole, dynamic] = [rangeOf(subnet), rangeOf(IPRange || subnet)];
+    const addresses = [gateway, ...Object.values(AuxiliaryAddresses), ...allocated.map(({ address }) => address)];
+    const used = [...new Set([whole.first, whole.last, ...addresses.map(numberOf)])];
+    const usedIn = ({ first, last }: Range): number => used.filter((one) => first <= one && one <= last).length;
+    return [
+      subnet,
+      { IPsInUse: usedIn(whole), DynamicIPsAvailable: dynamic.last - dynamic.first + 1 - usedIn(dynamic) },
+    ];
+  });
+  if (network.ipv6 !== undefined) {
+    // Each IPv6 address is derived from an IPv4 address, so IPv4 sets the limit. Two are reserved: anycast and gateway.
+    const DynamicIPsAvailable = subnets.reduce((sum, [, status]) => sum + status.DynamicIPsAvailable, 0);
+    const IPsInUse = new Set(allocated.map(({ address }) => address)).size + 2;
+    subnets.push([network.ipv6.subnet, { IPsInUse, DynamicIPsAvailable }]);
+  }
+  return { IPAM: { Subnets: Object.fromEntries(subnets) } };
+}
+
+interface Range {
+  readonly first: number;
+  readonly last: number;
+}
+
+function rangeOf(cidr: string): Range {
+  const size = 2 ** (32 - Number(cidr.split("/")[1] ?? 32));
+  const first = Math.floor(numberOf(cidr) / size) * size;
+  return { first, last: first + size - 1 };
+}
+
+/** Ignores a prefix length. */
+function numberOf(address: string): number {
+  return address.split(/[./]/, 4).reduce((number, octet) => number * 256 + Number(octet), 0);
+}
