@@ -53,3 +53,23 @@ test("a service stays pinned when its tag has not moved", async () => {
   const stored = `busybox:latest@${busyboxDigest}`;
   expect(await updated(stored, "busybox")).toMatchObject(work(stored).TaskTemplate);
 });
+
+test.each([
+  ["shop", 2],
+  ["blog", 1],
+])(
+  "a failed lookup by a caller of stack %s is retried only with the credentials of that stack",
+  async (stack, requests) => {
+    const spec = {
+      ...sample.spec("web", work("registry.example/app:1")),
+      Labels: { "com.docker.stack.namespace": "shop" },
+    };
+    const registryAuth = btoa('{"username":"joe"}');
+    endpoint.manager.put("service", { ...sample.service("aaa1aaaaaaaaaaaaaaaaaaaaa", spec), registryAuth });
+    endpoint.node.rows = endpoint.manager.view();
+    endpoint.caller = { name: "ci", role: "deploy", stacks: [stack] };
+    endpoint.engine.replyTo = () => ({ status: 401, value: { message: "unauthorized" } });
+    expect((await endpoint.get("/distribution/registry.example/app:2/json")).status).toBe(401);
+    expect(endpoint.engine.requests.filter((line) => line.includes("/distribution/"))).toHaveLength(requests);
+  },
+);
