@@ -2,8 +2,10 @@ import type { Assignments, TaskItem } from "../model/assignment.ts";
 import type { ContainerNetworking } from "../model/dataplane.ts";
 import type { DoctorStep, ProbeResult } from "../model/doctor.ts";
 import type { NodeEncryption } from "../model/encryption.ts";
-import { pathMtuMax } from "../model/node.ts";
+import { type NodeDescription, pathMtuMax } from "../model/node.ts";
+import type { MeshReach } from "../model/node-reach.ts";
 import { createDataplane, type Dataplane, type DataplaneOptions } from "../overlay-net/io/dataplane.ts";
+import { addressBehindNat } from "../overlay-net/io/host-links.ts";
 
 /**
  * A data path that can be torn down and replaced by a fresh one, when the node leaves a swarm. The engine needs its network driver at all
@@ -26,12 +28,16 @@ export class ReplaceableDataplane {
       this.#dataplane.networkingOf(task, assignments),
     onEncryption: (listener: (state: NodeEncryption) => void): void => this.#dataplane.encryption.onState(listener),
     onPathMtu: (listener: (mtu: number) => void): void => this.#dataplane.underlay.onOwnMtu(listener),
+    onMeshReach: (listener: (reach: MeshReach) => void): void => this.#dataplane.meshReach.onChange(listener),
     onCutOff: (listener: (reason: string | undefined) => void): void => this.#dataplane.onCutOff(listener),
   };
 
   /** A node that is still joining has no address. */
-  pathMtu(address: string | undefined): number {
-    return address === undefined ? pathMtuMax : this.#dataplane.underlay.ownMtu(address);
+  underlay(address: string | undefined): Pick<NodeDescription, "pathMtu" | "localAddress" | "meshReach"> {
+    const meshReach = this.#dataplane.meshReach.reach;
+    if (address === undefined) return { pathMtu: pathMtuMax, meshReach };
+    const localAddress = addressBehindNat(address);
+    return { pathMtu: this.#dataplane.underlay.ownMtu(address), meshReach, ...(localAddress && { localAddress }) };
   }
 
   encryption(): NodeEncryption {

@@ -66,7 +66,7 @@ export async function startDaemon({ settings, activatedSocket, log, onFatal }: D
       listening,
       networks: machineNetworks(),
       encryption: dataplane.encryption(),
-      pathMtu: dataplane.pathMtu(identity?.dataPathAddress),
+      ...dataplane.underlay(identity?.dataPathAddress),
     };
   };
   const basis = { stateDir, engineSocket, log, clock: realClock, chance: realChance, onFatal };

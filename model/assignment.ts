@@ -84,6 +84,9 @@ export interface PeerItem {
   readonly slice: number;
   readonly dataPathAddress: string;
   readonly wireguard?: PeerEncryption;
+  /** Further addresses that the node's VXLAN packets may come from, because of NAT. */
+  readonly sourceAddresses?: readonly string[];
+  readonly isManager?: true;
 }
 
 /** A network on which this node has a task. Key "network/<id>". */

@@ -12,6 +12,7 @@ export const doctorChecks = [
   "mesh",
   "egress",
   "neighbour-table",
+  "conntrack-table",
 ] as const;
 export type DoctorCheck = (typeof doctorChecks)[number];
 
@@ -30,6 +31,8 @@ export interface ProbeStep {
   readonly egress?: Destination;
   /** The leader accepts results of the kind `neighbourTable`. Older leaders reject a reply that has one. */
   readonly neighbourTables?: true;
+  /** The same for `conntrackTable`. */
+  readonly conntrackTable?: true;
 }
 
 export interface Destination {
@@ -57,6 +60,7 @@ export const probeKinds = {
   taskEgress: "egress",
   ipv6Egress: "egress",
   neighbourTable: "neighbour-table",
+  conntrackTable: "conntrack-table",
 } as const satisfies Record<string, DoctorCheck>;
 export type ProbeKind = keyof typeof probeKinds;
 
@@ -71,7 +75,12 @@ export interface ProbeResult {
 }
 
 /** The failures that decisions depend on. "filtered" is a packet that reached the machine, but no socket there. */
-export const probeFailures = { silent: "no answer", refused: "refused", filtered: "filtered" } as const;
+export const probeFailures = {
+  silent: "no answer",
+  refused: "refused",
+  filtered: "filtered",
+  clientsOnly: "no answer to forwarded requests",
+} as const;
 
 /** The answer to `POST /skein/v1/doctor`. */
 export interface DoctorReport {

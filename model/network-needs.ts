@@ -3,12 +3,14 @@ import { hasSeveralSubnets, ipv6MtuMin } from "./addressing.ts";
 import { isEncrypted, isMeshEncrypted, needsEncryption, whyCannotEncrypt } from "./encryption.ts";
 import { familyOf } from "./ip-address.ts";
 import { lacksLocalNetworks, needsLocalNetworks } from "./local-network.ts";
+import type { Network } from "./network.ts";
 import type { Node } from "./node.ts";
-import type { TaskSpec } from "./service-spec.ts";
+import { isTranslated, whyUnreachable } from "./node-reach.ts";
+import type { PortConfig, TaskSpec } from "./service-spec.ts";
 import type { View } from "./view.ts";
 
 interface Need {
-  concerns(spec: TaskSpec, view: View): boolean;
+  concerns(spec: TaskSpec, view: View, ports: readonly PortConfig[]): boolean;
   /** What `service explain` says of a node that lacks it; undefined for a node that has it. */
   lack(node: Node): string | undefined;
 }
@@ -50,6 +52,21 @@ const needs = {
       return problem && `cannot encrypt: ${problem}`;
     },
   },
+  reachability: {
+    // Probes travel over the mesh, so they say nothing about an encrypted network unless the mesh is encrypted too.
+    concerns: (spec, view, ports) =>
+      ports.some(({ PublishMode }) => PublishMode === "ingress") ||
+      overlaysOf(spec, view).some((network) => !isEncrypted(network) || isMeshEncrypted(view.cluster())),
+    lack: whyUnreachable,
+  },
+  unencryptedPath: {
+    concerns: (spec, view) =>
+      isMeshEncrypted(view.cluster()) && overlaysOf(spec, view).some((network) => !isEncrypted(network)),
+    lack: (node) =>
+      isTranslated(node) && node.description?.localAddress === undefined
+        ? `it is behind NAT (${node.status.address}), where only encrypted networks reach it: recreate the network, so that it is encrypted`
+        : undefined,
+  },
   localNetworks: {
     concerns: needsLocalNetworks,
     lack: (node) =>
@@ -57,11 +74,15 @@ const needs = {
   },
 } as const satisfies Record<string, Need>;
 
+function overlaysOf({ Networks = [] }: TaskSpec, view: View): readonly Network[] {
+  return Networks.flatMap(({ Target }) => view.network(asId(Target)) ?? []).filter(({ kind }) => kind === "overlay");
+}
+
 export type NetworkNeed = keyof typeof needs;
 const names = Object.keys(needs) as readonly NetworkNeed[]; // The object's own keys.
 
-export function networkNeedsOf(spec: TaskSpec, view: View): readonly NetworkNeed[] {
-  return names.filter((name) => needs[name].concerns(spec, view));
+export function networkNeedsOf(spec: TaskSpec, view: View, ports: readonly PortConfig[] = []): readonly NetworkNeed[] {
+  return names.filter((name) => needs[name].concerns(spec, view, ports));
 }
 
 /** A sentence for each of the needs that the node does not meet. */

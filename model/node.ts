@@ -7,6 +7,8 @@ import type { GenericResource } from "./service-spec.ts";
 export type Role = "worker" | "manager";
 export type Availability = "active" | "pause" | "drain";
 
+import type { MeshReach } from "./node-reach.ts";
+
 /** One machine: a `skeind` beside a Docker Engine. */
 export interface Node {
   readonly id: NodeId;
@@ -103,6 +105,10 @@ export interface NodeDescription {
   readonly networks?: readonly string[];
   /** The smallest MTU of the node's interface and of its paths to other nodes. Former versions do not measure it. */
   readonly pathMtu?: number;
+  /** The host's own IPv4 address, if it does not have its data path address, as behind 1:1 NAT. */
+  readonly localAddress?: string;
+  /** Absent in versions that do not probe. */
+  readonly meshReach?: MeshReach;
   /** The engine's folder and skeind's, if their disk is nearly full. */
   readonly fullDisks?: readonly string[];
   /** The engine's directory and skeind's, if their disk has no space or no inodes left. The node takes no new tasks then. */

@@ -245,9 +245,10 @@ describe("mesh", () => {
     blackholes: [{ ...route, to: "10.200.1.0/24", isBlackhole: true }],
     rules: [
       { priority: 5_078, mask: 0xe0000000, table: 0 },
-      { priority: 5_079, mask: 0xffff0000, table: 50_770_002 },
-      { priority: 5_079, mask: 0xffff0000, table: 50_770_254 },
-      { priority: 5_080, mask: 0xe0000000, table: 0 },
+      { priority: 5_079, mask: 0xe0000000, table: 254 },
+      { priority: 5_080, mask: 0xffff0000, table: 50_770_002 },
+      { priority: 5_080, mask: 0xffff0000, table: 50_770_254 },
+      { priority: 5_081, mask: 0xe0000000, table: 0 },
     ],
     replyRoutes: [
       { ...route, to: "default", via: "10.200.2.1", table: 50_770_002 },
@@ -255,15 +256,16 @@ describe("mesh", () => {
     ],
   };
   const up = { do: "up", link: "mesh0" };
-  const peerRule = { priority: 5_079, mask: 0xffff0000, family: 4 };
+  const peerRule = { priority: 5_080, mask: 0xffff0000, family: 4 };
   const anyReply = { do: "addRule", mark: 0x40000000, mask: 0xe0000000, family: 4 };
   const replyRouting = [
     { do: "replaceRoute", to: "default", via: "10.200.2.1", link: "mesh0", table: 50_770_002 },
     { do: "addRule", ...peerRule, mark: 0x5c020000, table: 50_770_002 },
     { do: "replaceRoute", to: "default", via: "10.200.254.1", link: "mesh0", table: 50_770_254 },
     { do: "addRule", ...peerRule, mark: 0x5cfe0000, table: 50_770_254 },
-    { ...anyReply, priority: 5_080, isBlackhole: true },
-    { ...anyReply, priority: 5_078, unmarkedGoto: 5_080 },
+    { ...anyReply, priority: 5_081, isBlackhole: true },
+    { ...anyReply, priority: 5_079, from: "mesh0", table: 254 },
+    { ...anyReply, priority: 5_078, unmarkedGoto: 5_081 },
   ];
   const toOthers = [
     { do: "replaceRoute", to: "10.200.2.0/24", via: "10.200.2.1", link: "mesh0" },

@@ -18,11 +18,11 @@ import { ipv6In, mtuForIpv6 } from "./dual-stack.ts";
 import { bareAddress } from "./ipv4.ts";
 import { type OwnRecord, ownRecordOf } from "./own-record.ts";
 import { type ReportInvalid, validItems } from "./valid-items.ts";
-import { overlayMtu, tunnelAddress } from "./wireguard.ts";
+import { overlayMtu, tunnelAddress, type VxlanSender } from "./wireguard.ts";
 
 /** What this node's kernel and resolver should hold, computed from the assignments alone. */
 export interface Desired {
-  readonly self: SelfItem;
+  readonly self: VxlanSender;
   readonly peers: readonly PeerItem[];
   readonly networks: ReadonlyMap<NetworkId, DesiredNetwork>;
   readonly ports: readonly PortItem[];

@@ -1,6 +1,6 @@
-import type { PortItem } from "../model/assignment.ts";
+import type { PeerItem, PortItem } from "../model/assignment.ts";
 import { isMeshEncrypted } from "../model/encryption.ts";
-import { familyOf, type IpFamily } from "../model/ip-address.ts";
+import { familyOf, type IpFamily, isIpv4 } from "../model/ip-address.ts";
 import type { Desired } from "./desired.ts";
 import { anyAddress, familyWords } from "./family-words.ts";
 import { contains, parseAddress, parseSubnet } from "./ipv4.ts";
@@ -137,10 +137,11 @@ export const deleteHostTables = joined(Object.values(tables).flatMap(deleteTable
 
 function sets(desired: Desired): readonly Script[] {
   const { self, peers } = desired;
-  const nodes = isOverIpv6(desired) ? [] : [self, ...peers];
-  const own = nodes.map((node) => {
-    const slice = word.subnet(sliceSubnet(self.meshPool, node.slice));
-    return script`${word.address(node.dataPathAddress)} . ${slice}`;
+  const nodes: readonly Omit<PeerItem, "kind">[] = isOverIpv6(desired) ? [] : [self, ...peers];
+  const own = nodes.flatMap(({ slice, dataPathAddress, sourceAddresses = [] }) => {
+    const subnet = word.subnet(sliceSubnet(self.meshPool, slice));
+    const addresses = new Set([dataPathAddress, ...sourceAddresses.filter(isIpv4)]);
+    return [...addresses].map((address) => script`${word.address(address)} . ${subnet}`);
   });
   return [
     nodesByMac(desired),

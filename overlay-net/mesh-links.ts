@@ -8,7 +8,7 @@ import { type ObservedReplyRouting, replyRoutingSetup, replyRulesRemoval } from 
 import { isSlice, sliceGateway, sliceSubnet } from "./slice.ts";
 import { meshVni } from "./vni.ts";
 import { isVxlan, resized, type Vxlan } from "./vxlan.ts";
-import { vxlanEnd } from "./wireguard.ts";
+import { vxlanEnd, vxlanSource } from "./wireguard.ts";
 
 export const meshLinks: PeerLinks = { vxlan: linkNames.mesh };
 
@@ -45,7 +45,7 @@ export function observedMesh(
  */
 export function meshSetup({ self, peers }: Desired, mtu: number, observed: ObservedMesh): readonly KernelChange[] {
   const link = linkNames.mesh;
-  const wanted: Vxlan = { vni: meshVni, mtu, local: vxlanEnd(self, isMeshEncrypted(self)), port: self.dataPathPort };
+  const wanted: Vxlan = { vni: meshVni, mtu, local: vxlanSource(self, isMeshEncrypted(self)), port: self.dataPathPort };
   const isRight = isVxlan(observed.link, wanted) && observed.link?.mac === meshMac(self.slice);
   const routes = isRight ? observed.routes : [];
   const replyRoutes = isRight ? observed.replyRoutes : [];

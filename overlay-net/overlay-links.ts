@@ -1,4 +1,3 @@
-import type { SelfItem } from "../model/assignment.ts";
 import type { DesiredNetwork, RemoteEndpoint } from "./desired.ts";
 import { macOf } from "./ipv4.ts";
 import { bridgeMac, linkNames } from "./link-name.ts";
@@ -6,7 +5,7 @@ import type { KernelChange } from "./netlink/change.ts";
 import type { Link } from "./netlink/observed.ts";
 import type { Peer, PeerLinks } from "./peer-table.ts";
 import { isVxlan, resized, type Vxlan } from "./vxlan.ts";
-import { vxlanEnd } from "./wireguard.ts";
+import { type VxlanSender, vxlanSource } from "./wireguard.ts";
 
 export const overlayLinks: PeerLinks = { vxlan: linkNames.vxlan, bridge: linkNames.bridge };
 
@@ -26,14 +25,14 @@ export interface OverlaySetup {
 /** The changes that repair an overlay's namespace, given its current links; three empty lists if nothing is wrong. */
 export function overlaySetup(
   network: Pick<DesiredNetwork, "vni" | "mtu" | "isEncrypted">,
-  self: SelfItem,
+  self: VxlanSender,
   { namespace, links }: { readonly namespace: string; readonly links: readonly Link[] },
 ): OverlaySetup {
   const { bridge, vxlan } = linkNames;
   const wanted: Vxlan = {
     vni: network.vni,
     mtu: network.mtu,
-    local: vxlanEnd(self, network.isEncrypted),
+    local: vxlanSource(self, network.isEncrypted),
     port: self.dataPathPort,
   };
   const current = links.find((link) => link.name === vxlan);

@@ -8,18 +8,27 @@ import { nodeMark, replyMarkBits } from "./reply-mark.ts";
  * Policy routing for replies on the routing mesh. A reply carries the mark of the node that the client connected to. Each peer has a routing
  * rule for its mark, and a table whose only route leads to that peer:
  *
- *   5078: not from all fwmark 0x40000000/0xe0000000 goto 5080
- *   5079: from all fwmark 0x5c020000/0xffff0000 lookup 50770002
- *   5080: from all fwmark 0x40000000/0xe0000000 blackhole
+ *   5078: not from all fwmark 0x40000000/0xe0000000 goto 5081
+ *   5079: from all fwmark 0x40000000/0xe0000000 iif mesh0 lookup main
+ *   5080: from all fwmark 0x5c020000/0xffff0000 lookup 50770002
+ *   5081: from all fwmark 0x40000000/0xe0000000 blackhole
  *
- * The first rule lets all other traffic skip the peers' rules. The last rule keeps a reply for a node that has left off the default route.
+ * The first rule lets all other traffic skip the peers' rules. The second rule serves the reverse-path check of a reply, which includes
+ * the mark if `src_valid_mark` is set, as wg-quick does. The last rule keeps a reply for a node that has left off the default route.
  */
 
-const priorities = { skip: 5_078, peer: 5_079, end: 5_080 } as const;
-const firstTable = 50_770_000;
+const priorities = { skip: 5_078, reversePath: 5_079, peer: 5_080, end: 5_081 } as const;
+const [mainTable, firstTable] = [254, 50_770_000];
 
 const { tag, tagMask, nodeMask } = replyMarkBits;
 const endRule: MarkRule = { priority: priorities.end, mark: tag, mask: tagMask, isBlackhole: true };
+const reversePathRule: MarkRule = {
+  priority: priorities.reversePath,
+  mark: tag,
+  mask: tagMask,
+  from: linkNames.mesh,
+  table: mainTable,
+};
 const skipRule: MarkRule = { priority: priorities.skip, mark: tag, mask: tagMask, unmarkedGoto: priorities.end };
 
 /** The routing rules of one family, and its routes through mesh0 in all tables but the main table. */
@@ -53,14 +62,14 @@ export function replyRoutingSetup(
     if (routes.get(table) !== via) changes.push({ do: "replaceRoute", to: "default", via, link, table });
     if (!ruled.has(table)) changes.push({ do: "addRule", ...peerRule(table), family });
   }
-  for (const rule of [endRule, skipRule])
+  for (const rule of [endRule, reversePathRule, skipRule])
     if (!hasRule(observed.rules, rule)) changes.push({ do: "addRule", ...rule, family });
   return changes;
 }
 
 /** The changes that remove the rules. The routes disappear with mesh0, or with its IPv6. */
 export function replyRulesRemoval(rules: readonly RuleRow[], family: IpFamily): readonly KernelChange[] {
-  const fixed = [skipRule, endRule].filter((rule) => hasRule(rules, rule));
+  const fixed = [skipRule, reversePathRule, endRule].filter((rule) => hasRule(rules, rule));
   return [...fixed, ...peerTablesIn(rules).map(peerRule)].map((rule) => ({ do: "deleteRule", ...rule, family }));
 }
 

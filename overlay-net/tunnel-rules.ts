@@ -64,7 +64,11 @@ export function earlyTunnelRules(tunnels: Tunnels): Script {
 const hook = script`type filter hook input priority -300;`;
 
 function nodesOf({ self, peers }: Tunnels): Script {
-  const addresses = peers.map((peer) => word.machine(peer.dataPathAddress));
+  const sources = peers.flatMap(({ dataPathAddress, sourceAddresses = [] }) => [
+    dataPathAddress,
+    ...sourceAddresses.filter((address) => familyOf(address) === familyOf(dataPathAddress)),
+  ]);
+  const addresses = [...new Set(sources)].map(word.machine);
   const type = isOverIpv6({ self }) ? script`ipv6_addr` : script`ipv4_addr`;
   return script`set nodes { type ${type}; ${elements(addresses)} }`;
 }

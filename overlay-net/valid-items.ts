@@ -62,6 +62,7 @@ function checkItem(item: AssignmentItem): void {
     case "peer":
       if (item.wireguard && !isWireguardKey(item.wireguard.publicKey)) throw invalid("its public key is none");
       if (item.wireguard?.translatedTo !== undefined) word.machine(item.wireguard.translatedTo);
+      for (const address of item.sourceAddresses ?? []) word.machine(address);
       checkSlice(item.slice);
       word.machine(item.dataPathAddress);
       return;

@@ -12,7 +12,8 @@ export interface Vxlan {
 /** Whether the interface exists and has these settings, whatever its MTU. */
 export function isVxlan(link: Link | undefined, { vni, local, port }: Vxlan): boolean {
   const data = link?.vxlan;
-  return data?.vni === vni && data.local === local && data.port === port;
+  const listed = local === "0.0.0.0" || local === "::" ? "" : local; // The kernel omits a wildcard address.
+  return data?.vni === vni && data.local === listed && data.port === port;
 }
 
 /** The change that gives an existing interface this MTU, if it has another. Its traffic goes on. */

@@ -1,5 +1,6 @@
 import type { Assignments, PeerItem, SelfItem } from "../model/assignment.ts";
 import { isMeshEncrypted } from "../model/encryption.ts";
+import { familyOf } from "../model/ip-address.ts";
 
 /*
  * WireGuard's device is the only interface of a network namespace of its own, and encrypted VXLANs have their UDP sockets there. So no
@@ -18,6 +19,18 @@ export function tunnelAddress(slice: number): string {
 /** Where a VXLAN ends on that node. */
 export function vxlanEnd(node: Pick<PeerItem, "slice" | "dataPathAddress">, isEncrypted: boolean | undefined): string {
   return isEncrypted === true ? tunnelAddress(node.slice) : node.dataPathAddress;
+}
+
+/** This node as the sender of VXLAN packets. */
+export interface VxlanSender extends SelfItem {
+  /** The host does not have its data path address. */
+  readonly isBehindNat?: boolean;
+}
+
+/** The source address of this node's VXLAN packets. With the wildcard address, the routing table chooses the source. */
+export function vxlanSource(self: VxlanSender, isEncrypted: boolean | undefined): string {
+  if (isEncrypted === true || self.isBehindNat !== true) return vxlanEnd(self, isEncrypted);
+  return familyOf(self.dataPathAddress) === 6 ? "::" : "0.0.0.0";
 }
 
 /** The MTU inside a VXLAN, given that of a plain one. */

@@ -2,6 +2,7 @@ import { asId, type NetworkId, type NodeId, type ServiceId, type TaskId } from "
 import type { Cluster } from "../../model/cluster.ts";
 import { containerDnsNames, isAwaitingPorts } from "../../model/dns-names.ts";
 import { type Node, pathMtuOf } from "../../model/node.ts";
+import { otherSourceAddresses } from "../../model/node-reach.ts";
 import { trustedRoots } from "../../model/root.ts";
 import { isSame } from "../../model/same.ts";
 import type { Service } from "../../model/service.ts";
@@ -55,7 +56,7 @@ export class AssignmentChanges {
       case "node":
         this.own.add(asId(pair.id));
         if (faceOfNode(pair.row) !== faceOfNode(pair.before)) this.#moved(asId(pair.id));
-        if (pair.row && pair.before && pathMtuOf(pair.row) !== pathMtuOf(pair.before)) this.peers.add(pair.row.id);
+        if (pair.row && pair.before && underlayOf(pair.row) !== underlayOf(pair.before)) this.peers.add(pair.row.id);
         this.#keys(pair.row, pair.before);
         return;
       case "service":
@@ -147,6 +148,11 @@ function rootsOf(cluster: Cluster | undefined): string {
 /** The part of a node's row that other nodes are told: where the node is. */
 function faceOfNode(node: Node | undefined): string {
   return node === undefined ? "" : `${node.slice} ${node.dataPathAddress}`;
+}
+
+/** The other fields of a node's peer item, apart from its key. */
+function underlayOf(node: Node): string {
+  return `${pathMtuOf(node)} ${node.role} ${otherSourceAddresses(node).join()}`;
 }
 
 function faceOfService(service: Service | undefined): string {

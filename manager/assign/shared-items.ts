@@ -5,6 +5,7 @@ import { containerDnsNames, isAwaitingPorts } from "../../model/dns-names.ts";
 import { isExclusive } from "../../model/local-network.ts";
 import type { Network } from "../../model/network.ts";
 import { type Node, pathMtuOf } from "../../model/node.ts";
+import { otherSourceAddresses } from "../../model/node-reach.ts";
 import type { Service } from "../../model/service.ts";
 import { settingsOf } from "../../model/service-settings.ts";
 import { isAssigned, isTerminal, isWanted, type Task } from "../../model/task.ts";
@@ -27,6 +28,7 @@ export function peerItem(peer: Node): PeerItem | undefined {
   if (peer.dataPathAddress === "") return undefined;
   const wireguard = peerEncryption(peer);
   const pathMtu = pathMtuOf(peer);
+  const sourceAddresses = otherSourceAddresses(peer);
   return {
     kind: "peer",
     nodeId: peer.id,
@@ -34,6 +36,8 @@ export function peerItem(peer: Node): PeerItem | undefined {
     dataPathAddress: peer.dataPathAddress,
     ...(wireguard && { wireguard }),
     ...(pathMtu !== undefined && { pathMtu }),
+    ...(sourceAddresses.length > 0 && { sourceAddresses }),
+    ...(peer.role === "manager" && { isManager: true }),
   };
 }
 

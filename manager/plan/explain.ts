@@ -53,7 +53,7 @@ function judgeOf(view: View, service: Service): (node: Node) => NodeVerdict {
       spec: taskSpecOf(service),
       specVersion: service.specVersion,
       ports: service.endpoint.ports,
-      networkNeeds: networkNeedsOf(taskSpecOf(service), view),
+      networkNeeds: networkNeedsOf(taskSpecOf(service), view, service.endpoint.ports),
       ...(neighbours === undefined ? {} : { neighbours }),
       ...(predecessor === undefined ? {} : { predecessor }),
     },

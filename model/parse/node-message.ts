@@ -3,9 +3,10 @@ import { limits } from "../../base/limit.ts";
 import { printable } from "../../base/printable.ts";
 import type { TaskReport } from "../assignment.ts";
 import { isWireguardKey, type NodeEncryption } from "../encryption.ts";
-import { isIpv4Block, isMachineAddress } from "../ip-address.ts";
+import { isIpv4, isIpv4Block, isMachineAddress } from "../ip-address.ts";
 import type { Labels } from "../meta.ts";
 import type { NodeDescription } from "../node.ts";
+import { meshReaches } from "../node-reach.ts";
 import type { GenericResource, PortConfig } from "../service-spec.ts";
 import { type TaskState, taskStates } from "../task.ts";
 import {
@@ -126,6 +127,15 @@ const publicKey: Field<string> = {
   },
 };
 
+const ipv4Address: Field<string> = {
+  ...text,
+  read(value, path) {
+    const address = text.read(value, path) ?? "";
+    if (isIpv4(address) && isMachineAddress(address)) return address;
+    throw refusal(`invalid JSON: ${path} must be a host's IPv4 address, not ${quoted(address)}`);
+  },
+};
+
 const description: Field<NodeDescription> = shape<NodeDescription>(
   {
     hostname: words,
@@ -144,6 +154,8 @@ const description: Field<NodeDescription> = shape<NodeDescription>(
     listening: list(portNumber),
     networks: list(subnet),
     pathMtu: count,
+    localAddress: ipv4Address,
+    meshReach: choice(...meshReaches),
     fullDisks: list(words),
     exhaustedDisks: list(words),
     unsupportedLimits: list(words),

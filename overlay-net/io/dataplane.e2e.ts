@@ -1,12 +1,13 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { Lab } from "../../deploy/lab/lab.ts";
+import { olderNftables } from "../../deploy/setup/older-nftables.ts";
 import { until } from "../../deploy/tools/until.ts";
 import { startUdpClient, startUdpEcho } from "./test/udp.ts";
 import { hosts, type Plan, type PlannedTask, World } from "./test/world.ts";
 
 /*
  * Tests with real packets: three hosts (w3 has no task) with real engines that use Skein's driver. Each test builds on the ones before, and
- * the last one leaves the swarm.
+ * the last one leaves the swarm. w2 has nftables 0.9.8, so it uses no kernel feature that is newer than Linux 5.10.
  */
 
 const client = "10.99.0.250";
@@ -62,7 +63,7 @@ const lab = new Lab("ovlnet");
 let world: World;
 
 beforeAll(async () => {
-  world = await World.open(lab.name);
+  world = await World.open(lab.name, { w2: await olderNftables() });
   await world.apply(base);
   // All at once, like a worker: the engine calls its driver for many containers at a time.
   await Promise.all(base.tasks.map((task) => world.startContainer(task.name, serve)));
@@ -288,7 +289,7 @@ test("rules that a firewall flushed are put back", async () => {
 });
 
 test("routing that a network manager took away is put back", async () => {
-  await world.onHost("w2", "while ip rule del pref 5079; do :; done; ip link set mesh0 down");
+  await world.onHost("w2", "while ip rule del pref 5080; do :; done; ip link set mesh0 down");
   await world.onHost("w3", "ip link set mesh0 down");
   await until({ what: "the published port to answer again", timeoutMs: 20_000 }, async () =>
     (await world.onHost("client", ask(hostAddresses.w3, web, 1))).startsWith("web2"),

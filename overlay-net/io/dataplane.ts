@@ -29,10 +29,13 @@ import { disallowForwarding } from "./forward-rules.ts";
 import { Forwarding, hostForwarding } from "./forwarding.ts";
 import { HostIpv6 } from "./host-ipv6.ts";
 import { hostLinks } from "./host-links.ts";
+import { repairHostSysctls } from "./host-sysctls.ts";
 import { ipamDriver } from "./ipam-driver.ts";
 import { ChangeWatch } from "./kernel/change-watch.ts";
 import { NetworkStack } from "./kernel/network-stack.ts";
 import { Mesh } from "./mesh.ts";
+import { MeshReachMonitor } from "./mesh-reach.ts";
+import { isNamespace } from "./namespace.ts";
 import { networkDriver } from "./network-driver.ts";
 import { withOtherRoutes } from "./other-routes.ts";
 import { Overlays } from "./overlays.ts";
@@ -46,6 +49,7 @@ import { Sandboxes } from "./sandboxes.ts";
 import { removeEndpointLinks, removeStaleEndpoints } from "./stale-endpoints.ts";
 import { SubnetRoutes } from "./subnet-routes.ts";
 import { Underlay } from "./underlay.ts";
+import { VxlanSource } from "./vxlan-source.ts";
 
 export interface DataplaneOptions {
   /** The folder for the engine's networks and endpoints, and for the mounts of network namespaces. */
@@ -65,6 +69,7 @@ export interface DataplaneOptions {
 export interface Dataplane {
   readonly encryption: Pick<Encryption, "state" | "onState">;
   readonly underlay: Pick<Underlay, "ownMtu" | "onOwnMtu">;
+  readonly meshReach: Pick<MeshReachMonitor, "reach" | "onChange">;
   /** Starts to serve the engine as network and IPAM driver `skein`. Must be called before the engine starts any container. */
   start(): Promise<void>;
   /**
@@ -109,7 +114,9 @@ class KernelDataplane implements Dataplane {
   readonly #options: DataplaneOptions;
   readonly #store: AttachmentStore;
   readonly #host = new NetworkStack();
+  readonly #source = new VxlanSource(this.#host);
   readonly underlay: Underlay;
+  readonly meshReach: MeshReachMonitor;
   readonly #endpointMtus: EndpointMtus;
   readonly #endpointRepair: EndpointRepair;
   readonly #endpoints: Endpoints;
@@ -160,6 +167,7 @@ class KernelDataplane implements Dataplane {
     this.#overlays = new Overlays(`${options.stateDir}/netns`, {
       wireguard,
       host: this.#host,
+      source: this.#source,
       listen: (namespace, meshOf) => this.#resolver.listenIn(namespace, meshOf),
     });
     this.#mesh = new Mesh({ host: this.#host, wireguard, attached: () => this.#attached() });
@@ -171,6 +179,8 @@ class KernelDataplane implements Dataplane {
     // A failure is logged and repeated by #repair.
     const onChange = (): void => void this.#reconciler.request().catch(() => {});
     this.#prober = new Prober({ log: options.log, onChange });
+    const probe = this.#prober.responds.bind(this.#prober);
+    this.meshReach = new MeshReachMonitor({ probe, now: () => performance.now(), log: options.log });
     const tunnel = tunnelNamespace(`${options.stateDir}/wireguard`);
     this.underlay = new Underlay({ log: options.log, signal: this.#ended.signal, tunnel, onChange });
     this.#endpointMtus = new EndpointMtus(this.#store, this.#overlays, this.underlay);
@@ -296,15 +306,17 @@ class KernelDataplane implements Dataplane {
     const mtu = this.underlay.follow(assignments);
     const assigned = this.#read(mtu);
     if (assigned === undefined) return;
-    const desired = this.#prober.heard(withOtherRoutes(assigned, this.#store));
-    const { self } = desired;
+    const reachable = this.#prober.heard(withOtherRoutes(assigned, this.#store));
+    const { self } = reachable;
     // The names come first: after a restart, tasks already send queries, and answering them needs no change in the kernel.
-    this.#zone = Promise.resolve(zoneOf(desired));
+    this.#zone = Promise.resolve(zoneOf(reachable));
     this.#firstZone.resolve(this.#zone);
     this.#failed = true; // Set to false at the end, if nothing throws.
     await this.#store.setSelf(self);
     if (!this.#staleRemoved) await removeStaleEndpoints(this.#store, this.#overlays, this.#host);
     this.#staleRemoved = true;
+    const isBehindNat = await this.#source.isBehindNat(self.dataPathAddress);
+    const desired = { ...reachable, self: { ...self, isBehindNat } };
     this.#desired = desired;
     await this.#removeUnusedOverlays(); // First, because another network may have got the same VXLAN identifier.
     await this.#mesh.guard(desired);
@@ -390,18 +402,28 @@ class KernelDataplane implements Dataplane {
     const changes = await watch.changes(this.underlay.link.last);
     this.underlay.check(this.#desired, changes.network);
     this.#forwarding.note(changes);
+    void this.meshReach.check(this.#desired); // Never rejects.
     const { network, rules } = changes;
     await this.#endpointRepair.check(network);
     const now = performance.now();
-    if (!network && !rules && this.#checkedAt !== undefined && now - this.#checkedAt < checkMs) return;
+    const isDue = network || rules || this.#checkedAt === undefined || now - this.#checkedAt >= checkMs;
+    if (isDue || changes.sysctls) this.#repairSysctls();
+    if (!isDue) return;
     this.#checkedAt = undefined;
     await this.#forwarding.check();
     const isIntact = await this.#mesh.isIntact();
     if (!isIntact) this.#mesh.forget();
     if (network) await this.#overlays.doubt();
-    if (network || !isIntact) await this.#reconciler.request();
+    if ((await this.#source.hasAppeared()) || network || !isIntact) await this.#reconciler.request();
     await this.#ipv6.check(rules);
     this.#checkedAt = now;
+  }
+
+  #repairSysctls(): void {
+    const namespaces = this.#overlays.existing.map((id) => this.#overlays.get(id).path).filter(isNamespace);
+    const changed = [...new Set(repairHostSysctls(namespaces))];
+    if (changed.length > 0)
+      this.#options.log(`restored sysctls that another program changed: ${changed.slice(0, 10).join(", ")}`);
   }
 
   /** Once for each process, because records can only be lost while no process is running. */

@@ -1,5 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
+import { isIpv4, isMachineAddress } from "../../model/ip-address.ts";
 
 /** The names of all interfaces in the host's namespace. */
 export function hostLinks(): readonly string[] {
@@ -19,12 +20,12 @@ export class UnderlayLink {
     return { name: this.#name, mtu: this.#mtu };
   }
 
-  /** The MTU of the interface with this address. While there is none, or it has no carrier, the last one counts; at first 1500. */
+  /** The MTU of the interface with this address. While there is none, or it has no carrier, the last one counts. */
   mtuOf(address: string): number {
     // Remembered, because the list of all interfaces takes milliseconds, and every change asks.
     if (this.#address !== address) {
       const name = linkWith(address);
-      if (name === undefined) return this.#mtu;
+      if (name === undefined) return this.#name === "" ? mtuBehindNat() : this.#mtu;
       [this.#address, this.#name] = [address, name];
     }
     try {
@@ -39,6 +40,31 @@ export class UnderlayLink {
   forget(): void {
     this.#address = undefined;
   }
+}
+
+/** The IPv4 address of the default route's interface, if no interface has the data path address. */
+export function addressBehindNat(dataPathAddress: string): string | undefined {
+  if (!isIpv4(dataPathAddress) || linkWith(dataPathAddress) !== undefined) return undefined;
+  const rows = networkInterfaces()[defaultRouteLink() ?? ""] ?? [];
+  return rows.find(({ address }) => isIpv4(address) && isMachineAddress(address))?.address;
+}
+
+/** Cloud gateways carry no jumbo frames, even if the interface does. */
+function mtuBehindNat(): number {
+  const name = defaultRouteLink();
+  try {
+    return Math.min(usualMtu, Number(readFileSync(`/sys/class/net/${name}/mtu`, "utf8")));
+  } catch {
+    return usualMtu; // There is no default route.
+  }
+}
+
+/** The kernel lists the default route with the lowest metric first. */
+function defaultRouteLink(): string | undefined {
+  const rows = readFileSync("/proc/net/route", "utf8")
+    .split("\n")
+    .map((line) => line.split("\t"));
+  return rows.find((row) => row[1] === "00000000" && row[7] === "00000000")?.[0];
 }
 
 function linkWith(address: string): string | undefined {

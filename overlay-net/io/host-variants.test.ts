@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { olderNftables } from "../../deploy/setup/older-nftables.ts";
+import { probeFailures } from "../../model/doctor.ts";
 import { clientAddress, NamespaceCluster, virtualIp } from "./test/namespace-cluster.ts";
 
 const isRoot = process.getuid?.() === 0;
@@ -73,5 +74,64 @@ describe.runIf(isRoot).each([
   test("passes the doctor's probes, and leaves no table of the doctor", async () => {
     expect(await cluster.diagnose()).toEqual([]);
     expect(await cluster.at.node1.sh("nft list tables")).not.toContain("doctor");
+  });
+
+  test("restores its sysctls after another program has hardened every interface", async () => {
+    const harden = `cd /proc/sys/net/ipv4; echo 0 | tee fwmark_reflect conf/*/route_localnet
+      echo 1 | tee conf/*/arp_ignore conf/all/src_valid_mark conf/*/rp_filter`;
+    await cluster.at.node1.sh(harden);
+    await expect.poll(() => cluster.request("client", "10.99.2.2", 8_081), patiently).toBe(clientAddress[4]);
+    expect(await cluster.request("node1", "127.0.0.1", 8_082)).toBe("10.200.1.1");
+    await cluster.at.gatewayTask.sh("ip neighbour flush all");
+    expect(await cluster.resolve("gatewayTask", "udp")).toBe(virtualIp);
+  });
+
+  test("restores the reply rules after a network manager has removed them", async () => {
+    await cluster.at.node2.sh(
+      "for family in -4 -6; do ip $family rule del pref 5080; ip $family rule del pref 5081; done",
+    );
+    await expect.poll(() => cluster.request("client", "10.99.1.2", 8_082), patiently).toBe(clientAddress[4]);
+    await expect.poll(() => cluster.request("client", "fd99:1::2", 8_082), patiently).toBe(clientAddress[6]);
+  });
+});
+
+describe.runIf(isRoot)("when node 2 advertises an address behind 1:1 NAT", { timeout: 120_000 }, () => {
+  const publicAddress = "10.99.77.2";
+  const peers = { 2: { dataPathAddress: publicAddress, sourceAddresses: ["10.99.2.2"] } };
+  let cluster: NamespaceCluster;
+  beforeAll(async () => {
+    const prepare = async ({ at }: NamespaceCluster): Promise<void> => {
+      await at.router.sh(`nft 'table ip nat {
+        chain inbound { type nat hook prerouting priority -100; ip daddr ${publicAddress} dnat to 10.99.2.2; }
+        chain outbound { type nat hook postrouting priority 100; ip saddr 10.99.2.2 snat to ${publicAddress}; }
+      }'`);
+    };
+    cluster = await NamespaceCluster.start({ prepare, peers });
+  }, 300_000);
+  afterAll(() => cluster.close());
+
+  async function expectTraffic(): Promise<void> {
+    await expect.poll(() => cluster.request("task1", "10.0.1.12", 80), patiently).toBe("10.0.1.11");
+    expect(await cluster.request("task2", "10.0.1.11", 80)).toBe("10.0.1.12");
+    expect(await cluster.request("client", "10.99.1.2", 8_082)).toBe(clientAddress[4]);
+    expect(await cluster.request("client", publicAddress, 8_081)).toBe(clientAddress[4]);
+    expect(await cluster.request("node2", "10.99.1.2", 8_082)).toBe("10.200.1.1");
+    expect(await cluster.diagnose()).toEqual([]);
+  }
+
+  test("carries overlay and mesh traffic", expectTraffic);
+
+  test("carries it when node 2's packets keep their private source address, as within a VPC", async () => {
+    await cluster.at.router.sh(`nft 'flush chain ip nat outbound
+      table ip nat { chain direct { type filter hook prerouting priority -300; ip saddr 10.99.2.2 udp dport 4789 notrack; }; }'`);
+    await expectTraffic();
+  });
+
+  test("the doctor fails the mesh when only requests with a client's address are dropped", async () => {
+    await cluster.at.node2.sh(`nft 'table ip strict {
+      chain filter { type filter hook prerouting priority 0; iifname mesh0 fib saddr . iif oif missing drop; }
+    }'`);
+    expect(await cluster.request("client", "10.99.1.2", 8_082)).toBe("");
+    expect(await cluster.diagnose()).toMatchObject([{ node: 1, kind: "mesh", failure: probeFailures.clientsOnly }]);
   });
 });

@@ -23,7 +23,7 @@ import { kernelHasIpv6 } from "./forward6.ts";
 import { enableForwarding } from "./ip-forward.ts";
 import type { NetworkStack } from "./kernel/network-stack.ts";
 import { SerialQueue } from "./serial-queue.ts";
-import { ipv6Settings, setSysctls } from "./sysctl.ts";
+import { ipv6Settings, meshSettings, setSysctls } from "./sysctl.ts";
 import { forgetFlows } from "./udp-flows.ts";
 
 export interface MeshOptions {
@@ -117,7 +117,7 @@ export class Mesh {
     const { host } = this.#options;
     await this.#setUp(desired, mtu);
     enableForwarding();
-    setSysctls({ ...settings, ...ipv6Settings(linkNames.mesh, routesIpv6(desired)) });
+    setSysctls({ ...meshSettings, ...ipv6Settings(linkNames.mesh, routesIpv6(desired)) });
     const found = await host.peers();
     // IPv6 neighbours are Ipv6Router's.
     const neighbours = found.neighbours.filter(({ address = "", mac }) => familyOf(address) === 4 && mac !== legacyMac);
@@ -184,16 +184,6 @@ export class Mesh {
     return observedMesh(await host.links(), await host.routes(), await host.rules());
   }
 }
-
-const settings = {
-  // Sends a refusal for a task that has ended back through the node that the client connected to.
-  "net/ipv4/fwmark_reflect": "1",
-  // Loose reverse-path filtering: replies leave by mesh0 for addresses that are routed elsewhere, and a strict filter would drop all
-  // traffic of remote backends.
-  [`net/ipv4/conf/${linkNames.mesh}/rp_filter`]: "2",
-  [`net/ipv4/conf/${linkNames.mesh}/send_redirects`]: "0",
-  [`net/ipv4/conf/${linkNames.mesh}/route_localnet`]: "1",
-};
 
 function ownAddresses(): ReadonlySet<string> {
   return new Set(Object.values(networkInterfaces()).flatMap((rows = []) => rows.map(({ address }) => address)));

@@ -1,18 +1,18 @@
 import { randomInt } from "node:crypto";
 import { wait } from "../../base/io/wait.ts";
-import type { PeerItem, SelfItem } from "../../model/assignment.ts";
+import type { PeerItem } from "../../model/assignment.ts";
 import { isMeshEncrypted } from "../../model/encryption.ts";
 import { innerMtu } from "../desired.ts";
 import { linkNames } from "../link-name.ts";
 import { answeredProbe, probePacket } from "../mtu-probe.ts";
 import { searchMtu } from "../path-mtu.ts";
 import { unusedAddress } from "../reachability.ts";
-import { vxlanEnd } from "../wireguard.ts";
+import { type VxlanSender, vxlanEnd, vxlanSource } from "../wireguard.ts";
 import { closeLater, closeSocket, inside, receive } from "./kernel/foreign.ts";
 import { captureSocket, sendDatagram, unfragmentedSocket } from "./kernel/probe-sockets.ts";
 
 export interface ProbeRequest {
-  readonly self: SelfItem;
+  readonly self: VxlanSender;
   readonly peers: readonly PeerItem[];
   /** The MTU of this node's interface. */
   readonly most: number;
@@ -53,7 +53,7 @@ async function search(
   const isEncrypted = tunnel !== undefined && isMeshEncrypted(self);
   const { slice } = peer;
   // One for each peer, because packets to a dead one stay in the socket's buffer.
-  const socket = inside(isEncrypted ? tunnel : namespace, () => unfragmentedSocket(vxlanEnd(self, isEncrypted)));
+  const socket = inside(isEncrypted ? tunnel : namespace, () => unfragmentedSocket(vxlanSource(self, isEncrypted)));
   try {
     const bursts = searchMtu(most, before?.get(slice));
     let burst = bursts.next();

@@ -14,7 +14,7 @@ export function isNamespace(path: string): boolean {
 }
 
 /** Settings of a new overlay namespace: bridged packets do not pass the firewall, and the bridge itself sends no IPv6 packets. */
-const settings = {
+export const overlayNamespaceSettings = {
   "net/bridge/bridge-nf-call-arptables": "0",
   "net/bridge/bridge-nf-call-iptables": "0",
   "net/bridge/bridge-nf-call-ip6tables": "0",
@@ -27,7 +27,7 @@ export async function ensureNamespace(folder: string, name: string): Promise<str
   if (isNamespace(path)) return path;
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   closeSync(openSync(path, "a"));
-  createNamespace(path, () => setSysctls(settings));
+  createNamespace(path, () => setSysctls(overlayNamespaceSettings));
   return path;
 }
 

@@ -11,6 +11,7 @@ import { ensureNamespace, isNamespace, removeNamespace } from "./namespace.ts";
 import { SerialQueue } from "./serial-queue.ts";
 import { ipv6Settings, setSysctls } from "./sysctl.ts";
 import { forwardingSettings, Uplink, type UplinkOptions } from "./uplink.ts";
+import type { VxlanSource } from "./vxlan-source.ts";
 
 export interface OverlayShape {
   readonly vni: number;
@@ -24,6 +25,7 @@ export interface OverlayShape {
 export interface OverlayContext extends Pick<UplinkOptions, "host" | "listen"> {
   /** Returns WireGuard's namespace. */
   readonly wireguard: () => Promise<NetworkStack>;
+  readonly source: Pick<VxlanSource, "isBehindNat">;
 }
 
 /** One overlay network on this node: a network namespace with a bridge and a VXLAN. Each local task has a port on the bridge. */
@@ -132,13 +134,21 @@ export class Overlay {
   }
 
   async #ensure(shape: OverlayShape, self: SelfItem): Promise<void> {
-    const wanted = JSON.stringify([shape.vni, shape.mtu, self.dataPathAddress, self.dataPathPort, self.slice]);
+    const isBehindNat = await this.#outside.source.isBehindNat(self.dataPathAddress);
+    const wanted = JSON.stringify([
+      shape.vni,
+      shape.mtu,
+      self.dataPathAddress,
+      self.dataPathPort,
+      self.slice,
+      isBehindNat,
+    ]);
     if (this.#shape === wanted && isNamespace(this.path)) return;
     if (!isNamespace(this.path)) await this.#close(); // What is open belongs to a namespace that somebody has removed.
     this.#forget();
     const namespace = await ensureNamespace(this.#folder, this.#name);
     const stack = this.#open();
-    const setup = overlaySetup(shape, self, { namespace, links: await stack.links() });
+    const setup = overlaySetup(shape, { ...self, isBehindNat }, { namespace, links: await stack.links() });
     await stack.change(setup.before);
     const underlay = shape.isEncrypted === true ? await this.#outside.wireguard() : this.#outside.host;
     await underlay.change(setup.host);

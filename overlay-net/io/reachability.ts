@@ -1,5 +1,6 @@
 import { connect, type Socket } from "node:net";
 import { realClock } from "../../base/io/real.ts";
+import type { PeerItem } from "../../model/assignment.ts";
 import type { Desired } from "../desired.ts";
 import { Reachability, slicesInUse, unusedAddress, withoutSilent } from "../reachability.ts";
 import { sliceGateway } from "../slice.ts";
@@ -38,6 +39,12 @@ export class Prober {
     this.#silent = this.#nodes.silent;
     this.#schedule();
     return withoutSilent(desired, this.#silent);
+  }
+
+  /** Probes one peer once. */
+  responds({ meshPool, slice }: Desired["self"], peer: PeerItem): Promise<boolean> {
+    const ends = { from: sliceGateway(meshPool, slice), to: unusedAddress(meshPool, peer.slice) };
+    return new Promise((resolve) => this.#connect(ends, (result) => resolve(result === "answered")));
   }
 
   stop(): void {

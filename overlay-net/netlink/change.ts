@@ -78,6 +78,8 @@ export interface MarkRule {
   /** IPv4 if absent. */
   readonly family?: IpFamily;
   readonly table?: number;
+  /** The name of the interface that packets must arrive on. */
+  readonly from?: string;
   readonly isBlackhole?: true;
   /** Inverts the match: all other packets continue at the rule with this priority. */
   readonly unmarkedGoto?: number;
@@ -342,12 +344,12 @@ function route(change: OfRoute, numbers: Numbers): Parts {
 
 const ruleAction = { lookup: 1, goto: 2, blackhole: 6 } as const;
 const invertMatch = 2;
-const ruleAttribute = { goto: 4, priority: 6, mark: 10, table: 15, mask: 16, protocol: 21 } as const;
+const ruleAttribute = { from: 3, goto: 4, priority: 6, mark: 10, table: 15, mask: 16, protocol: 21 } as const;
 /** The kernel's own, because systemd-networkd removes other programs' rules when it starts. */
 const ofKernel = 2;
 
 function rule(change: MarkRule & { readonly do: string }): Parts {
-  const { do: action, priority, mark, mask, table = 0, isBlackhole, unmarkedGoto, family = 4 } = change;
+  const { do: action, priority, mark, mask, from, table = 0, isBlackhole, unmarkedGoto, family = 4 } = change;
   const bytes = new Uint8Array(12);
   const verdict = isBlackhole ? ruleAction.blackhole : unmarkedGoto === undefined ? ruleAction.lookup : ruleAction.goto;
   bytes.set([kernelFamily[family], 0, 0, 0, table < 256 ? table : 0, 0, 0, verdict]);
@@ -361,6 +363,7 @@ function rule(change: MarkRule & { readonly do: string }): Parts {
       [ruleAttribute.mark, word32(mark)],
       [ruleAttribute.mask, word32(mask)],
       unmarkedGoto === undefined ? [ruleAttribute.table, word32(table)] : [ruleAttribute.goto, word32(unmarkedGoto)],
+      ...(from === undefined ? [] : [[ruleAttribute.from, text(from)] as const]),
       [ruleAttribute.protocol, byte(ofKernel)],
     ],
   };

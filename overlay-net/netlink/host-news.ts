@@ -24,7 +24,8 @@ const ofKernel = 2;
 const ofAdvertisement = 9;
 const globalScope = 0;
 const linkAttribute = { name: 3, mtu: 4, group: 27 } as const;
-const forwardingAttribute = 2;
+const [forwardingAttribute, rpFilterAttribute] = [2, 3];
+const looseFilter = 2;
 const isUp = 1;
 /** What the kernel says to have changed of a new link. */
 const everything = 0xffffffff;
@@ -56,6 +57,13 @@ export function isDisturbing(message: Message, ownPort: number | undefined): boo
     default:
       return true; // Routing rules.
   }
+}
+
+/** Whether an interface's reverse-path filter was set to another value than Skein's. The kernel announces none of its other sysctls. */
+export function isRpFilterChange({ type, body }: Message): boolean {
+  if (type !== types.newSetting) return false;
+  const attributes = attributesIn(body, 4);
+  return attributes.size === 2 && (number32In(attributes.get(rpFilterAttribute)) ?? looseFilter) !== looseFilter;
 }
 
 /** Whether the news is that the interface has another MTU than this. */

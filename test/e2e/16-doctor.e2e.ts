@@ -88,7 +88,8 @@ test("firewalls that stop the mesh, the way outside and names", async () => {
   await drop("m1", "DOCKER-USER -o eth0");
   await drop("m2", `OUTPUT -d ${addressOf("client")}`);
   await drop("w1", "INPUT -p udp --dport 53");
-  const mesh = [/^mesh m1 → w1/, /^mesh m2 → w1/];
+  // w1 also drops the replies to its own clients.
+  const mesh = [/^mesh m1 → w1/, /^mesh m2 → w1/, /^mesh w1 → m1: .*forwarded/, /^mesh w1 → m2: .*forwarded/];
   const names = [/^names m2: names outside/, /^names w1: .* the resolver/];
   await expectFindings([...mesh, /^egress m1: .* but its tasks do not/, ...names]);
   const egress = [

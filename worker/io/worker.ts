@@ -246,6 +246,7 @@ class Running implements Worker {
     this.#fitness = new Fitness(this.#session);
     dataplane.onEncryption?.((encryption) => this.#session.amend({ encryption }));
     dataplane.onPathMtu?.((pathMtu) => this.#session.amend({ pathMtu }));
+    dataplane.onMeshReach?.((meshReach) => this.#session.amend({ meshReach }));
     dataplane.onCutOff?.((reason) => {
       if (reason === undefined) this.#fitness.found("network");
       else this.#fitness.lost("network", reason);

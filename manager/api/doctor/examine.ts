@@ -130,6 +130,7 @@ class Run {
         nodes,
         managers: this.#managers,
         neighbourTables: true,
+        conntrackTable: true,
         ...(egress && { egress }),
       }),
     );

@@ -13,7 +13,7 @@ const unsent: Wording = (port, failure) => ({
   remedy:
     failure === "EPERM"
       ? "allow it outbound in the sender's firewall"
-      : "see that the sender has its data path address, and a route to the other's",
+      : "see that the sender has a route to the other node's data path address",
 });
 
 const unreceived: Wording = (port, failure, to) =>
@@ -73,7 +73,10 @@ const wordings: Readonly<Record<ProbeKind, Wording>> = {
   }),
   mesh: (_, failure, to) => ({
     cause: `published ports do not reach tasks on ${to} (${failure})`,
-    remedy: `on ${to}, ${forwarding}`,
+    remedy:
+      failure === probeFailures.clientsOnly
+        ? `on both nodes, ${forwarding}; ${to} also needs net.ipv4.conf.mesh0.rp_filter = 2`
+        : `on ${to}, ${forwarding}; on VMware (vmxnet3), run \`ethtool -K INTERFACE tx-checksum-ip-generic off\` on every node`,
   }),
   hostEgress: (target, failure) => ({
     cause: `the node itself does not reach ${target} (${failure})`,
@@ -86,6 +89,11 @@ const wordings: Readonly<Record<ProbeKind, Wording>> = {
   neighbourTable: (setting, failure) => ({
     cause: `${setting} ${failure}`,
     remedy: "set gc_thresh2 to 32768 and gc_thresh3 to 65536 in /etc/sysctl.d/, then run `sysctl --system`",
+    isWarning: true,
+  }),
+  conntrackTable: (setting, failure) => ({
+    cause: `${setting} ${failure}`,
+    remedy: "raise it in /etc/sysctl.d/, then run `sysctl --system`",
     isWarning: true,
   }),
   ipv6Egress: (target, failure) => ({

@@ -153,7 +153,7 @@ function groupOf(service: Service, { view, clusterIndex }: Scene): Group {
     spec: taskSpecOf(service),
     specVersion: service.specVersion,
     ports: service.endpoint.ports,
-    networkNeeds: networkNeedsOf(taskSpecOf(service), view),
+    networkNeeds: networkNeedsOf(taskSpecOf(service), view, service.endpoint.ports),
   };
   const neighbours = neighboursOf(service, clusterIndex.around(view));
   return neighbours === undefined ? group : { ...group, neighbours };

@@ -14,6 +14,8 @@ import type { NetworkStack } from "../kernel/network-stack.ts";
 import { isNamespace } from "../namespace.ts";
 import { SerialQueue } from "../serial-queue.ts";
 import { configuredNameservers, type UpstreamOptions } from "../upstream.ts";
+import { publishTestEndpoints } from "./client-path.ts";
+import { probeConntrackTable } from "./conntrack-probe.ts";
 import { probeContainers } from "./container-probes.ts";
 import { probeNeighbourTables } from "./neighbour-probes.ts";
 import { probeOutside } from "./outside-probes.ts";
@@ -87,11 +89,12 @@ export class Doctor {
   }
 
   async #probe(step: ProbeStep, desired: Desired, run: Run): Promise<readonly ProbeResult[]> {
-    const { nodes, managers, egress, neighbourTables } = step;
+    const { nodes, managers, egress, neighbourTables, conntrackTable } = step;
     const { stateDir, store, isOurs, resolvConf = "/etc/resolv.conf" } = this.#options;
     const [{ self }, { namespace, mtu }] = [desired, run.endpoint];
     const wireguard = [tunnelNamespace(`${stateDir}/wireguard`)].find(isNamespace);
     run.peers = desired.peers.filter(({ nodeId }) => nodes.includes(nodeId));
+    await publishTestEndpoints(self, run.peers, this.#cleanup);
     const results = await Promise.all([
       ...managers
         .filter(({ id }) => id !== self.nodeId)
@@ -101,11 +104,12 @@ export class Doctor {
       ...run.peers.flatMap((peer) => [
         ...sendToPorts(self, peer),
         probeWireguard(self, peer, wireguard),
-        probeMesh(self, peer, mtu),
+        probeMesh(self, peer, run.endpoint),
       ]),
       ...probeEndpoint(desired, run.endpoint),
       probeContainers(store, this.#options.desired),
       neighbourTables === true ? probeNeighbourTables() : [],
+      conntrackTable === true ? probeConntrackTable() : [],
       probeOutside(
         configuredNameservers({ resolvConf, isOurs }).servers,
         egress,

@@ -1,18 +1,19 @@
 import type { PeerItem, SelfItem } from "../../../model/assignment.ts";
-import type { Destination, ProbeResult } from "../../../model/doctor.ts";
+import { type Destination, type ProbeResult, probeFailures } from "../../../model/doctor.ts";
 import { encryptionOf } from "../../../model/encryption.ts";
-import { tunnelAddress } from "../../wireguard.ts";
+import { tunnelAddress, type VxlanSender, vxlanSource } from "../../wireguard.ts";
+import { publishedEndpointOf } from "./client-path.ts";
 import { attempt, connectTo, exchange, reach } from "./probes.ts";
-import { testEndpointOf } from "./test-endpoint.ts";
+import { type TestEndpoint, testEndpointOf } from "./test-endpoint.ts";
 import { type RequireArrival, sendMarked } from "./udp-ports.ts";
 
 /** Of IPv4 and UDP. */
 const headerBytes = 28;
 
-export function sendToPorts(self: SelfItem, { nodeId, dataPathAddress }: PeerItem): readonly Promise<ProbeResult>[] {
+export function sendToPorts(self: VxlanSender, { nodeId, dataPathAddress }: PeerItem): readonly Promise<ProbeResult>[] {
   return portsOf(self).map(([use, port]) =>
     attempt({ kind: `send${use}`, peer: nodeId, subject: `${port}` }, () =>
-      sendMarked(self.dataPathAddress, { host: dataPathAddress, port }),
+      sendMarked(vxlanSource(self, false), { host: dataPathAddress, port }),
     ),
   );
 }
@@ -24,7 +25,10 @@ export function arrivalsFrom(
 ): readonly Promise<ProbeResult>[] {
   return portsOf(self).map(([use, port]) => {
     const from = (use === "Encrypted" && peer.wireguard?.translatedTo) || peer.dataPathAddress;
-    return attempt({ kind: `receive${use}`, peer: peer.nodeId, subject: `${port}` }, () => requireArrival(from, port));
+    const sources = [from, ...(peer.sourceAddresses ?? [])];
+    return attempt({ kind: `receive${use}`, peer: peer.nodeId, subject: `${port}` }, () =>
+      requireArrival(sources, port),
+    );
   });
 }
 
@@ -48,16 +52,23 @@ export async function probeWireguard(
   ];
 }
 
-/** Connects to the peer's test endpoint on the way that published ports take, and sends it a packet of the full size. */
+/** Connects to the peer's test endpoint from this node and from a client's `namespace`, and sends it a packet of the full size. */
 export async function probeMesh(
   { meshPool }: SelfItem,
   { nodeId: peer, slice }: PeerItem,
-  mtu: number,
+  { mtu, namespace }: Pick<TestEndpoint, "mtu" | "namespace">,
 ): Promise<readonly ProbeResult[]> {
   const endpoint = testEndpointOf(meshPool, slice);
-  const mesh = await attempt({ kind: "mesh", peer, subject: endpoint.host }, () =>
-    Promise.all([connectTo(endpoint), exchange(Buffer.alloc(1), endpoint)]),
-  );
+  const published = publishedEndpointOf(meshPool, slice);
+  const connectBoth = (to: Destination, from?: string): Promise<unknown> =>
+    Promise.all([connectTo(to, from), exchange(Buffer.alloc(1), { ...to, namespace: from })]);
+  const probe = { kind: "mesh", peer, subject: endpoint.host } as const;
+  const [direct, forwarded] = await Promise.all([
+    attempt(probe, () => connectBoth(endpoint)),
+    attempt(probe, () => connectBoth(published, namespace)),
+  ]);
+  const isClientsOnly = direct.failure === undefined && forwarded.failure !== undefined;
+  const mesh = isClientsOnly ? { ...probe, failure: probeFailures.clientsOnly } : direct;
   if (mesh.failure !== undefined) return [mesh];
   return [mesh, await attempt({ kind: "fullPacket", peer, subject: `${mtu}` }, () => requireSize(endpoint, mtu))];
 }

@@ -34,8 +34,8 @@ export async function sendMarked(from: string, { host, port }: Destination): Pro
   }
 }
 
-/** Rejects unless a marked datagram from that address has got through to the port. */
-export type RequireArrival = (from: string, port: number) => Promise<void>;
+/** Rejects unless a marked datagram from one of these addresses has got through to the port. */
+export type RequireArrival = (sources: readonly string[], port: number) => Promise<void>;
 
 export async function watchArrivals(own: string, cleanup: AsyncDisposableStack): Promise<RequireArrival> {
   const stack = cleanup.adopt(new NetworkStack(), (opened) => opened.close());
@@ -53,14 +53,14 @@ export async function watchArrivals(own: string, cleanup: AsyncDisposableStack):
     ...noting(admitted, script`input priority 100000`),
   ];
   cleanup.adopt(await createProcessTable(stack, table, body), (created) => created.release());
-  return async (from, port) => {
-    const element = script`${isIpv4(from) ? word.address(from) : word.address6(from)} . ${word.port(port)}`;
-    // nft fails for an element that is not there.
-    const isIn = (set: Script): Promise<boolean> =>
-      stack.nft(script`get element ${table} ${set} { ${element} }`).then(
-        () => true,
-        () => false,
-      );
+  return async (sources, port) => {
+    const isIn = async (set: Script): Promise<boolean> => {
+      const lookups = sources.map((from) => {
+        const element = script`${isIpv4(from) ? word.address(from) : word.address6(from)} . ${word.port(port)}`;
+        return stack.nft(script`get element ${table} ${set} { ${element} }`); // Fails for an element that is not there.
+      });
+      return (await Promise.allSettled(lookups)).some(({ status }) => status === "fulfilled");
+    };
     if (!(await isIn(admitted))) throw new Error((await isIn(arrived)) ? probeFailures.filtered : probeFailures.silent);
   };
 }

@@ -1,5 +1,5 @@
 import { existsSync, readFileSync } from "node:fs";
-import { isDisturbing, isResized, newsGroups } from "../../netlink/host-news.ts";
+import { isDisturbing, isResized, isRpFilterChange, newsGroups } from "../../netlink/host-news.ts";
 import { entriesRequest, infoRequest, withoutCounters } from "../../netlink/legacy-table.ts";
 import type { Link } from "../../netlink/observed.ts";
 import { type Message, messagesIn } from "../../netlink/wire.ts";
@@ -13,6 +13,8 @@ export interface HostChanges {
   readonly rules: boolean;
   /** Packet rules, changed by whomever, Skein included. */
   readonly anyRules: boolean;
+  /** Set if `rp_filter` of an interface has changed. */
+  readonly sysctls?: true;
 }
 
 const packetMax = 1 << 16;
@@ -39,9 +41,14 @@ export class ChangeWatch {
 
   /** The first answer says that the rules have changed. Another MTU of `underlay` is a change of the network. */
   async changes(underlay?: Pick<Link, "name" | "mtu">): Promise<HostChanges> {
-    const network = this.#hasNews(
-      (message) => isDisturbing(message, this.#host.port) || (underlay !== undefined && isResized(message, underlay)),
-    );
+    let [network, sysctls] = [false, false];
+    this.#readNews((message) => {
+      network ||=
+        message === "lost" ||
+        isDisturbing(message, this.#host.port) ||
+        (underlay !== undefined && isResized(message, underlay));
+      sysctls ||= message !== "lost" && isRpFilterChange(message);
+    });
     const rules = await this.#host.ruleChanges();
     const legacy = inside(this.#namespace, legacyRules);
     const isSame = isEqual(legacy, this.#legacy);
@@ -52,6 +59,7 @@ export class ChangeWatch {
       network,
       rules: !isSame || rules.foreign !== before?.foreign,
       anyRules: !isSame || rules.all !== before?.all,
+      ...(sysctls ? { sysctls: true } : {}),
     };
   }
 
@@ -60,12 +68,11 @@ export class ChangeWatch {
   }
 
   /** Reads all news, so that the next question is about later ones. */
-  #hasNews(matters: (message: Message) => boolean): boolean {
-    let found = false;
+  #readNews(take: (message: Message | "lost") => void): void {
     for (;;) {
       const packet = receive(this.#news, this.#buffer);
-      if (packet === undefined) return found;
-      found ||= packet === "lost" || messagesIn(packet).some(matters);
+      if (packet === undefined) return;
+      for (const message of packet === "lost" ? [packet] : messagesIn(packet)) take(message);
     }
   }
 }

@@ -173,21 +173,27 @@ function portItems(plan: Plan, service: PlannedService, host: HostName): readonl
   });
 }
 
+/** Environment variables of the data plane's process on each host. */
+type Environments = Partial<Record<HostName, Readonly<Record<string, string>>>>;
+
 export class World {
   readonly lab: Lab;
   readonly #agents = new Map<HostName, Agent>();
   readonly #networks = new Map<HostName, Promise<void>>();
   plan: Plan = { networks: [], services: [], tasks: [] };
 
-  private constructor(lab: Lab) {
+  readonly #environments: Environments;
+
+  private constructor(lab: Lab, environments: Environments) {
     this.lab = lab;
+    this.#environments = environments;
   }
 
-  static async open(name: string): Promise<World> {
+  static async open(name: string, environments: Environments = {}): Promise<World> {
     const images = await demoImages(() => {});
     const start = (): Promise<Lab> => startEngines(name, hosts.length, images);
     const lab = await start().catch(start); // The lab may look for a daemon before the process has its final name.
-    const world = new World(lab);
+    const world = new World(lab, environments);
     for (const host of hosts) await world.startAgent(host);
     return world;
   }
@@ -195,7 +201,8 @@ export class World {
   async startAgent(host: HostName): Promise<void> {
     const { stateDirectory, engineSocket } = this.lab.host(host);
     const script = fileURLToPath(new URL("agent.ts", import.meta.url));
-    const command = [process.execPath, script, `${stateDirectory}/skein/network`, engineSocket];
+    const env = Object.entries(this.#environments[host] ?? {}).map(([name, value]) => `${name}=${value}`);
+    const command = ["env", ...env, process.execPath, script, `${stateDirectory}/skein/network`, engineSocket];
     const agent = new Agent(this.lab.inside(host, command));
     this.#agents.set(host, agent);
     await agent.answer();

@@ -1,0 +1,75 @@
+import { expect, test } from "vitest";
+import { present } from "../../base/assert.ts";
+import { asId } from "../../base/id.ts";
+import type { NodeDescription } from "../../model/node.ts";
+import { parseNetworkSpec } from "../../model/parse/network-spec.ts";
+import { parseServiceSpec } from "../../model/parse/service-spec.ts";
+import { peerItem } from "../assign/shared-items.ts";
+import { joining, World } from "./scenario/world.ts";
+
+const nodeId = asId<"node">("w1");
+const behindRouter = "203.0.113.7";
+
+function withWorker(): World {
+  const world = new World();
+  world.must(joining("w1", "worker"));
+  return world;
+}
+
+function report(world: World, part: Partial<NodeDescription>, address?: string): void {
+  const node = present(world.state.node(nodeId), "the node");
+  const description = { ...present(node.description, "a description"), ...part };
+  const status = { state: "ready", message: "", address: address ?? node.dataPathAddress } as const;
+  world.observe({ kind: "nodeStatus", nodeId, ...status, description });
+}
+
+function isPlaced(world: World): boolean {
+  return [...world.state.tasks()].some((task) => task.nodeId === nodeId && task.status.state !== "pending");
+}
+
+function createService(world: World, uses: "overlay" | "ingress" | "host port"): void {
+  world.must({ kind: "createNetwork", spec: parseNetworkSpec({ Name: "app" }) });
+  const TaskTemplate = {
+    ContainerSpec: { Image: "x" },
+    Networks: uses === "overlay" ? [{ Target: "app" }] : [],
+    Placement: { Constraints: ["node.id==w1"] },
+  };
+  const Ports = uses === "overlay" ? [] : [{ TargetPort: 80, PublishMode: uses === "ingress" ? "ingress" : "host" }];
+  world.must({ kind: "createService", spec: parseServiceSpec({ Name: "web", TaskTemplate, EndpointSpec: { Ports } }) });
+}
+
+test.each([
+  ["overlay", { meshReach: "none" }, undefined, false],
+  ["ingress", { meshReach: "none" }, undefined, false],
+  ["host port", { meshReach: "none" }, undefined, true],
+  ["overlay", { meshReach: "probing" }, undefined, true],
+  ["overlay", { meshReach: "workers" }, undefined, true],
+  ["overlay", { meshReach: "probing" }, behindRouter, false],
+  ["overlay", { meshReach: "workers" }, behindRouter, false],
+  ["overlay", { meshReach: "managers" }, behindRouter, true],
+  ["overlay", { meshReach: "probing", localAddress: "172.31.0.5" }, undefined, false],
+  ["overlay", {}, behindRouter, true],
+] as const)("a task with %s, on a node that reports %j from %s, is placed: %s", (uses, part, address, expected) => {
+  const world = withWorker();
+  report(world, part, address);
+  createService(world, uses);
+  expect(isPlaced(world)).toBe(expected);
+});
+
+test("places a waiting task as soon as a manager responds to the node", () => {
+  const world = withWorker();
+  report(world, { meshReach: "none" });
+  createService(world, "overlay");
+  expect(isPlaced(world)).toBe(false);
+  report(world, { meshReach: "managers" });
+  expect(isPlaced(world)).toBe(true);
+});
+
+test("sends peers the addresses that NAT gives a node's packets", () => {
+  const world = withWorker();
+  report(world, { localAddress: "172.31.0.5" }, behindRouter);
+  expect(peerItem(present(world.state.node(nodeId), "the node"))?.sourceAddresses).toEqual([
+    "172.31.0.5",
+    behindRouter,
+  ]);
+});

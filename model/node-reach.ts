@@ -1,0 +1,48 @@
+import { networksOfMachine } from "./description.ts";
+import { isIpv4 } from "./ip-address.ts";
+import type { Node } from "./node.ts";
+
+/**
+ * Which nodes respond to a node's probes over the routing mesh: a manager (also if there is no other manager), only workers, or none.
+ * `probing` means that there is no result yet.
+ */
+export const meshReaches = ["probing", "managers", "workers", "none"] as const;
+export type MeshReach = (typeof meshReaches)[number];
+
+/** Whether the node's session comes from an address that is neither its data path address nor on one of the host's own networks. */
+export function isTranslated(node: Node): boolean {
+  const { address } = node.status;
+  if (!isIpv4(address) || address === node.dataPathAddress) return false;
+  const own = ["127.0.0.0/8", ...networksOfMachine(node).filter((network) => !network.includes(":"))];
+  return !own.some((network) => isInSubnet(address, network));
+}
+
+/** The addresses other than its data path address that the node's VXLAN packets may come from, because of NAT. */
+export function otherSourceAddresses(node: Node): readonly string[] {
+  const local: unknown = node.description?.localAddress;
+  return [...(typeof local === "string" ? [local] : []), ...(isTranslated(node) ? [node.status.address] : [])];
+}
+
+/**
+ * Why the data plane does not reach the node; undefined if it does, or if the node's version does not probe. A node behind NAT needs a
+ * manager's response, because its neighbours behind the same router prove nothing. Any other node is reachable until its probes fail.
+ */
+export function whyUnreachable(node: Node): string | undefined {
+  const reach = node.description?.meshReach;
+  if (reach === undefined || reach === "managers") return undefined;
+  const { dataPathAddress, status } = node;
+  const isBehindNat = otherSourceAddresses(node).length > 0;
+  if (reach === "probing") return isBehindNat ? "it is behind NAT, and is still probing the data plane" : undefined;
+  if (reach === "workers" && !isBehindNat) return undefined;
+  const fix = isTranslated(node)
+    ? `it connects from ${status.address}, so join it with that --advertise-addr (1:1 NAT), or encrypt the swarm`
+    : "check the address and open the data plane's UDP port (`skein doctor` has details)";
+  return `overlay traffic does not reach it at ${dataPathAddress}: ${fix}`;
+}
+
+function isInSubnet(address: string, subnet: string): boolean {
+  const [base = "", prefix = "32"] = subnet.split("/");
+  const blockOf = (text: string): number =>
+    Math.floor(text.split(".").reduce((sum, part) => sum * 256 + Number(part), 0) / 2 ** (32 - Number(prefix)));
+  return blockOf(address) === blockOf(base);
+}

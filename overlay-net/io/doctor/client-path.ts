@@ -1,0 +1,49 @@
+import type { PeerItem, SelfItem } from "../../../model/assignment.ts";
+import type { Destination } from "../../../model/doctor.ts";
+import { isIpv4 } from "../../../model/ip-address.ts";
+import { linkNames } from "../../link-name.ts";
+import { unusedAddress } from "../../reachability.ts";
+import { joined, script, word } from "../../script.ts";
+import { sliceGateway } from "../../slice.ts";
+import { NetworkStack } from "../kernel/network-stack.ts";
+import { createProcessTable } from "../process-table.ts";
+import { testEndpointOf } from "./test-endpoint.ts";
+
+/*
+ * A client's request to a published port is translated and forwarded by one node, and arrives at the task's node with a source address from
+ * outside the mesh. Only such a request depends on reverse-path filtering and on the reply routes. So the test endpoint of this node plays
+ * the client, under this node's data path address. Peers need no preparation, so they may run an older version.
+ */
+
+/** The destination that is translated to the peer's test endpoint. */
+export function publishedEndpointOf(meshPool: string, slice: number): Destination {
+  return { ...testEndpointOf(meshPool, slice), host: unusedAddress(meshPool, slice) };
+}
+
+/** Publishes the peers' test endpoints to this node's test endpoint, until `cleanup` is disposed. */
+export async function publishTestEndpoints(
+  { meshPool, slice, dataPathAddress }: SelfItem,
+  peers: readonly PeerItem[],
+  cleanup: AsyncDisposableStack,
+): Promise<void> {
+  if (peers.length === 0) return;
+  const endpointOf = (index: number) => word.address(testEndpointOf(meshPool, index).host);
+  const [client, mesh] = [endpointOf(slice), script`"${linkNames.mesh}"`];
+  const targets = peers.map(
+    (peer) => script`${word.address(unusedAddress(meshPool, peer.slice))} : ${endpointOf(peer.slice)}`,
+  );
+  const endpoints = joined(
+    peers.map((peer) => endpointOf(peer.slice)),
+    ", ",
+  );
+  // Between nodes with IPv6 addresses, IPv4 requests come from the relay, which uses the mesh address.
+  const source = word.address(isIpv4(dataPathAddress) ? dataPathAddress : sliceGateway(meshPool, slice));
+  const stack = cleanup.adopt(new NetworkStack(), (opened) => opened.close());
+  const table = await createProcessTable(stack, script`ip skein-doctor-client`, [
+    script`chain publish { type nat hook prerouting priority -110; ip saddr ${client} dnat to ip daddr map { ${joined(targets, ", ")} }; }`,
+    script`chain disguise { type nat hook postrouting priority 90; ip saddr ${client} oifname ${mesh} ct status dnat snat to ${source}; }`,
+    // A reply that bypasses the mesh would not reach a real client.
+    script`chain mesh_replies { type filter hook prerouting priority -300; ip saddr { ${endpoints} } iifname != ${mesh} drop; }`,
+  ]);
+  cleanup.defer(() => table.release());
+}

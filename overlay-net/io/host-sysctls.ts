@@ -1,0 +1,19 @@
+import { linkNames } from "../link-name.ts";
+import { hostLinks } from "./host-links.ts";
+import { overlayNamespaceSettings } from "./namespace.ts";
+import { meshSettings, repairSysctls, taskLinkSettings4 } from "./sysctl.ts";
+
+/**
+ * Restores the sysctls of Skein's interfaces and overlay namespaces, and returns the names of those that had another value. udev applies
+ * sysctl.d to each new interface a moment after its creation, `sysctl --system` to all interfaces, and br_netfilter may be loaded at any time.
+ */
+export function repairHostSysctls(overlayNamespaces: readonly string[]): readonly string[] {
+  const links = hostLinks();
+  const taskLinks = links.filter((name) => [linkNames.gateway(""), "sku"].some((prefix) => name.startsWith(prefix)));
+  // Not reported, because a link that is being created has no settings yet.
+  for (const link of taskLinks) repairSysctls(taskLinkSettings4(link));
+  return [
+    ...(links.includes(linkNames.mesh) ? repairSysctls(meshSettings) : []),
+    ...overlayNamespaces.flatMap((namespace) => repairSysctls(overlayNamespaceSettings, namespace)),
+  ].map((name) => name.replaceAll("/", "."));
+}

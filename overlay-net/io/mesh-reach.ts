@@ -1,0 +1,85 @@
+import type { PeerItem } from "../../model/assignment.ts";
+import type { MeshReach } from "../../model/node-reach.ts";
+import type { Desired } from "../desired.ts";
+
+export interface MeshReachOptions {
+  /** Resolves to whether the peer responds over the routing mesh. */
+  readonly probe: (self: Desired["self"], peer: PeerItem) => Promise<boolean>;
+  readonly now: () => number;
+  readonly log: (message: string) => void;
+}
+
+/** The interval of probes while a manager responds. Otherwise every check probes. */
+const calmMs = 20_000;
+/** How many rounds in a row must fail before that is reported. New nodes are unknown to their peers for a moment. */
+const roundsMax = 5;
+const workersPerRound = 16;
+
+/** Measures whether the data plane connects this node to the cluster, so that the leader places no task where its network does not reach. */
+export class MeshReachMonitor {
+  readonly #options: MeshReachOptions;
+  #reach: MeshReach = "probing";
+  #failedRounds = 0;
+  #hasWorkerResponded = false;
+  #nextWorker = 0;
+  #dueAt = 0;
+  #managers = "";
+  #round: Promise<void> | undefined;
+  #listener: (reach: MeshReach) => void = () => {};
+
+  constructor(options: MeshReachOptions) {
+    this.#options = options;
+  }
+
+  get reach(): MeshReach {
+    return this.#reach;
+  }
+
+  onChange(listener: (reach: MeshReach) => void): void {
+    this.#listener = listener;
+  }
+
+  /** Starts a round of probes if one is due. The result resolves when the current round has ended. */
+  check(desired: Pick<Desired, "self" | "peers">): Promise<void> {
+    const managers = desired.peers.filter(({ isManager }) => isManager);
+    const ids = managers.map(({ nodeId }) => nodeId).join();
+    if (this.#round === undefined && (ids !== this.#managers || this.#options.now() >= this.#dueAt)) {
+      this.#managers = ids;
+      this.#round = this.#probe(desired, managers).finally(() => {
+        this.#round = undefined;
+      });
+    }
+    return this.#round ?? Promise.resolve();
+  }
+
+  async #probe({ self, peers }: Pick<Desired, "self" | "peers">, managers: readonly PeerItem[]): Promise<void> {
+    const anyResponds = async (nodes: readonly PeerItem[]): Promise<boolean> =>
+      (await Promise.all(nodes.map((peer) => this.#options.probe(self, peer)))).includes(true);
+    // The only manager is the reference for all others. If no node responds to it, they may all be down.
+    if (managers.length === 0 || (await anyResponds(managers))) {
+      [this.#failedRounds, this.#hasWorkerResponded, this.#dueAt] = [0, false, this.#options.now() + calmMs];
+      return this.#report("managers");
+    }
+    this.#dueAt = 0;
+    this.#hasWorkerResponded ||= await anyResponds(this.#someWorkers(peers));
+    this.#failedRounds += 1;
+    if (this.#failedRounds < roundsMax) return;
+    this.#report(this.#hasWorkerResponded ? "workers" : "none");
+    [this.#failedRounds, this.#hasWorkerResponded] = [0, false];
+  }
+
+  #someWorkers(peers: readonly PeerItem[]): readonly PeerItem[] {
+    const workers = peers.filter(({ isManager }) => !isManager);
+    const from = this.#nextWorker < workers.length ? this.#nextWorker : 0;
+    this.#nextWorker = from + workersPerRound;
+    return workers.slice(from, this.#nextWorker);
+  }
+
+  #report(reach: MeshReach): void {
+    if (reach === this.#reach) return;
+    if (reach !== "managers")
+      this.#options.log(`no ${reach === "none" ? "node" : "manager"} responds on the routing mesh: run skein doctor`);
+    this.#reach = reach;
+    this.#listener(reach);
+  }
+}
