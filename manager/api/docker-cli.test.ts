@@ -149,7 +149,7 @@ describe.runIf(isHere)("the docker CLI", () => {
     expect(info.out).toContain("Swarm: active");
     expect(info.out).toContain("NodeID: nodeonenodeonenodeonenode");
     expect(info.out).toContain("Heartbeat Period: 1 second");
-    expect((await run("version")).out).toMatch(/Server:.*API version:\s+1\.50 \(minimum version 1\.24\).*Skein:/s);
+    expect((await run("version")).out).toMatch(/Server:.*API version:\s+1\.55 \(minimum version 1\.24\).*Skein:/s);
   });
 
   test("swarm join-token", async () => {
