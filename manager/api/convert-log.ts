@@ -30,7 +30,8 @@ export function convertLog(record: LogRecord, format: LogFormat): Uint8Array {
       // Docker's stream has no frame for warnings, so a warning is a line on stderr.
       const timestamp = new Date(record.at).toISOString().replace("Z", "000000Z");
       const text = Buffer.from(`skein: warning: ${record.message}\n`);
-      return convertLine({ stream: "stderr", timestamp, text }, `${detailsOf(record)},skein.warning=true`, format);
+      const details = `${detailsOf(record)}${record.isResumed ? ",skein.resumed=true" : ""},skein.warning=true`;
+      return convertLine({ stream: "stderr", timestamp, text }, details, format);
     }
     case "error":
       return frame(streams.error, Buffer.from(`Error grabbing logs: ${record.message}\n`), format);

@@ -301,7 +301,13 @@ export type LogRecord =
     })
   /** The docker CLI exits on an error, and continues after a warning. */
   | { readonly kind: "error"; readonly message: string }
-  | (LogOrigin & { readonly kind: "warning"; readonly at: Instant; readonly message: string })
+  | (LogOrigin & {
+      readonly kind: "warning";
+      readonly at: Instant;
+      readonly message: string;
+      /** Set if this ends the previous warning with the same node. */
+      readonly isResumed?: boolean;
+    })
   /** For the manager that resumes the stream: the task's log is complete, or the task no longer exists. */
   | { readonly kind: "finished" | "removed"; readonly taskId: TaskId }
   | { readonly kind: "heartbeat" };

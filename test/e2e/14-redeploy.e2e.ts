@@ -19,7 +19,7 @@ test("a stack with a fixed subnet and VXLAN ID is deployed again while its old t
     web: { image: "busybox:latest", command: ["httpd", "-f", "-h", "/etc"], stop_grace_period: "3s", deploy },
     probe: {
       image: "busybox:latest",
-      command: ["sh", "-c", "until wget -T 1 -qO- web/hostname; do sleep 0.2; done"],
+      command: ["sh", "-c", "until timeout 2 wget -qO- http://web/hostname; do sleep 0.2; done"],
       deploy: { mode: "replicated-job", placement: { constraints: ["node.role==manager"] } },
     },
   };

@@ -174,10 +174,12 @@ test("logs go on after their stream has ended, without a line twice", async () =
     text: Buffer.from(`line ${second}\n`),
   });
   const records = [record(1)];
+  // Only the stream of a task ends: managers resume the stream of a service.
   cluster.endpoint.manager.logs = async function* () {
     yield* records;
+    yield { kind: "finished", taskId: "longt1" };
   };
-  await open("/services/long/logs");
+  await open("/tasks/longt1/logs");
   await user.sees("line 1");
   records.push(record(2));
   await user.sees("line 2");
@@ -284,6 +286,16 @@ describe("logs", () => {
     expect(await page.getByRole("alert").allTextContents()).toEqual([
       expect.stringContaining("node w3 is not available"),
     ]);
+  });
+
+  test("show a warning about a node until its logs resume", async () => {
+    const warning = { ...record(0), kind: "warning", at: 0 };
+    records.write({ ...warning, message: "node w3 is not available" });
+    send(0, 1);
+    await open("/services/long/logs");
+    await user.sees("node w3 is not available");
+    records.write({ ...warning, message: "node w3 is available again", isResumed: true });
+    await expect.poll(() => page.getByRole("alert").count()).toBe(0);
   });
 
   test("of a global service keep to one row, however long the node's name is", async () => {

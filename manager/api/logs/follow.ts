@@ -99,7 +99,7 @@ class FollowedLog {
         yield* this.#render([{ kind: "error", message: `failed to resume the log stream: ${next}` }]);
         return;
       }
-      yield* this.#warn("reconnected to the leader; resuming logs");
+      yield* this.#warn("reconnected to the leader; resuming logs", { isResumed: true });
       connection = next;
     }
   }
@@ -134,11 +134,11 @@ class FollowedLog {
     }
   }
 
-  #warn(message: string): Generator<Uint8Array> {
+  #warn(message: string, { isResumed = false } = {}): Generator<Uint8Array> {
     const { clock, format } = this.#options;
     // A client that asks for details rejects a line without a valid origin.
     if (this.#origin === undefined && format.details) return this.#render([]);
-    return this.#render([{ kind: "warning", ...(this.#origin ?? noOrigin), at: clock.now(), message }]);
+    return this.#render([{ kind: "warning", ...(this.#origin ?? noOrigin), at: clock.now(), message, isResumed }]);
   }
 
   *#render(records: readonly LogRecord[]): Generator<Uint8Array> {

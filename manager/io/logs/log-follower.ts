@@ -108,7 +108,8 @@ export class LogFollower {
       const name = nodeName(view, nodeId);
       if (port.sessionOf(nodeId) !== undefined) {
         this.#missing.delete(nodeId);
-        if (this.#warned.delete(nodeId)) this.#warn(task, `node ${name} is available again; resuming its logs`);
+        if (this.#warned.delete(nodeId))
+          this.#warn(task, `node ${name} is available again; resuming its logs`, { isResumed: true });
         continue;
       }
       const missed = (this.#missing.get(nodeId) ?? 0) + 1;
@@ -128,10 +129,10 @@ export class LogFollower {
     for (const follower of this.#followers.values()) if (follower.task.nodeId === nodeId) follower.tick();
   }
 
-  #warn({ id: taskId, serviceId, nodeId }: PlacedTask, message: string): void {
+  #warn({ id: taskId, serviceId, nodeId }: PlacedTask, message: string, { isResumed = false } = {}): void {
     const { reader, port } = this.#context;
     // The docker CLI inspects the task of each line, and exits if the task does not exist.
     if (port.view().task(taskId) === undefined) return;
-    reader.records.push({ kind: "warning", nodeId, serviceId, taskId, at: port.now(), message });
+    reader.records.push({ kind: "warning", nodeId, serviceId, taskId, at: port.now(), message, isResumed });
   }
 }

@@ -10,6 +10,9 @@ export interface LogLine {
   readonly text: string;
   /** Whether a manager wrote the line, with the manager's time. */
   readonly isWarning: boolean;
+  /** Whether the line ends the previous warning with the same node. */
+  readonly isResumed: boolean;
+  readonly node: string;
 }
 
 const headerBytes = 8;
@@ -88,8 +91,10 @@ function lineOf({ stream, text }: Frame): Omit<LogLine, "key"> {
   return {
     stream,
     task,
+    node: /com\.docker\.swarm\.node\.id=(\w+)/.exec(details)?.[1] ?? "",
     at,
     isWarning: details.includes("skein.warning=true"),
+    isResumed: details.includes("skein.resumed=true"),
     text: said.replace(codes, "").trimEnd(),
   };
 }

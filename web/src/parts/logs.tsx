@@ -26,14 +26,14 @@ export function Logs({ path }: { readonly path: string }): ReactNode {
     const latest = new Map<string, string>();
     const read = async (signal: AbortSignal): Promise<void> => {
       const known = new Map(latest);
-      let said = "";
+      /** The managers' open warnings by node. An error has no node. */
+      const problems = new Map<string, string>();
       for await (const part of followLogs(path, signal)) {
-        const more = part.filter(({ task, at }) => at > (known.get(task) ?? ""));
-        for (const { task, at, isWarning } of more)
-          if (!isWarning && at >= (latest.get(task) ?? "")) latest.set(task, at);
-        // What the managers say themselves has no time, and would be sorted out of sight.
-        said = part.findLast(({ at }) => at === "")?.text ?? said;
-        setProblem(said);
+        const more = part.filter(({ task, at, isWarning }) => !isWarning && at > (known.get(task) ?? ""));
+        for (const { task, at } of more) if (at >= (latest.get(task) ?? "")) latest.set(task, at);
+        // Warnings and errors appear above the log, where they do not scroll out of sight.
+        for (const line of part) trackProblem(problems, line);
+        setProblem([...problems.values()].join(". "));
         if (more.length > 0) setLines((before) => [...before, ...more].sort(byTime).slice(-linesMax));
       }
     };
@@ -117,6 +117,11 @@ const Line = memo(function Line({ line, name, hue }: LineProps): ReactNode {
     </div>
   );
 });
+
+function trackProblem(problems: Map<string, string>, { node, at, text, isWarning, isResumed }: LogLine): void {
+  if (isResumed) problems.delete(node);
+  else if (isWarning || at === "") problems.set(node, text.replace(/^skein: warning: /, ""));
+}
 
 function byTime(left: LogLine, right: LogLine): number {
   return Number(left.at > right.at) - Number(left.at < right.at);
