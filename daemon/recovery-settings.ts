@@ -21,7 +21,14 @@ export async function prepareSettings(
   request: InitRequest,
   signer: SignerOptions,
 ): Promise<RecoverySettings> {
-  const { spec: sent = {}, availability, dataPathPort, defaultAddressPool, subnetSize } = request.explicit ?? {};
+  const {
+    spec: sent = {},
+    autolock,
+    availability,
+    dataPathPort,
+    defaultAddressPool,
+    subnetSize,
+  } = request.explicit ?? {};
   requireUnchanged("--data-path-port", dataPathPort, cluster.dataPathPort);
   requireUnchanged("--default-addr-pool", defaultAddressPool, cluster.defaultAddressPool);
   requireUnchanged("--default-addr-pool-mask-length", subnetSize, cluster.subnetSize);
@@ -32,7 +39,7 @@ export async function prepareSettings(
     const reason = "the root CA cannot change with --force-new-cluster: run `docker swarm ca --rotate` afterwards";
     throw new SkeinError("BAD_REQUEST", { reason });
   }
-  const AutoLockManagers = request.spec.EncryptionConfig.AutoLockManagers || merged.EncryptionConfig.AutoLockManagers;
+  const AutoLockManagers = autolock ?? merged.EncryptionConfig.AutoLockManagers;
   const Labels = { ...cluster.spec.Labels, ...merged.Labels };
   return { spec: { ...merged, Labels, CAConfig: config, EncryptionConfig: { AutoLockManagers } }, availability };
 }

@@ -233,13 +233,14 @@ test("recovery applies its flags after a real loss of quorum", async () => {
   for (const name of names) expect(await caseOf(name).hasEffect(setup), name).toBe(true);
 });
 
-test.each(["--autolock=false", "--default-addr-pool-mask-length=24"])(
-  "recovery rejects %s, which the API cannot carry",
-  async (flag) => {
-    const { stderr } = await run("skein", "/nonexistent", ["swarm", "init", "--force-new-cluster", flag]);
-    expect(stderr).toContain("--force-new-cluster");
-  },
-);
+test("recovery with the skein CLI does not mistake a flag with the default value for an absent flag", async () => {
+  const setup = await prepare("init");
+  await runWith("skein", setup, ["autolock", "default-addr-pool-mask-length"]);
+  const recover = (flag: string) => run("skein", setup.machine.socket, ["swarm", "init", "--force-new-cluster", flag]);
+  expect((await recover("--default-addr-pool-mask-length=24")).stderr).toContain("the swarm has 26");
+  expect(await recover("--autolock=false")).toMatchObject({ exitCode: 0 });
+  expect((await swarmOn(setup)).Spec.EncryptionConfig.AutoLockManagers).toBe(false);
+});
 
 test("joins through the second remote address when the first is unreachable", async () => {
   const { machine, manager, port, command } = await prepare("join as worker");

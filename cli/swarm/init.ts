@@ -1,5 +1,4 @@
 import { command } from "../command.ts";
-import { CliFailure } from "../failure.ts";
 import { list, present, text, whole } from "../flag.ts";
 import { changedLabels, encryptionFlags } from "./encryption-flags.ts";
 import { joinLine } from "./join-line.ts";
@@ -38,7 +37,6 @@ export const init = command({
   run: async ({ api, terminal }, values) => {
     const pools = values["default-addr-pool"].flatMap((pool) => pool.split(","));
     const autolock = values.autolock === true;
-    if (values["force-new-cluster"] === true) requireSendable(values.autolock, values["default-addr-pool-mask-length"]);
     const spec = { ...changedSwarmSpec(emptySwarmSpec, values), Labels: changedLabels(null, values) };
     const nodeId = await api.post<string>("/swarm/init", {
       body: {
@@ -52,6 +50,8 @@ export const init = command({
         Availability: availabilityOf(values.availability),
         DefaultAddrPool: pools,
         SubnetSize: values["default-addr-pool-mask-length"] ?? 24,
+        ...(values["force-new-cluster"] === true &&
+          explicitDefaults(values.autolock, values["default-addr-pool-mask-length"])),
       },
     });
     terminal.printLine(`Swarm initialized: current node (${nodeId}) is now a manager.`);
@@ -66,14 +66,11 @@ export const init = command({
   },
 });
 
-/** The API cannot distinguish these values from absent flags, for which a recovered swarm keeps its settings. */
-function requireSendable(autolock: boolean | undefined, maskLength: number | undefined): void {
-  if (autolock === false) {
-    throw new CliFailure(
-      "--autolock=false cannot be combined with --force-new-cluster: run `swarm update --autolock=false` afterwards",
-    );
-  }
-  if (maskLength === 24) {
-    throw new CliFailure("--default-addr-pool-mask-length cannot change with --force-new-cluster: leave the flag out");
-  }
+/** The fields whose value the user has named, although it is the value that the docker CLI sends by default. */
+function explicitDefaults(
+  autolock: boolean | undefined,
+  maskLength: number | undefined,
+): { ExplicitFields?: string[] } {
+  const fields = [...(autolock === false ? ["AutoLockManagers"] : []), ...(maskLength === 24 ? ["SubnetSize"] : [])];
+  return fields.length === 0 ? {} : { ExplicitFields: fields };
 }

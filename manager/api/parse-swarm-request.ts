@@ -47,8 +47,11 @@ function explicitSettings(body: InitBody): NonNullable<InitRequest["explicit"]> 
     ...(body.Availability !== "" && { availability: parseAvailability(body.Availability) }),
     ...(body.DataPathPort !== 0 && { dataPathPort: body.DataPathPort }),
     ...(hasPool && { defaultAddressPool: body.DefaultAddrPool }),
+    ...((body.AutoLockManagers || body.ExplicitFields.includes("AutoLockManagers")) && {
+      autolock: body.AutoLockManagers,
+    }),
     // The docker CLI sends 24 when the user gives no mask length.
-    ...(body.SubnetSize !== 24 && { subnetSize: body.SubnetSize }),
+    ...((body.SubnetSize !== 24 || body.ExplicitFields.includes("SubnetSize")) && { subnetSize: body.SubnetSize }),
   };
 }
 
@@ -78,6 +81,8 @@ interface InitBody {
   readonly ForceNewCluster: boolean;
   readonly AutoLockManagers: boolean;
   readonly Availability: string;
+  /** Sent by the skein CLI with ForceNewCluster: the fields that apply although they have their default value. */
+  readonly ExplicitFields: readonly string[];
   /** Parsed separately, by parseSwarmSpec. */
   readonly Spec: unknown;
 }
@@ -105,6 +110,7 @@ const initBody = shape<InitBody>(
     ForceNewCluster: flag,
     AutoLockManagers: kept(flag),
     Availability: text,
+    ExplicitFields: list(text),
     Spec: anything,
   },
   {
@@ -115,6 +121,7 @@ const initBody = shape<InitBody>(
       SubnetSize: 24,
       ForceNewCluster: false,
       AutoLockManagers: false,
+      ExplicitFields: [],
       Spec: {},
     },
   },

@@ -183,6 +183,7 @@ export interface InitRequest {
   readonly explicit?: Partial<
     Pick<InitRequest, "availability" | "dataPathPort" | "defaultAddressPool" | "subnetSize">
   > & {
+    readonly autolock?: boolean;
     /** The JSON of the spec. */
     readonly spec: unknown;
   };
