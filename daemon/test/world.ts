@@ -5,6 +5,7 @@ import { basename, join } from "node:path";
 import { realChance, realClock } from "../../base/io/real.ts";
 import { wait } from "../../base/io/wait.ts";
 import { type Api, createApi } from "../../manager/api/api.ts";
+import type { NodeDescription } from "../../model/node.ts";
 import { freePort } from "../../raft/test/free-port.ts";
 import { noDataplane } from "../../worker/dataplane.ts";
 import { MemoryEngine } from "../../worker/engine/memory.ts";
@@ -36,6 +37,8 @@ export interface Machine {
   readonly stop: () => Promise<void>;
 }
 
+type Customize = (name: string, description: NodeDescription) => NodeDescription;
+
 interface Reply {
   readonly status: number;
   // biome-ignore lint/suspicious/noExplicitAny: what came over the wire; each test knows what it asked for.
@@ -53,6 +56,13 @@ export class World {
   readonly #engines = new Map<string, MemoryEngine>();
   readonly #ports = new Map<string, number>();
   readonly #logs: string[] = [];
+
+  readonly #customize: Customize;
+
+  /** `customize` changes the description that a machine reports, for example to give it a hostname. */
+  constructor(customize: Customize = (_name, description) => description) {
+    this.#customize = customize;
+  }
 
   /** Starts a machine. With the name of a stopped machine, switches that one on again; its containers have survived. */
   async start(name: string): Promise<Machine> {
@@ -76,7 +86,7 @@ export class World {
       clock: realClock,
       chance: realChance,
       onFatal,
-      describe: () => describe(engine),
+      describe: async () => this.#customize(name, await describe(engine)),
     };
     const parts: { api?: Api } = {};
     const told: string[] = [];

@@ -1,0 +1,61 @@
+import { mkdirSync } from "node:fs";
+import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
+import { demoImages } from "../../deploy/images/build.ts";
+import { Lab } from "../../deploy/lab/lab.ts";
+import { eventually, labName } from "../e2e/world.ts";
+import { readCodeBlocks } from "./code-blocks.ts";
+import { planBlock, retryFunction } from "./plan.ts";
+
+/* Runs the examples of the docs that need real engines. Each command runs inside a lab host, never on this machine. */
+
+const lab = new Lab(`${labName.slice(0, 5)}doc`);
+const nodes = ["m1", "w1", "w2"] as const;
+const directory = `${lab.host("m1").stateDirectory}/examples`;
+
+function execute(line: string): ReturnType<Lab["exec"]> {
+  const [, node = "m1", command = line] = /^on (\w+) (.*)$/.exec(line) ?? [];
+  const script = [retryFunction, `cd ${directory}`, `export STATE=${lab.host(node).stateDirectory}/skein`, command];
+  return lab.exec(node, ["sh", "-ec", script.join("\n")]);
+}
+
+beforeAll(async () => {
+  await lab.down();
+  const images = (await demoImages(() => undefined)).filter(({ name }) => name.startsWith("busybox"));
+  await lab.up({ managers: 1, workers: 2, agents: true, images });
+  mkdirSync(directory);
+});
+afterAll(() => lab.down());
+
+// Several examples use the same names.
+afterEach(async () => {
+  await execute("docker service ls -q | xargs -r docker service rm; docker rm -f standalone; iptables -F DOCKER-USER");
+  await eventually("all containers to be removed", async () => {
+    const lists = await Promise.all(
+      nodes.map((node) => execute(`on ${node} docker -H unix:///run/docker.sock ps -aq`)),
+    );
+    return lists.every(({ stdout }) => stdout === "");
+  });
+  await execute("docker network rm lan backend secure");
+  await eventually("the networks to be removed", async () => {
+    const lists = await Promise.all(
+      nodes.map((node) => execute(`on ${node} docker -H unix:///run/docker.sock network ls`)),
+    );
+    return lists.every(({ stdout }) => !/ (lan|backend|secure) /.test(stdout));
+  });
+});
+
+const examples = readCodeBlocks().flatMap((block) => {
+  const plan = planBlock(block);
+  return plan.kind === "lab" ? [{ location: block.location, script: plan.script }] : [];
+});
+
+test.each(examples)(
+  "$location",
+  async ({ script: { before, commands, after } }) => {
+    for (const line of [...before, ...commands, ...after]) {
+      const { code, stdout, stderr } = await execute(line);
+      expect(code, `${line}\n${stdout}${stderr}`).toBe(0);
+    }
+  },
+  180_000,
+);

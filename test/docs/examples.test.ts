@@ -1,0 +1,120 @@
+import { existsSync, writeFileSync } from "node:fs";
+import { describe, expect, test } from "vitest";
+import { docker } from "../../cli/test/cluster.ts";
+import { parseFlags, unknownVariables } from "../../daemon/flags.ts";
+import { openSecurely } from "../../daemon/test/remote-endpoint.ts";
+import { trustRoot } from "../../daemon/test/rotation.ts";
+import { serveOverTcp } from "../../daemon/test/serve-over-tcp.ts";
+import { until } from "../../daemon/test/world.ts";
+import { Prometheus } from "../../deploy/examples/monitoring/test/prometheus.ts";
+import { Script as Scenario } from "../../manager/plan/scenario/script.ts";
+import { type CodeBlock, readCodeBlocks, root, splitCommands } from "./code-blocks.ts";
+import { excludedCommands } from "./exclusions.ts";
+import { ExampleCluster } from "./in-process.ts";
+import { planBlock, type Script } from "./plan.ts";
+import { scenarioPreambles } from "./recipes.ts";
+
+/* Runs the code blocks of README.md and docs/. docs-examples.long.ts runs the blocks that need real engines. */
+
+const blocks = readCodeBlocks();
+const exampleMs = 240_000;
+
+test("every code block is run, or is excluded with a reason", () => {
+  expect(blocks.length).toBeGreaterThan(30);
+  const problems = blocks.flatMap((block) => {
+    try {
+      planBlock(block);
+      return [];
+    } catch (error) {
+      return [String(error)];
+    }
+  });
+  expect(problems).toEqual([]);
+});
+
+test("the tests that cover excluded commands exist", () => {
+  const files = excludedCommands.flatMap(({ coveredBy }) => coveredBy ?? []);
+  expect(files.filter((file) => !existsSync(`${root}/${file}`))).toEqual([]);
+});
+
+async function withCluster(
+  options: Partial<Script>,
+  work: (cluster: ExampleCluster) => Promise<unknown>,
+): Promise<void> {
+  const cluster = await ExampleCluster.start(options);
+  await work(cluster).finally(() => cluster.close());
+}
+
+/** Serves the API with the TLS settings of a skeind command line or environment file. */
+async function runDaemonSettings({ text }: CodeBlock, cluster: ExampleCluster): Promise<void> {
+  const lines = splitCommands(text);
+  const args = lines.filter((line) => line.startsWith("skeind ")).flatMap((line) => line.split(/\s+/).slice(1));
+  const assignments = lines.flatMap((line) =>
+    [/^(\w+)=(.*)$/.exec(line)?.slice(1) ?? []].filter(({ length }) => length > 0),
+  );
+  const environment = Object.fromEntries(assignments);
+  expect(unknownVariables(environment)).toEqual([]);
+  const parsed = parseFlags(args, environment);
+  if (parsed.kind === "say" || !parsed.settings.hosts.some(({ kind }) => kind === "tcp")) return;
+  const manager = cluster.machine("m1");
+  expect(parsed.settings.tls).toBeDefined();
+  const api = await serveOverTcp(cluster.world, manager, parsed.settings.tls);
+  const response = await openSecurely({ port: api.port, ca: await trustRoot(manager), path: "/nodes" }).finally(() =>
+    api.close(),
+  );
+  expect(response.resume().statusCode).toBe(401);
+}
+
+/** A real Prometheus must discover a task with the example's configuration. */
+async function runPrometheus({ text }: CodeBlock, cluster: ExampleCluster): Promise<void> {
+  const directory = `${cluster.world.directory}/work`;
+  await cluster.run({
+    commands: [
+      "skein access grant prometheus --role view --token >skein-token",
+      "skein swarm ca >skein-ca",
+      "docker network create --driver overlay front",
+      "docker service create --detach --no-resolve-image --name web --network front busybox",
+    ],
+  });
+  const discovery = text.replaceAll("m1:2376", cluster.apiAddress).replaceAll("/run/secrets", directory);
+  // The targets are dropped, so that Prometheus connects to no task address.
+  const job = `  - job_name: tasks\n    relabel_configs: [{ action: drop }]\n${discovery.replace(/^(?=.)/gm, "    ")}`;
+  writeFileSync(`${directory}/rules.yml`, "");
+  const files = { config: `scrape_configs:\n${job}`, rules: `${directory}/rules.yml` };
+  const prometheus = await Prometheus.start(`${directory}/prometheus`, files);
+  await until("Prometheus to discover the task", async () =>
+    JSON.stringify(await prometheus.ask("targets")).includes('"__meta_dockerswarm_service_name":"web"'),
+  ).finally(() => prometheus.stop());
+}
+
+/** Each line that an excerpt of a planner scenario shows must be in the planner's output. */
+function runScenario({ text }: CodeBlock): void {
+  const scenario = new Scenario();
+  for (const line of scenarioPreambles.find(([matches]) => matches.test(text))?.[1] ?? []) scenario.run(line);
+  for (const step of text.trim().split("\n\n")) {
+    const [command = "", , ...shown] = step.split("\n");
+    expect(scenario.run(command).split("\n"), command).toEqual(expect.arrayContaining(shown));
+  }
+}
+
+const planned = blocks.flatMap((block) => {
+  try {
+    return [
+      { block, plan: planBlock(block), title: `${block.location}: ${block.text.split("\n", 1)[0]?.slice(0, 60)}` },
+    ];
+  } catch {
+    return []; // The first test reports the block.
+  }
+});
+
+describe.runIf(existsSync(docker)).concurrent("examples", () => {
+  for (const { block, plan, title } of planned) {
+    if (plan.kind === "scenario") test(title, () => runScenario(block));
+    if (plan.kind === "prometheus")
+      test(title, () => withCluster({}, (cluster) => runPrometheus(block, cluster)), exampleMs);
+    if (plan.kind === "daemon settings")
+      test(title, () => withCluster({}, (cluster) => runDaemonSettings(block, cluster)), exampleMs);
+    if (plan.kind === "in-process")
+      test(title, () => withCluster(plan.script, (cluster) => cluster.run(plan.script)), exampleMs);
+  }
+});

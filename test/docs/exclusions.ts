@@ -1,0 +1,41 @@
+/** Code that the tests in this directory do not run. Entries match text, not pages, so examples can move. */
+export interface Exclusion {
+  readonly matches: RegExp;
+  readonly reason: string;
+  /** The test that runs the example instead. */
+  readonly coveredBy?: string;
+}
+
+/** Matched against a whole block. For new output and diagrams, mark the block as `text` instead of adding an entry. */
+export const excludedBlocks: readonly Exclusion[] = [
+  { matches: /[│┌└►]/, reason: "a diagram or pseudocode" },
+  { matches: /^(error: |warning: |the path to node )/, reason: "the output of a command" },
+  {
+    matches: /^net\.ipv4\.neigh\./,
+    reason: "these sysctls are global, so they would change the machine that runs the tests",
+  },
+];
+
+/** Matched against each command. The other commands of the block still run. */
+export const excludedCommands: readonly Exclusion[] = [
+  {
+    matches: /^(sudo )?npm (start|stop|run (--silent )?lab)\b/,
+    reason: "starts or controls the shared lab",
+    coveredBy: "test/e2e/00-newcomer.e2e.ts",
+  },
+  { matches: /\b(npm (test|run test:long)|npx vitest)\b/, reason: "runs the test suite itself" },
+  {
+    matches: /^(sudo )?apt(-get)? install .*\.deb/,
+    reason: "needs a host with systemd",
+    coveredBy: "test/e2e/12-debian.e2e.ts",
+  },
+  {
+    matches: /^skein dashboard\b/,
+    reason: "needs the built dashboard and a browser",
+    coveredBy: "test/e2e/15-dashboard.e2e.ts",
+  },
+  {
+    matches: /^ssh -N -L |^export DOCKER_HOST=unix:\/\/\/tmp\//,
+    reason: "forwarding a socket needs an SSH server and a login",
+  },
+];

@@ -1,0 +1,140 @@
+import { once } from "node:events";
+import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { dirname } from "node:path";
+import { joined } from "../../daemon/test/rotation.ts";
+import { serveOverTcp } from "../../daemon/test/serve-over-tcp.ts";
+import { type Machine, until, World } from "../../daemon/test/world.ts";
+import { attempt } from "../../deploy/tools/command.ts";
+import { FakeEngine } from "../../manager/api/test/fake-engine.ts";
+import { apiLabel } from "../../model/node.ts";
+import { root } from "./code-blocks.ts";
+import { retryFunction, type Script } from "./plan.ts";
+
+const defaultCompose = "services:\n  web:\n    image: busybox\n";
+/** Runs the remote command on this machine. The docker CLI puts "--" before the host. */
+const fakeSsh = `#!/bin/sh
+case " $* " in *" -- "*) while [ "$1" != -- ]; do shift; done; shift ;; esac
+shift
+DOCKER_HOST=unix://$SOCKET exec sh -c "$*"
+`;
+
+/** Real managers and workers in this process, with engines in memory. The real docker and skein commands run against them. */
+export class ExampleCluster {
+  readonly world = new World((name, description) => ({
+    ...description,
+    hostname: name,
+    engineLabels: { ...description.engineLabels, ...(name === "m1" && { [apiLabel]: `tcp://${this.apiAddress}` }) },
+    // No data plane runs here, so the kernel needs no IPv6.
+    hasIpv6: true,
+  }));
+  /** The address of m1's API over TLS. */
+  apiAddress = "";
+  readonly #machines = new Map<string, Machine>();
+  readonly #cleanups = new AsyncDisposableStack();
+
+  static async start({ withoutSwarm = false } = {}): Promise<ExampleCluster> {
+    const cluster = new ExampleCluster();
+    await cluster.#start(withoutSwarm).catch(async (error: unknown) => {
+      await cluster.close();
+      throw error;
+    });
+    return cluster;
+  }
+
+  machine(name: string): Machine {
+    const machine = this.#machines.get(name);
+    if (machine === undefined) throw new Error(`there is no node ${name}`);
+    return machine;
+  }
+
+  async close(): Promise<void> {
+    await this.#cleanups.disposeAsync();
+    await this.world.close();
+  }
+
+  /** Runs the script in one shell, and returns the standard output of its commands. Throws with the shell's trace if a command fails. */
+  async run({
+    before = [],
+    commands,
+    after = [],
+    compose = defaultCompose,
+  }: Partial<Script> & Pick<Script, "commands">): Promise<string> {
+    const directory = `${this.world.directory}/work`;
+    mkdirSync(`${directory}/bin`, { recursive: true });
+    writeFileSync(`${directory}/compose.yml`, compose);
+    writeFileSync(`${directory}/bin/ssh`, fakeSsh, { mode: 0o755 });
+    symlinkSync(`${root}/deploy`, `${directory}/deploy`);
+    const variables = {
+      PATH: `${directory}/bin:${root}/bin:${dirname(process.execPath)}:/usr/local/bin:/usr/bin:/bin`,
+      HOME: directory,
+      NODE_COMPILE_CACHE: `${root}/.cache/docs-examples`,
+      DOCKER_HOST: `unix://${this.machine("m1").socket}`,
+      SOCKET: this.machine("m1").socket,
+      M1: this.machine("m1").address,
+      M1_PORT: this.machine("m1").address.replace(/.*:/, ""),
+      SPARE: this.machine("spare").address,
+      API: this.apiAddress,
+      WEBHOOK: await this.#serveWebhook(),
+    };
+    const script = [
+      retryFunction,
+      `use() { DOCKER_HOST=unix://${this.world.directory}/$1.sock; }`,
+      'on() { (use "$1"; shift; "$@"); }',
+      `restart_m1() { node -e 'fetch(process.argv[1]).then(({ ok }) => process.exit(ok ? 0 : 1))' "$WEBHOOK/restart"; }`,
+      "set -x",
+      ...["{", ":", ...before, "} >&2"],
+      ...["{", ...commands, "} >output"],
+      ...["{", ":", ...after, "} >&2"],
+      "cat output",
+    ].join("\n");
+    const environment = Object.entries(variables).map(([name, value]) => `${name}=${value}`);
+    const shell = ["env", "-i", ...environment, "bash", "-e", "-o", "pipefail", "-c", script];
+    const { code, stdout, stderr } = await attempt(shell, { directory, input: "" });
+    if (code !== 0) throw new Error(`the example failed with exit code ${code}:\n${stderr}`);
+    return stdout;
+  }
+
+  async #start(withoutSwarm: boolean): Promise<void> {
+    for (const name of ["m1", "w1", "w2", "spare"]) {
+      const machine = await this.world.start(name);
+      this.#machines.set(name, machine);
+      machine.engine.registry.has = () => true; // Examples name any image.
+      const engine = new FakeEngine();
+      engine.networks = [];
+      engine.replyTo = () => ({ status: 404, value: { message: "this engine has no registry and no containers" } });
+      await engine.listen(machine.engineSocket);
+      this.#cleanups.defer(() => engine.close());
+    }
+    const manager = this.machine("m1");
+    const api = await serveOverTcp(this.world, manager);
+    this.#cleanups.defer(() => api.close());
+    this.apiAddress = `127.0.0.1:${api.port}`;
+    if (withoutSwarm) return;
+    await manager.ask("POST", "/swarm/init", {});
+    const { Worker } = (await manager.ask("GET", "/swarm")).body.JoinTokens;
+    for (const name of ["w1", "w2"]) await joined(this.machine(name), manager, Worker);
+    await until("all nodes to be ready", async () =>
+      [...(manager.node.appliedRows()?.nodes() ?? [])].every(({ status }) => status.state === "ready"),
+    );
+  }
+
+  /** Accepts alerts. The path /restart restarts m1. */
+  async #serveWebhook(): Promise<string> {
+    const restart = async (): Promise<void> => {
+      await this.machine("m1").stop();
+      this.#machines.set("m1", await this.world.start("m1"));
+    };
+    const server = createServer((request, response) => {
+      const done = request.resume().url === "/restart" ? restart() : Promise.resolve();
+      done.then(
+        () => response.end(),
+        () => response.writeHead(500).end(),
+      );
+    }).listen(0, "127.0.0.1");
+    await once(server, "listening");
+    this.#cleanups.defer(() => server.close().closeAllConnections());
+    return `http://127.0.0.1:${(server.address() as AddressInfo).port}`; // It listens on a port, not on a path.
+  }
+}

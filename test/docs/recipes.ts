@@ -1,0 +1,176 @@
+/**
+ * The context that the examples assume. A recipe applies to every shell block that contains a matching command, and several recipes can
+ * apply to one block. An example that works on a healthy cluster with the nodes m1, w1 and w2 needs no recipe.
+ *
+ * Commands run on m1. They can use `retry COMMAND`, and `on NODE COMMAND` to run on another node. In-process clusters also have the node
+ * `spare`, which is in no swarm, and the variables and functions in in-process.ts.
+ */
+export interface Recipe {
+  readonly matches: RegExp;
+  /** The example needs real Docker Engines, so `npm run test:long` runs it in a lab. */
+  readonly needsLab?: true;
+  /** The example creates the swarm itself. */
+  readonly withoutSwarm?: true;
+  readonly before?: readonly string[];
+  /** Replaces the example's placeholders in each command. */
+  readonly replace?: readonly (readonly [RegExp, string])[];
+  /** Checks the result. In-process, the example's standard output is in the file `output`. */
+  readonly after?: readonly string[];
+}
+
+const create = "docker service create --detach --no-resolve-image --stop-grace-period 0s";
+const idle = "busybox:latest sleep 1d";
+const running = (service: string): string =>
+  `retry sh -c 'docker service ps ${service} --format "{{.CurrentState}}" | grep -q ^Running'`;
+const backUp = [
+  "age-keygen -o backup.key",
+  'skein swarm backup --recipient "$(age-keygen -y backup.key)" swarm.age',
+] as const;
+const volumeWithData = (node: string, volume: string): string =>
+  `on ${node} docker run --rm --volume ${volume}:/data busybox sh -c 'echo ${node} >/data/origin'`;
+const listed = (volume: string, copies: number): string =>
+  `retry sh -c 'test "$(skein volume ls | grep ^${volume} | grep -vc empty)" = ${copies}'`;
+
+export const recipes: readonly Recipe[] = [
+  {
+    matches: /^(skein|docker) (service (?!create)|exec ).* (web|NAME)\b/,
+    before: [`${create} --name web ${idle}`, running("web")],
+    replace: [[/ NAME\b/, " web"]],
+  },
+  {
+    matches: /service rollback --to/,
+    before: [1, 2, 3].map((number) => `skein service update --detach --no-resolve-image --env-add N=${number} web`),
+  },
+  { matches: / NODE$/, replace: [[/ NODE$/, " w1"]] },
+  { matches: /^skein node promote w1 w2/, after: ["retry sh -c 'test $(skein node ls | grep -c Reachable) = 2'"] },
+  { matches: /\bstack deploy\b/, after: ['test -n "$(docker service ls -q)"'] },
+  { matches: /^skein alert add https:/, replace: [[/https:\/\/[^/]+/, "$WEBHOOK"]] },
+
+  // Creating, joining and restoring a swarm.
+  {
+    matches: /swarm init (?!.*--force-new-cluster)/,
+    withoutSwarm: true,
+    replace: [
+      [/(init --advertise-addr) \d+(\.\d+){3}/, "$1 $M1"],
+      [
+        /(init --advertise-addr) (2001:db8:[\da-f:]+)/,
+        "$1 [::1]:$M1_PORT --listen-addr [::1]:$M1_PORT --data-path-addr $2",
+      ],
+    ],
+  },
+  {
+    matches: /swarm join --token/,
+    replace: [
+      [/^(.* swarm join .*) [\d.]+:2377$/, "on w1 $1 $M1"],
+      [
+        /^(.* swarm join .*) '\[.*\]:2377'$/,
+        "on w1 $1 --advertise-addr ::1 --listen-addr [::1]:2377 --data-path-addr 2001:db8::12 [::1]:$M1_PORT",
+      ],
+      [/SWMTKN-1-…/, "$(docker swarm join-token -q worker)"],
+    ],
+    after: ["test $(docker node ls -q | wc -l) = 2"],
+  },
+  {
+    matches: /--recipient age1…/,
+    before: ["age-keygen -o recipient.key"],
+    replace: [
+      [/age1…/, "$(age-keygen -y recipient.key)"],
+      [/\/var\/backups\//, ""],
+    ],
+  },
+  { matches: /^age --decrypt/, before: backUp, after: ["grep -q '\"format\":1' output"] },
+  {
+    matches: /swarm restore/,
+    before: [...backUp, "use spare", "exec <backup.key"],
+    replace: [[/(restore .*--advertise-addr) \S+/, "$1 $SPARE"]],
+  },
+  {
+    matches: /^docker swarm unlock$/,
+    replace: [[/^docker swarm unlock$/, "docker swarm unlock-key -q >key; restart_m1; $& <key"]],
+    after: ["docker node ls"],
+  },
+
+  // Remote access.
+  { matches: /^skein access revoke alice/, after: ["test -s alice/key.pem"] },
+  { matches: /DOCKER_CERT_PATH=\$PWD\/alice/, before: ["skein access grant alice --role view"] },
+  {
+    matches: /\$SWARM_(CA|TOKEN)/,
+    before: ["SWARM_CA=$(skein swarm ca)", "SWARM_TOKEN=$(skein access grant ci --role deploy --stack shop --token)"],
+  },
+  {
+    matches: /docker context (create|import)/,
+    after: ["unset DOCKER_HOST", 'docker --context "$(docker context ls -q | grep -vx default)" node ls'],
+  },
+  {
+    matches: /docker secret create shop_/,
+    before: [
+      "skein access grant deployer --role deploy --stack shop",
+      "export DOCKER_HOST=tcp://$API DOCKER_TLS_VERIFY=1 DOCKER_CERT_PATH=$PWD/deployer",
+    ],
+  },
+
+  // Examples that need real engines.
+  {
+    matches: /^docker exec -it/,
+    needsLab: true,
+    replace: [[/^docker exec -it .*/, "echo 'echo in-$((6*7)); exit' | script -qec '$&' /dev/null | grep in-42"]],
+  },
+  { matches: /^skein (top|doctor)/, needsLab: true, replace: [[/--egress \S+/, "--egress 10.99.0.11:2376"]] },
+  { matches: /^iptables /, needsLab: true, after: ["iptables -S DOCKER-USER | grep -q ctorigdstport"] },
+  {
+    matches: /^nsenter .* wg$/,
+    needsLab: true,
+    before: [
+      "docker network create --driver overlay --opt encrypted secure",
+      `${create} --name secure --mode global --network secure ${idle}`,
+    ],
+    replace: [[/^(nsenter --net=)\/var\/lib\/skein(.*)/, "retry sh -c '$1$STATE$2 | grep peer'"]],
+  },
+  {
+    matches: /network create -d macvlan .*parent=eth0/,
+    needsLab: true,
+    replace: [[/ IMAGE$/, ` --no-resolve-image --stop-grace-period 0s ${idle}`]],
+  },
+  {
+    matches: /network create --config-only/,
+    needsLab: true,
+    before: ["ip link add eno1 up type veth peer name eno1-peer", "ip link set eno1-peer up"],
+    after: [`${create} --name local --network lan --constraint node.hostname==m1 ${idle}`, running("local")],
+  },
+  {
+    matches: /^docker network connect .* backend CONTAINER/,
+    needsLab: true,
+    before: [
+      "docker network create --driver overlay --attachable --subnet 10.0.9.0/24 backend",
+      `docker run --detach --name standalone ${idle}`,
+    ],
+    replace: [[/CONTAINER/, "standalone"]],
+  },
+  {
+    matches: /^skein volume (ls|\w+ shop_data)/,
+    needsLab: true,
+    before: [volumeWithData("w1", "shop_data"), volumeWithData("w2", "shop_data"), listed("shop_data", 2)],
+  },
+  {
+    matches: /--volume db_data:/,
+    needsLab: true,
+    before: [
+      volumeWithData("w1", "db_data"),
+      listed("db_data", 1),
+      `${create} --name db --mount src=db_data,dst=/data ${idle}`,
+      running("db"),
+    ],
+    replace: [
+      [/^docker run .*:\/from .*/, "on w1 $&"],
+      [/^docker run .*:\/to .*/, "on w2 $&"],
+    ],
+    after: ["on w2 retry sh -c 'docker exec $(docker ps -q -f name=^db.1) grep w1 /data/origin'"],
+  },
+];
+
+/** The commands of the planner that precede a scenario excerpt in the docs, by the excerpt's first command. */
+export const scenarioPreambles: readonly (readonly [RegExp, readonly string[]])[] = [
+  [/^update /, ["nodes w1", "create web replicas=1 constraint=node.role==worker", "work"]],
+  [/^availability /, ["nodes w1 w2", "create web replicas=1 order=start-first constraint=node.role==worker", "work"]],
+  [/^/, ["nodes w1 w2", "create web replicas=2 constraint=node.role==worker", "work"]],
+];
