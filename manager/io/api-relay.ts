@@ -23,7 +23,7 @@ import type { SignerOptions } from "../ca/io/signer.ts";
 
 /** The ALPN name of relayed connections. */
 export const apiRelayProtocol = "skein-api-relay";
-export const apiRelayTimeoutMs = 30_000;
+const apiRelayTimeoutMs = 30_000;
 
 export const unavailableReasons = {
   worker: "this node is a worker, so it cannot tell who has access: connect to one of the swarm's managers",

@@ -18,6 +18,7 @@ export const excludedBlocks: readonly Exclusion[] = [
 
 /** Matched against each command. The other commands of the block still run. */
 export const excludedCommands: readonly Exclusion[] = [
+  { matches: /^ethtool /, reason: "changes a hardware network interface, which test hosts do not have" },
   {
     matches: /^(sudo )?npm (start|stop|run (--silent )?lab)\b/,
     reason: "starts or controls the shared lab",

@@ -25,6 +25,7 @@ test.each([
   "docker node ls | sudo tee nodes",
   "docker -H tcp://192.0.2.1:2376 info",
   "skein swarm reconnect 192.0.2.1",
+  "skein swarm init --force-new-cluster --advertise-addr 192.0.2.1",
   "skein swarm backup /var/lib/swarm.age",
   '{ "live-restore": true }',
 ])("rejects a new block that is neither runnable nor excluded: %s", (text) => {

@@ -61,7 +61,7 @@ const inProcessAddresses: readonly (readonly [RegExp, string])[] = [
 const harmlessProgram = /^(on \w+ )?(docker|skein|ssh|age|export|echo|printf|mkdir|gunzip|head|grep)\b/;
 /** URLs and paths outside the test, and commands that connect to an address. */
 const outside =
-  /\b(https?|tcp|unix):\/\/(?!\$)|docker (login|manifest|buildx)|[ >]\/(etc|var|usr|run|root|home|srv|opt)\/|swarm (join|reconnect) (?!.*\$M1)/;
+  /\b(https?|tcp|unix):\/\/(?!\$)|docker (login|manifest|buildx)|[ >]\/(etc|var|usr|run|root|home|srv|opt)\/|-(advertise|listen)-addr[ =](?!\$|\[?::1\b)|swarm (join|reconnect) (?!.*\$M1)/;
 
 /** In-process examples run on the machine that runs the tests, so an unknown command is never tried. */
 function requireSafe({ location }: CodeBlock, command: string, isInLab: boolean): void {

@@ -59,16 +59,17 @@ export const recipes: readonly Recipe[] = [
     ],
   },
   {
-    matches: /swarm join --token/,
+    matches: /swarm join .*--token/,
     replace: [
-      [/^(.* swarm join .*) [\d.]+:2377$/, "on w1 $1 $M1"],
+      [/^(.* swarm join .*) [\d.]+:2377$/, "on spare $1 $M1"],
       [
         /^(.* swarm join .*) '\[.*\]:2377'$/,
-        "on w1 $1 --advertise-addr ::1 --listen-addr [::1]:2377 --data-path-addr 2001:db8::12 [::1]:$M1_PORT",
+        "on spare $1 --advertise-addr ::1 --listen-addr [::1]:2377 --data-path-addr 2001:db8::12 [::1]:$M1_PORT",
       ],
+      [/(join .*--advertise-addr) \d+(\.\d+){3}/, "$1 $SPARE"],
       [/SWMTKN-1-…/, "$(docker swarm join-token -q worker)"],
     ],
-    after: ["test $(docker node ls -q | wc -l) = 2"],
+    after: ["on spare docker info --format {{.Swarm.LocalNodeState}} | grep -x active"],
   },
   {
     matches: /--recipient age1…/,
