@@ -1,9 +1,11 @@
 import { expect, test } from "vitest";
 import { present } from "../../base/assert.ts";
 import { asId } from "../../base/id.ts";
+import { networkNeedsOf, unmetNeeds } from "../../model/network-needs.ts";
 import type { NodeDescription } from "../../model/node.ts";
 import { parseNetworkSpec } from "../../model/parse/network-spec.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
+import type { View } from "../../model/view.ts";
 import { peerItem } from "../assign/shared-items.ts";
 import { joining, World } from "./scenario/world.ts";
 
@@ -72,4 +74,15 @@ test("sends peers the addresses that NAT gives a node's packets", () => {
     "172.31.0.5",
     behindRouter,
   ]);
+});
+
+test("keeps unencrypted networks off a node behind a router when only the mesh is encrypted", () => {
+  const world = withWorker();
+  createService(world, "overlay");
+  report(world, { meshReach: "managers" }, behindRouter);
+  const { TaskTemplate } = present(world.state.serviceByName("web"), "the service").spec;
+  const cluster = { ...world.state.cluster(), encryption: { covers: "mesh" } };
+  const view: View = Object.create(world.state, { cluster: { value: () => cluster } });
+  const lacks = unmetNeeds(networkNeedsOf(TaskTemplate, view), present(world.state.node(nodeId), "the node"));
+  expect(lacks).toContainEqual(expect.stringContaining("only encrypted networks reach it"));
 });

@@ -109,7 +109,6 @@ export class Doctor {
       ...probeEndpoint(desired, run.endpoint),
       probeContainers(store, this.#options.desired),
       neighbourTables === true ? probeNeighbourTables() : [],
-      conntrackTable === true ? probeConntrackTable() : [],
       probeOutside(
         configuredNameservers({ resolvConf, isOurs }).servers,
         egress,
@@ -117,7 +116,11 @@ export class Doctor {
         familyOf(self.dataPathAddress),
       ),
     ]);
-    return [...results.flat(), ...oversizedNetworks(desired, mtu)];
+    return [
+      ...results.flat(),
+      ...(conntrackTable === true ? [probeConntrackTable()] : []),
+      ...oversizedNetworks(desired, mtu),
+    ];
   }
 
   async #end(): Promise<void> {
