@@ -23,6 +23,8 @@ import type { SignerOptions } from "../ca/io/signer.ts";
 
 /** The ALPN name of relayed connections. */
 export const apiRelayProtocol = "skein-api-relay";
+/** The number of relayed connections that a manager keeps open. */
+export const apiRelaysMax = 64;
 const apiRelayTimeoutMs = 30_000;
 
 export const unavailableReasons = {

@@ -5,7 +5,7 @@ import { enableWindowScaling } from "../../base/io/http2-window.ts";
 import { limits } from "../../base/limit.ts";
 import type { Role } from "../../model/node.ts";
 import { workerIdentityOf } from "../ca/identity.ts";
-import { apiRelayProtocol } from "./api-relay.ts";
+import { apiRelayProtocol, apiRelaysMax } from "./api-relay.ts";
 import { type Credentials, type Trust, tlsVersion } from "./trust.ts";
 
 /** The caller's role by its certificate, or "anonymous" without a certificate that our root has signed. */
@@ -38,6 +38,8 @@ export class ManagerListener {
   readonly #servers: Readonly<Record<CallerKind, grpc.Server>>;
   readonly #stopUpdates: () => void;
   readonly #anonymous = new Set<TLSSocket>();
+  /** Limited separately, so that the clients of a worker's API cannot keep nodes from joining. */
+  readonly #relays = new Set<TLSSocket>();
 
   /** Throws SkeinError UNKNOWN if it cannot listen on the address. */
   static async open(
@@ -83,11 +85,13 @@ export class ManagerListener {
     this.#stopUpdates = trust.onRenewed((credentials) => this.#server.setSecureContext(contextOf(credentials)));
     this.#server.on("secureConnection", (socket) => {
       socket.on("error", () => undefined); // The caller has disconnected; its calls get an error of their own.
-      const isRelay = socket.alpnProtocol === apiRelayProtocol;
-      const kind = isRelay ? "anonymous" : callerKindOf(socket);
-      if (kind === "anonymous" && !this.#admits(socket)) socket.destroy();
-      else if (isRelay) onApiRelay(socket);
-      else injectors[kind].injectConnection(socket);
+      if (socket.alpnProtocol === apiRelayProtocol) {
+        if (admit(socket, this.#relays, apiRelaysMax)) onApiRelay(socket);
+        return;
+      }
+      const kind = callerKindOf(socket);
+      if (kind !== "anonymous" || admit(socket, this.#anonymous, limits.anonymousConnectionsMax))
+        injectors[kind].injectConnection(socket);
     });
   }
 
@@ -99,15 +103,19 @@ export class ManagerListener {
     this.#stopUpdates();
     this.#server.close();
     for (const server of Object.values(this.#servers)) server.forceShutdown();
-    for (const socket of this.#anonymous) socket.destroy();
+    for (const socket of [...this.#anonymous, ...this.#relays]) socket.destroy();
   }
+}
 
-  #admits(socket: TLSSocket): boolean {
-    if (this.#anonymous.size >= limits.anonymousConnectionsMax) return false;
-    this.#anonymous.add(socket);
-    socket.on("close", () => this.#anonymous.delete(socket));
-    return true;
+/** Adds the socket to the open sockets, or closes it if there are too many. */
+function admit(socket: TLSSocket, open: Set<TLSSocket>, max: number): boolean {
+  if (open.size >= max) {
+    socket.destroy();
+    return false;
   }
+  open.add(socket);
+  socket.on("close", () => open.delete(socket));
+  return true;
 }
 
 function callerKindOf(socket: TLSSocket): CallerKind {
