@@ -152,8 +152,8 @@ async function updateService(context: Context, before: Service, update: Update):
   terminal.printLine(`Updating service ${spec.Name} (id: ${before.ID})`);
   const body = await specToSend(context, before, update);
   try {
-    const keepsRun = before.JobStatus !== undefined && !(await hasFailedRun(api, before));
-    const query = { ...queryOf(update), ...(keepsRun && { rerun: "false" }) };
+    const rerun = before.JobStatus === undefined ? undefined : String(await hasFailedRun(api, before));
+    const query = { ...queryOf(update), ...(rerun !== undefined && { rerun }) };
     const sent = await sendSpec(api, before, body, { auth, query });
     for (const warning of sent.warnings) terminal.warn(`${warning}\n`);
     return { id: before.ID, olderUpdate: sent.before.UpdateStatus?.StartedAt, keptImage: sent.keptImage };

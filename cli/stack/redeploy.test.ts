@@ -72,6 +72,12 @@ describe.each(["replicated-job", "global-job"])("an unchanged %s", (mode) => {
     },
   );
 
+  test("does not run again for a skein command that sends no rerun parameter, as older versions do", async () => {
+    await deployUntil("skein", "complete");
+    await run("skein", "service", "update", "-d", "shop_migrate");
+    expect(iteration()).toBe(0);
+  });
+
   test.runIf(hasDocker)("runs again only once when two deploys overlap", async () => {
     await deployUntil("docker", "failed:1");
     const words = ["stack", "deploy", "-d", "--resolve-image=never", "-c", "compose.yml", "shop"];

@@ -7,6 +7,7 @@ import { modeOf, type Service } from "../../model/service.ts";
 import type { ServiceSpec } from "../../model/service-spec.ts";
 import { adjustSpec } from "./adjust-spec.ts";
 import { type Answer, type Call, type ClusterRoute, empty, json, readRoute } from "./call.ts";
+import { hasKey } from "./change-key.ts";
 import { convertWarnings, madeId } from "./convert-meta.ts";
 import { convertRuns } from "./convert-runs.ts";
 import { convertService } from "./convert-service.ts";
@@ -87,10 +88,7 @@ async function updateService(manager: ManagerPort, call: Call): Promise<Answer> 
       ...(registryAuth !== undefined && { registryAuth }),
       registryAuthFrom,
       rollback,
-      // Swarm runs a job again on every update. `skein stack deploy` opts out unless the job has failed.
-      ...((spec.Mode.ReplicatedJob ?? spec.Mode.GlobalJob) !== undefined && {
-        rerunsJob: call.query.get("rerun") !== "false",
-      }),
+      ...((spec.Mode.ReplicatedJob ?? spec.Mode.GlobalJob) !== undefined && { rerunsJob: rerunsJob(call) }),
       ...overwriteOf(call),
     },
     call.signal,
@@ -135,6 +133,14 @@ function specOf(call: Call): ServiceSpec {
  */
 function overwriteOf({ query }: Call): { readonly overwrite?: false } {
   return query.get("overwrite") === "false" ? { overwrite: false } : {};
+}
+
+/**
+ * Swarm runs a job again on every update, and Docker's clients expect that. Every version of `skein` sends an idempotency key, and expects
+ * an unchanged job to run again only with Skein's parameter `rerun`.
+ */
+function rerunsJob(call: Call): boolean {
+  return call.query.has("rerun") ? strictFlag(call.query, "rerun") : !hasKey(call);
 }
 
 /** Absent and "e30=" (an empty object) both mean that no credentials were sent. */

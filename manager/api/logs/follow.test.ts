@@ -1,0 +1,66 @@
+import { Readable } from "node:stream";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { SkeinError } from "../../../base/error.ts";
+import type { HandedResponse } from "../port.ts";
+import { FakeEndpoint } from "../test/fake-endpoint.ts";
+import { recordsHeader } from "./record-stream.ts";
+
+let endpoint: FakeEndpoint;
+beforeEach(async () => {
+  endpoint = await FakeEndpoint.start();
+});
+afterEach(() => endpoint.stop());
+
+function response(status: number, text: string, headers: Record<string, string> = {}): HandedResponse {
+  return { status, headers, body: Readable.from([Buffer.from(text)]) };
+}
+
+/** A leader whose stream ends after one line. */
+function leaderWithLine(text: string): HandedResponse {
+  const line = { kind: "line", taskId: "t1", stream: "stdout", timestamp: "", text: btoa(text) };
+  const info = { id: "fullid", isTerminal: true, startedAt: 1 };
+  return response(200, `${JSON.stringify(line)}\n`, { [recordsHeader]: JSON.stringify(info) });
+}
+
+/** Follows the logs on a follower whose requests to the leader get these outcomes in order. */
+async function follow(...outcomes: (HandedResponse | Error)[]): Promise<{ text: string; paths: string[] }> {
+  const paths: string[] = [];
+  endpoint.node.route = () => ({
+    kind: "follower",
+    rows: () => Promise.resolve(undefined),
+    forward: ({ path }) => {
+      paths.push(path.replace(/^\/v[\d.]+|\?.*/g, ""));
+      const outcome = outcomes.shift() ?? new SkeinError("WORKER_ONLY", {});
+      return outcome instanceof Error ? Promise.reject(outcome) : Promise.resolve(outcome);
+    },
+  });
+  const { text } = await endpoint.get("/services/web/logs?stdout=1&follow=1");
+  return { text, paths };
+}
+
+test("passes on the stream of an older leader", async () => {
+  expect((await follow(response(200, "as Docker has it\n"))).text).toBe("as Docker has it\n");
+});
+
+test("retries by id while there is no leader, and fails when the service was removed", async () => {
+  const removed = response(404, '{"message":"service fullid not found"}');
+  const { text, paths } = await follow(
+    leaderWithLine("a\n"),
+    new SkeinError("NO_LEADER", {}),
+    leaderWithLine("b\n"),
+    removed,
+  );
+  expect(text).toMatch(/^a\n.*lost the connection.*\n.*reconnected.*\nb\n.*lost.*\n.*service fullid not found\n$/);
+  expect(paths).toEqual(["/services/web/logs", ...Array(3).fill("/services/fullid/logs")]);
+});
+
+test("fails instead of repeating lines when the new leader is older", async () => {
+  const { text } = await follow(leaderWithLine("a\n"), response(200, "a\n"));
+  expect(text).toMatch(/^a\n.*lost.*\n.*the new leader runs an older version of Skein\n$/);
+});
+
+test("fails when the client's manager is demoted", async () => {
+  expect((await follow(leaderWithLine("a\n"))).text).toContain(
+    "failed to resume the log stream: This node is not a swarm manager",
+  );
+});
