@@ -1,0 +1,18 @@
+import { existsSync } from "node:fs";
+import { cacheDirectory } from "../images/cache.ts";
+import { attempt, run } from "../tools/command.ts";
+
+/** The path of a Traefik 3 binary. Debian has no package, so it is the one on the PATH, or else conda-forge's, which is downloaded once. */
+export async function traefikBinary(): Promise<string> {
+  const find = async (program: string): Promise<string> =>
+    (await attempt(["sh", "-c", `command -v ${program}`])).stdout.trim();
+  const installed = await find("traefik");
+  if (installed !== "") return installed;
+  const prefix = `${cacheDirectory}/traefik`;
+  const binary = `${prefix}/bin/traefik`;
+  if (existsSync(binary)) return binary;
+  if ((await find("micromamba")) === "")
+    throw new Error("failed to find Traefik: put traefik or micromamba on the PATH");
+  await run(["micromamba", "create", "--yes", "--quiet", "--prefix", prefix, "--channel", "conda-forge", "traefik>=3"]);
+  return binary;
+}

@@ -1,0 +1,35 @@
+import assert from "node:assert/strict";
+import { resolve4 } from "node:dns/promises";
+import { createServer } from "node:http";
+import { hostname } from "node:os";
+import { call } from "../../../deploy/tools/unix-http.ts";
+import { until } from "../../../deploy/tools/until.ts";
+import { type Info, type InspectedContainer, request, serviceNameLabel, socket } from "./socket-client.ts";
+
+/* The startup of Portainer's agent (cmd/agent/main.go and docker/docker.go in portainer/agent). Then it proxies GET requests, without TLS. */
+
+const { Name, Swarm } = await request<Info>("/info");
+assert(Swarm.NodeID, "the agent would run in standalone mode");
+if (Swarm.ControlAvailable) assert((await request<{ ManagerStatus?: object }>(`/nodes/${Swarm.NodeID}`)).ManagerStatus);
+
+const { Config, NetworkSettings } = await request<InspectedContainer>(`/containers/${hostname()}/json`);
+const advertised: string[] = [];
+for (const { NetworkID, IPAddress } of Object.values(NetworkSettings.Networks)) {
+  const { Scope, Ingress } = await request<{ Scope: string; Ingress: boolean }>(`/networks/${NetworkID}`);
+  if (Scope === "swarm" && !Ingress) advertised.push(IPAddress);
+}
+// The agent takes any of these addresses, so there must be no other than the overlay's.
+assert.equal(advertised.length, 1);
+
+// The agent resolves this name once, after three seconds, and exits without an address. Resolving at once is the stricter test.
+const findPeers = (): Promise<string[]> => resolve4(`tasks.${Config.Labels[serviceNameLabel]}`);
+assert((await findPeers()).includes(advertised[0] ?? ""));
+const peers = await until({ what: "the other agent", timeoutMs: 60_000 }, async () => {
+  const found = await findPeers();
+  return found.length > 1 && found;
+});
+console.log(JSON.stringify({ node: Name, isManager: Swarm.ControlAvailable, peers: peers.length }));
+
+createServer(({ url: path = "" }, response) => {
+  void call({ socket, path, timeoutMs: 20_000 }).then(({ status, body }) => response.writeHead(status).end(body));
+}).listen(9001);
