@@ -45,21 +45,22 @@ export function addressesOf(
 ): readonly string[] | undefined {
   const name = asked.toLowerCase().replace(/\.$/, "");
   const visible = visibleTo(zone, client);
-  // One network answers for both families, because the name may be another service's on the next.
-  const on = (network: NetworkNames, key: string): readonly string[] | undefined => {
-    if (!network.addresses.has(key)) return undefined;
-    const listed = (family === 6 ? network.ipv6 : network)?.addresses.get(key) ?? [];
+  const on = (network: NetworkNames, key: string, version: IpFamily): readonly string[] => {
+    const listed = (version === 6 ? network.ipv6 : network)?.addresses.get(key) ?? [];
     const record = zone.tasks.get(client)?.ownRecord;
-    const own = record && network.source && findOwnAddress(record, network.source, { name: key, family });
+    const own = record && network.source && findOwnAddress(record, network.source, { name: key, family: version });
     return own === undefined || listed.includes(own) ? listed : [...listed, own];
   };
-  const direct = visible.map((network) => on(network, name)).find((addresses) => addresses !== undefined);
-  if (direct !== undefined) return direct;
   // NAME.NETWORK, which Docker resolves as well.
   const qualified = visible.filter((network) => name.endsWith(`.${network.name.toLowerCase()}`));
-  return qualified
-    .map((network) => on(network, name.slice(0, -network.name.length - 1)))
-    .find((addresses) => addresses !== undefined);
+  const candidates = [
+    ...visible.map((network) => ({ network, key: name })),
+    ...qualified.map((network) => ({ network, key: name.slice(0, -network.name.length - 1) })),
+  ].filter(({ network, key }) => network.addresses.has(key));
+  // One network answers for both families, because the name may be another service's on the next. As in Docker, a service without
+  // running tasks does not hide that other service.
+  const chosen = candidates.find(({ network, key }) => on(network, key, 4).length > 0) ?? candidates[0];
+  return chosen && on(chosen.network, chosen.key, family);
 }
 
 /** The name for a reverse lookup of "3.1.0.10.in-addr.arpa", or of 32 digits under ip6.arpa, as `client` sees it. */

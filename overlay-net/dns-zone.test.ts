@@ -1,0 +1,33 @@
+import { expect, test } from "vitest";
+import { asId } from "../base/id.ts";
+import { addressesOf, type Zone } from "./dns-zone.ts";
+
+/** A client on two networks, on which the name `db` has these addresses. */
+function zoneWith(...addresses: readonly [first: string[], second: string[]]): Zone {
+  const networks = addresses.map((list, index) => {
+    const names = { name: `net${index}`, addresses: new Map([["db", list]]), pointers: new Map() };
+    return [asId<"network">(names.name), names] as const;
+  });
+  const client = {
+    id: asId<"task">("t1"),
+    gatewayAddress: "client",
+    networks: networks.map(([id]) => id),
+    confined: false,
+    hasNameservers: false,
+  };
+  return { self: "10.200.1.1", tasks: new Map([["client", client]]), networks: new Map(networks) };
+}
+
+test("the client's first network answers for a name that exists on both of its networks", () => {
+  expect(addressesOf(zoneWith(["10.0.1.2"], ["10.0.2.2"]), "client", "db")).toEqual(["10.0.1.2"]);
+});
+
+test("a name without running tasks does not hide the same name on another network", () => {
+  const zone = zoneWith([], ["10.0.2.2"]);
+  expect(addressesOf(zone, "client", "db")).toEqual(["10.0.2.2"]);
+  expect(addressesOf(zone, "client", "db.net0")).toEqual([]);
+});
+
+test("a name without running tasks on any network exists, and has no address", () => {
+  expect(addressesOf(zoneWith([], []), "client", "db")).toEqual([]);
+});
