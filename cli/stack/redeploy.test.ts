@@ -72,6 +72,13 @@ describe.each(["replicated-job", "global-job"])("an unchanged %s", (mode) => {
     },
   );
 
+  test.runIf(hasDocker)("shows its spec as the previous spec after docker stack deploy, as in Swarm", async () => {
+    await deployUntil("docker", "complete");
+    await deploy("docker", file());
+    const [{ Spec, PreviousSpec }] = JSON.parse(await run("docker", "service", "inspect", "shop_migrate"));
+    expect(PreviousSpec).toEqual(Spec);
+  });
+
   test("does not run again for a skein command that sends no rerun parameter, as older versions do", async () => {
     await deployUntil("skein", "complete");
     await run("skein", "service", "update", "-d", "shop_migrate");

@@ -3,6 +3,7 @@ import { SkeinError } from "../../base/error.ts";
 import type * as answer from "../../model/answer.ts";
 import { validateServiceSpec } from "../../model/parse/service-check.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
+import { isSame } from "../../model/same.ts";
 import { modeOf, type Service } from "../../model/service.ts";
 import type { ServiceSpec } from "../../model/service-spec.ts";
 import { adjustSpec } from "./adjust-spec.ts";
@@ -78,7 +79,7 @@ async function updateService(manager: ManagerPort, call: Call): Promise<Answer> 
   // A rollback does not use the sent spec, which an older version may have accepted although it is invalid now.
   if (!rollback) validateServiceSpec(spec);
   const registryAuth = registryAuthOf(call);
-  const { id, meta } = findService(manager.view(), call.params["id"] ?? "");
+  const { id, meta, spec: before } = findService(manager.view(), call.params["id"] ?? "");
   const updated = await manager.submit(
     {
       kind: "updateService",
@@ -95,8 +96,9 @@ async function updateService(manager: ManagerPort, call: Call): Promise<Answer> 
   );
   const now = manager.view().service(id);
   const { warnings } = withLimitWarnings(manager, now?.spec ?? spec, updated);
+  // A job that runs again gets a new version, although its spec is the same.
+  if (now !== undefined && (now.meta.version === meta.version || isSame(now.spec, before))) manager.noteAskedAgain(now);
   if (now?.meta.version !== meta.version) return json(200, convertWarnings(warnings));
-  manager.noteAskedAgain(now);
   // Among docker's commands, only `service update` sends this. A deploy that changes nothing needs no warning.
   const isByFlags = !rollback && call.query.get("registryAuthFrom") === "spec";
   return json(200, convertWarnings(isByFlags ? [...warnings, unchanged(now)] : warnings));
