@@ -46,6 +46,10 @@ export const suites: readonly Suite[] = [
     config: "overlay-net/io/test/vitest.config.ts",
     files: networkFiles.filter(isFast),
   }),
+  suite("differential", "generated commands on Skein and on Docker Swarm", {
+    config: "test/differential/vitest.config.ts",
+    files: find("test/differential/*.e2e.ts"),
+  }),
   suite("upgrade", `upgrade from version ${formerCommit}, and downgrade`, {
     config: "test/e2e/upgrade.config.ts",
     files: find("test/e2e/upgrade/*.e2e.ts"),

@@ -1,0 +1,21 @@
+import { readFileSync } from "node:fs";
+import { type StepRecord, unexpectedDifferences } from "./compare/record.ts";
+import { describeDifference } from "./compare/report.ts";
+
+/*
+ * `node test/differential/compare-dump.ts dist/differential/*.jsonl` compares recorded observations again, so that a
+ * change of the normalization or of the deliberate differences can be checked without a lab.
+ */
+
+for (const file of process.argv.slice(2)) {
+  const lines = readFileSync(file, "utf8")
+    .split("\n")
+    .filter((line) => line !== "");
+  for (const [index, line] of lines.entries()) {
+    const record = JSON.parse(line) as StepRecord; // run-sequence.ts has written the line.
+    const differences = unexpectedDifferences(record);
+    if (differences.length === 0) continue;
+    console.log([`${file}:${index + 1}: ${record.step.line}`, ...differences.map(describeDifference)].join("\n"));
+    process.exitCode = 1;
+  }
+}

@@ -1,0 +1,9 @@
+import { readFileSync } from "node:fs";
+import { expect, test } from "vitest";
+import { root } from "../../runner/step.ts";
+import { withDeliberateTable } from "./deliberate-table.ts";
+
+test("docs/SWARM.md has the table of deliberate differences (vitest --update writes it)", async () => {
+  const path = `${root}docs/SWARM.md`;
+  await expect(withDeliberateTable(readFileSync(path, "utf8"))).toMatchFileSnapshot(path);
+});

@@ -1,0 +1,179 @@
+import type { ProbedStep } from "../generator/sequence.ts";
+import type { Difference } from "./differences.ts";
+
+/** A difference from Docker Swarm that Skein has by design. A bug does not belong here. */
+export interface DeliberateDifference {
+  /** The first four fields are the cells of a row in docs/SWARM.md. */
+  readonly subject: string;
+  readonly swarm: string;
+  readonly skein: string;
+  readonly reason: string;
+  readonly matches: (difference: Difference, step: ProbedStep) => boolean;
+}
+
+const onlySkein = (path: RegExp) => (difference: Difference) =>
+  path.test(difference.path) && difference.swarm === undefined;
+const onlySwarm = (path: RegExp) => (difference: Difference) =>
+  path.test(difference.path) && difference.skein === undefined;
+const values = (path: RegExp, skein: string | undefined, swarm: string | undefined) => (difference: Difference) =>
+  path.test(difference.path) && difference.skein === skein && difference.swarm === swarm;
+const anyOf =
+  (...matchers: readonly DeliberateDifference["matches"][]): DeliberateDifference["matches"] =>
+  (difference, step) =>
+    matchers.some((matches) => matches(difference, step));
+
+const itemsOf = (list: string | undefined): readonly string[] => list?.split(", ") ?? [];
+
+function includesAll(list: string | undefined, part: string | undefined): boolean {
+  return itemsOf(part).every((item) => itemsOf(list).includes(item));
+}
+
+/** The name of the service whose log lines differ, in the API or in the output of `docker service logs`. */
+function loggingService({ path }: Difference, { line }: ProbedStep): string {
+  const match = path === "command: output" ? /^docker service logs .* (\S+)$/.exec(line) : /^logs (\S+):/.exec(path);
+  return match?.[1] ?? "";
+}
+
+/** The networks of the addresses in a DNS answer. */
+function networksOf(answer = ""): readonly string[] {
+  return [...new Set(answer.match(/(?<= on )[^)]+/g))];
+}
+
+export const deliberateDifferences: readonly DeliberateDifference[] = [
+  {
+    subject: "`Isolation` of services, tasks and their containers",
+    swarm: "`default` if the spec has none",
+    skein: "absent",
+    reason: "It applies only to Windows nodes.",
+    matches: values(/(ContainerSpec|HostConfig)\.Isolation$/, undefined, "default"),
+  },
+  {
+    subject: "A task's `Runtime`, IPAM driver and container `RestartPolicy`; `Endpoint.Spec.Mode` without ports",
+    swarm: "absent",
+    skein: "`container`, `default`, `no`, `dnsrr`",
+    reason: "`inspect` shows the value in effect.",
+    matches: anyOf(
+      values(/^task .*: Spec\.Runtime$/, "container", undefined),
+      values(/^task .*\.Spec\.IPAMOptions\.Driver\.Name$/, "default", undefined),
+      values(/^task-container .*: HostConfig\.RestartPolicy\.Name$/, "no", undefined),
+      values(/^service .*: Endpoint\.Spec\.Mode$/, "dnsrr", undefined),
+    ),
+  },
+  {
+    subject: "Host-mode ports in a task's `PortStatus` and in `service ps`",
+    swarm: "listed twice, for IPv4 and IPv6",
+    skein: "listed once",
+    reason: "The two entries are identical.",
+    matches: ({ path, skein, swarm }) =>
+      path === "command: output"
+        ? swarm?.replace(/(\*:\d+->\d+\/tcp),\1/g, "$1") === skein
+        : path.endsWith(": Status.PortStatus.Ports") && swarm === `${skein}, ${skein}`,
+  },
+  {
+    subject: "Tasks of a job's earlier runs",
+    swarm: "of a global job: removed; of a replicated job: desired state `complete`",
+    skein: "kept with their logs, desired state `shutdown`",
+    reason: "They are task history, and the history limit applies.",
+    matches: (difference, step) => {
+      const { path, skein, swarm } = difference;
+      if (loggingService(difference, step).includes("-job")) return includesAll(skein, swarm);
+      if (/^task \S+-job\d+\.(manager|worker): history$/.test(path)) return swarm === undefined;
+      const isReplicatedJob = /^task \S+(-job\d+|_migrate)\.\d+: history$/.test(path);
+      return isReplicatedJob && skein?.replaceAll("/shutdown", "/complete") === swarm;
+    },
+  },
+  {
+    subject: "Task history of a slot that `service scale` removes",
+    swarm: "the earlier tasks stay until the next update",
+    skein: "removed with the slot",
+    reason: "`service ps` and `service logs` show only the slots that exist.",
+    matches: (difference, step) => {
+      const { path, skein, swarm } = difference;
+      const [, service = loggingService(difference, step), field] = /^task (\S+)\.\d+: (.*)$/.exec(path) ?? [];
+      if (!step.scaledServices.includes(service)) return false;
+      if (field === "exists") return skein === "no";
+      return (field === "history" || field === undefined) && includesAll(swarm, skein);
+    },
+  },
+  {
+    subject: "DNS query for a name that exists on several of the client's networks",
+    swarm: "answered from the first network in alphabetical order",
+    skein: "answered from the network of `eth0` first",
+    reason: "Containers announce themselves with their address on that network. `NAME.NETWORK` selects a network.",
+    matches: ({ path, skein, swarm }) => {
+      const [[own, ...more], [other]] = [networksOf(skein), networksOf(swarm)];
+      const isUnqualified = /^dns /.test(path) && !/\.s\d+-net\d+$/.test(path);
+      return isUnqualified && own !== undefined && other !== undefined && more.length === 0 && other < own;
+    },
+  },
+  {
+    subject: "`StopTimeout` and `MemoryReservation` of a task's container",
+    swarm: "absent",
+    skein: "`--stop-grace-period` and `--reserve-memory`",
+    reason: "The engine applies them at its own shutdown, and under memory pressure.",
+    matches: onlySkein(/^task-container .*: (Config\.StopTimeout|HostConfig\.MemoryReservation)$/),
+  },
+  {
+    subject: "DNS query for a `--hostname` that tasks on several nodes share",
+    swarm: "all of these tasks",
+    skein: "the tasks on the client's node, if it has any",
+    reason: "The engine's resolver answers first for its own containers. Service names and aliases return all tasks.",
+    matches: ({ path, skein, swarm = "" }) =>
+      /^dns .*: (agent-host|s\d+-host\d+)$/.test(path) &&
+      /^address\(\S+\.manager on \S+\), address\(\S+\.worker on \S+\)$/.test(swarm) &&
+      swarm.split(", ").some((record) => record === skein),
+  },
+  {
+    subject: "Labels, `Dns`, `DnsOptions` and `DriverOpts` of containers",
+    swarm: "only the user's",
+    skein: "also `skein.*` entries and Skein's resolver",
+    reason: "Skein configures the engine through its public API.",
+    matches: onlySkein(/container .*: (Config\.Labels\.skein\.|HostConfig\.Dns(Options)?\.|.*\.DriverOpts\.skein\.)/),
+  },
+  {
+    subject: "`NetworkMode` of a task's container",
+    swarm: "`default`",
+    skein: "its first network",
+    reason: "That network becomes `eth0`.",
+    matches: ({ path, swarm }) => /^task-container .*: HostConfig\.NetworkMode$/.test(path) && swarm === "default",
+  },
+  {
+    subject: "`Gateway` of a container on an overlay",
+    swarm: "empty",
+    skein: "the overlay's gateway",
+    reason: "The default route uses the overlay, not `docker_gwbridge`.",
+    matches: onlySkein(/container .*: NetworkSettings\.Networks\.s\d+-[^.]+\.Gateway$/),
+  },
+  {
+    subject: "A task with published ports and no network",
+    swarm: "on `bridge`",
+    skein: "on `skein_gateway`",
+    reason: "Published ports lead to the task's mesh address.",
+    matches: anyOf(
+      onlySkein(/^task-container .*: NetworkSettings\.Networks\.skein_gateway\./),
+      onlySwarm(/^task-container .*: NetworkSettings\.(Networks\.bridge\.|\w+$)/),
+    ),
+  },
+  {
+    subject: "`/etc/hosts` of a task on several networks",
+    swarm: "the engine's file",
+    skein: "a bind mount",
+    reason: "The hostname must resolve to the address of `eth0`.",
+    matches: ({ path, skein, swarm }) => {
+      if (/^task-container .*: HostsPath$/.test(path)) return skein?.includes("/skein/worker/") === true;
+      const others = itemsOf(skein).filter((mount) => !mount.includes('"/etc/hosts"'));
+      return /^task-container .*Mounts$/.test(path) && others.join(", ") === (swarm ?? "");
+    },
+  },
+  {
+    subject: "`Containers` and `Peers` of `network inspect`",
+    swarm: "an `lb-NAME` endpoint, and the gossip members",
+    skein: "no such endpoint; `Peers` with `--verbose`",
+    reason: "There is no load balancer sandbox and no gossip.",
+    matches: onlySwarm(/^network .*: (Containers\.lb-|Peers\.)/),
+  },
+];
+
+export function isDeliberate(difference: Difference, step: ProbedStep): boolean {
+  return deliberateDifferences.some(({ matches }) => matches(difference, step));
+}

@@ -1,0 +1,22 @@
+import type { Facts } from "./facts.ts";
+
+export interface Difference {
+  readonly path: string;
+  /** Undefined if the side has no such fact. */
+  readonly skein: string | undefined;
+  readonly swarm: string | undefined;
+}
+
+/** An object that only one side has is one difference, not one for each of its fields. */
+export function differencesOf(skein: Facts, swarm: Facts): readonly Difference[] {
+  const paths = [...new Set([...skein.keys(), ...swarm.keys()])].sort();
+  return [...Map.groupBy(paths, (path) => path.slice(0, path.indexOf(": ")))].flatMap(([object, fields]) => {
+    const [inSkein, inSwarm] = [skein, swarm].map((facts) => (fields.some((path) => facts.has(path)) ? "yes" : "no"));
+    if (inSkein !== inSwarm && !/^(dns|port|logs) /.test(object)) {
+      return [{ path: `${object}: exists`, skein: inSkein, swarm: inSwarm }];
+    }
+    return fields
+      .map((path): Difference => ({ path, skein: skein.get(path), swarm: swarm.get(path) }))
+      .filter((difference) => difference.skein !== difference.swarm);
+  });
+}

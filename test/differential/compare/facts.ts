@@ -1,0 +1,90 @@
+import type { Output } from "../../../deploy/tools/command.ts";
+import type { Step } from "../generator/scenario.ts";
+import { type Container, isRunning, type Snapshot, type Task, taskIdOf } from "../observe/snapshot.ts";
+import { createNormalizer } from "./normalize.ts";
+
+/** The comparable form of a side's observations: values by path, such as `service web: Spec.Name`. */
+export type Facts = ReadonlyMap<string, string>;
+
+/** A list is a set of values, whose order has no meaning. */
+type RawFact = readonly [path: string, value: string | readonly string[]];
+
+/** Fields whose values are chosen freely, so only their presence is compared. */
+const arbitraryFields = /(Version\.Index|\.PID|\.Pid|MacAddress|vxlanid_list)$/;
+/** Docker 28 returns this field in every API version, and older engines do not have it. */
+const ignoredFields = /^EnableIPv4$/;
+const unorderedLists = /\.(Aliases|Ports)$|Mounts$/;
+
+export function factsOf(step: Step, output: Output, snapshot: Snapshot): Facts {
+  const normalize = createNormalizer(snapshot);
+  const { services, networks, tasks, containers, logs, dns, ports } = withSortedNetworks(snapshot, normalize);
+  const oldestFirst = tasks.toSorted((a, b) => Date.parse(a.CreatedAt) - Date.parse(b.CreatedAt));
+  const facts: readonly RawFact[] = [
+    ["command: exit code", String(output.code)],
+    ["command: output", step.isQuery === true ? output.stdout.trim().split("\n") : []],
+    ...services.flatMap((service) => fieldsOf(`service ${service.ID}`, service)),
+    ...networks.flatMap((network) => fieldsOf(`network ${network.Id}`, network)),
+    ...[...Map.groupBy(oldestFirst, ({ ID }) => normalize(ID))].flatMap(([slot, history]) =>
+      fieldsOf(`task ${slot}`, { ...history.at(-1), history: history.slice(0, -1).map(summaryOf).join(", ") }),
+    ),
+    ...containers.flatMap((container) => {
+      const taskId = taskIdOf(container);
+      const { inspect } = container;
+      if (taskId === undefined) return fieldsOf(`container ${inspect.Name.slice(1)}`, withoutIdleAliases(inspect));
+      return isRunning(container) ? fieldsOf(`task-container ${taskId}`, inspect) : [];
+    }),
+    ...Object.entries(logs).map(([id, lines]): RawFact => {
+      return [
+        `logs ${id}: lines`,
+        lines.map(({ stream, text }) => `${stream} ${text.replaceAll("com.docker.swarm.", "")}`),
+      ];
+    }),
+    ...Object.entries(dns).flatMap(([client, lookups]) =>
+      Object.entries(lookups).map(([name, records]): RawFact => [`dns ${client}: ${name}`, records]),
+    ),
+    ...Object.entries(ports).map(([label, body]): RawFact => [`port ${label}: response`, body]),
+  ];
+  return new Map(
+    facts
+      .filter(([, value]) => value.length > 0)
+      .map(([path, value]) => [normalize(path), [value].flat().map(normalize).sort().join(", ")]),
+  );
+}
+
+/** The docker CLI sorts the networks of a service by id, which is random. This function sorts them by name. */
+function withSortedNetworks(snapshot: Snapshot, normalize: (text: string) => string): Snapshot {
+  const nameOf = (item: { Target?: string; Network?: { ID: string } }): string =>
+    normalize(item.Target ?? item.Network?.ID ?? "");
+  return JSON.parse(JSON.stringify(snapshot), (key, value) =>
+    /^Networks(Attachments)?$/.test(key) && Array.isArray(value)
+      ? value.toSorted((a, b) => nameOf(a).localeCompare(nameOf(b)))
+      : value,
+  );
+}
+
+/** The engine adds a stopped container's id and hostname to its aliases only if the network happens to exist on its node. */
+function withoutIdleAliases(container: Container): Container {
+  if (container.State.Running) return container;
+  const automatic = [container.Id.slice(0, 12), container.Config.Hostname];
+  return JSON.parse(JSON.stringify(container), (key, value) =>
+    key === "Aliases" && Array.isArray(value) ? value.filter((alias) => !automatic.includes(alias)) : value,
+  );
+}
+
+/** Flattens the result of `inspect`. Zero values are left out, because Go clients cannot tell them from absent fields. */
+function fieldsOf(object: string, value: unknown, field = ""): readonly RawFact[] {
+  const path = `${object}: ${field}`;
+  if (!value || ignoredFields.test(field)) return [];
+  if (typeof value !== "object")
+    return [[path, arbitraryFields.test(field) ? "<set>" : JSON.stringify(value).replace(/^"|"$/g, "")]];
+  if (Array.isArray(value) && unorderedLists.test(field)) return [[path, value.map((item) => JSON.stringify(item))]];
+  const children = Object.entries(value).flatMap(([key, child]) =>
+    fieldsOf(object, child, field === "" ? key : `${field}.${key}`),
+  );
+  // The mode of a global service is an empty object.
+  return /\.Mode\.\w+$/.test(field) ? [[path, "selected"], ...children] : children;
+}
+
+function summaryOf({ Status, DesiredState }: Task): string {
+  return `${Status.State}/${DesiredState}${Status.Err === undefined ? "" : ` (${Status.Err})`}`;
+}

@@ -1,0 +1,46 @@
+import { isFixedAddress } from "../generator/scenario.ts";
+import { type NodeContainer, type Snapshot, taskIdOf } from "../observe/snapshot.ts";
+
+const time = /\b(19|2\d)\d\d-\d\d-\d\dT[\d:.]+Z/g;
+/** An IPv4 address, the id of a swarm object, a long or short id of the engine, or the name of a lab host. */
+const token = /\b(\d+\.\d+\.\d+\.\d+|[a-z\d]{25}|[a-f\d]{64}|[a-f\d]{12}|[mw][12])\b/g;
+/** An address from the default pools of overlays, of Skein's mesh, or of the engine. */
+const allocatedAddress = /^(10\.0|10\.200|172\.\d+)\..*/;
+
+/** Returns a function that replaces ids, addresses and times by labels that are equal on both sides. */
+export function createNormalizer(snapshot: Snapshot): (text: string) => string {
+  const labels = labelsOf(snapshot);
+  const labelOf = (found: string): string =>
+    labels.get(found) ?? (found.includes(".") ? found.replace(allocatedAddress, "<address>") : "<id>");
+  return (text) => text.replace(time, "<time>").replace(token, labelOf);
+}
+
+/** Labels each id and address with the name of its owner. A task has the name of its slot, such as `web.1`. */
+function labelsOf({ nodes, services, networks, tasks, containers }: Snapshot): ReadonlyMap<string, string> {
+  const labels = new Map<string, string>();
+  for (const { id, role, hostname } of nodes) labels.set(id, role).set(hostname, role);
+  for (const { ID, Spec } of services) labels.set(ID, Spec.Name);
+  for (const { Id, Name } of networks) labels.set(Id, Name);
+  for (const { ID, ServiceID = "", Slot, NodeID = "", NetworksAttachments = [] } of tasks) {
+    // The slots of a replicated job start at 0, which the API omits.
+    const isJob = services.some((service) => service.ID === ServiceID && service.Spec.Mode.ReplicatedJob !== undefined);
+    labels.set(ID, `${labels.get(ServiceID)}.${Slot ?? (isJob ? 0 : labels.get(NodeID))}`);
+    // The addresses of running containers get a more specific label below.
+    for (const address of NetworksAttachments.flatMap(({ Addresses = [] }) => Addresses)) {
+      labels.set(address.replace(/\/\d+$/, ""), "<address>");
+    }
+  }
+  const nameOf = (container: NodeContainer): string =>
+    labels.get(taskIdOf(container) ?? "") ?? container.inspect.Name.slice(1);
+  for (const container of containers) {
+    const { Id, NetworkSettings } = container.inspect;
+    const name = nameOf(container);
+    labels.set(Id, `id(${name})`).set(Id.slice(0, 12), `short-id(${name})`);
+    for (const [network, { IPAddress }] of Object.entries(NetworkSettings.Networks)) {
+      // Addresses of an engine's own networks are not unique in the cluster.
+      if (IPAddress === "" || !networks.some(({ Name }) => Name === network)) continue;
+      labels.set(IPAddress, `address(${name}${isFixedAddress(IPAddress) ? `=${IPAddress}` : ""} on ${network})`);
+    }
+  }
+  return labels;
+}

@@ -1,0 +1,32 @@
+import type { Output } from "../../../deploy/tools/command.ts";
+import type { ProbedStep } from "../generator/sequence.ts";
+import type { SideName } from "../lab/side.ts";
+import type { Snapshot } from "../observe/snapshot.ts";
+import { isDeliberate } from "./deliberate.ts";
+import { type Difference, differencesOf } from "./differences.ts";
+import { factsOf } from "./facts.ts";
+
+export interface Observation {
+  readonly output: Output;
+  readonly snapshot: Snapshot;
+  /** The work that was still in progress. */
+  readonly pending: readonly string[];
+}
+
+/** The raw observations of both sides after one command. */
+export interface StepRecord extends Readonly<Record<SideName, Observation>> {
+  readonly step: ProbedStep;
+}
+
+/** Returns the differences that are not deliberate. A side that has not converged counts as a difference. */
+export function unexpectedDifferences({ step, skein, swarm }: StepRecord): readonly Difference[] {
+  const differences = differencesOf(
+    factsOf(step, skein.output, skein.snapshot),
+    factsOf(step, swarm.output, swarm.snapshot),
+  ).filter((difference) => !isDeliberate(difference, step));
+  if (skein.pending.length + swarm.pending.length === 0) return differences;
+  return [
+    { path: "convergence: pending", skein: skein.pending.join("; "), swarm: swarm.pending.join("; ") },
+    ...differences,
+  ];
+}

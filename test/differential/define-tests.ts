@@ -1,0 +1,19 @@
+import { afterAll, beforeAll, test } from "vitest";
+import { Lab } from "../../deploy/lab/lab.ts";
+import { labName } from "../e2e/world.ts";
+import { startTwinLab, twinsOf } from "./lab/twin-lab.ts";
+import { runSequence } from "./run-sequence.ts";
+
+const sequenceTimeoutMs = 900_000;
+
+/** Defines a test for each seed. Sequences mostly wait for Swarm, so vitest runs several at a time in one lab. */
+export function defineDifferentialTests(seeds: readonly number[]): void {
+  const lab = new Lab(`${labName}twin`);
+  beforeAll(() => startTwinLab(lab));
+  afterAll(() => lab.down());
+  test.concurrent.each(seeds)(
+    "Skein behaves like Docker Swarm for seed %i",
+    (seed) => runSequence(twinsOf(lab), seed),
+    sequenceTimeoutMs,
+  );
+}

@@ -1,0 +1,4 @@
+import { defineDifferentialTests } from "./define-tests.ts";
+import { quickSeeds } from "./seeds.ts";
+
+defineDifferentialTests(quickSeeds);

@@ -1,0 +1,4 @@
+import { defineDifferentialTests } from "./define-tests.ts";
+import { longSeeds, parseSeeds } from "./seeds.ts";
+
+defineDifferentialTests(parseSeeds(process.env["SEEDS"] ?? longSeeds));

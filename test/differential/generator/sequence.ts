@@ -1,0 +1,51 @@
+import { containerOperations, createContainer, removeContainer } from "./containers.ts";
+import { createNetwork, networkOperations } from "./networks.ts";
+import { type Operation, Scenario, type Step } from "./scenario.ts";
+import { removeService, serviceOperations } from "./services.ts";
+import { removeStack, stackOperations } from "./stacks.ts";
+
+/** A command with the DNS names and ports to probe after it: all that the sequence has used so far. */
+export interface ProbedStep extends Step {
+  readonly dnsNames: readonly string[];
+  readonly ports: readonly number[];
+  /** The services that may have lost a slot with its task history. */
+  readonly scaledServices: readonly string[];
+}
+
+export interface Sequence {
+  readonly seed: number;
+  /** The name of every object of the sequence starts with this prefix. */
+  readonly prefix: string;
+  readonly steps: readonly ProbedStep[];
+}
+
+const stepsBeforeRemoval = 16;
+const groups = [serviceOperations, containerOperations, stackOperations];
+/** Each seed favours one group of operations, so that its objects live through several commands. */
+const favour = 5;
+
+/** Generates a sequence that starts with a network and a container on it, and ends with the removal of all objects. */
+export function generateSequence(seed: number): Sequence {
+  const scenario = new Scenario(seed);
+  const operations = [networkOperations, ...groups].flatMap((group) =>
+    group.flatMap(([weight, operation]): Operation[] => {
+      const factor = group === groups[seed % groups.length] ? favour : 1;
+      return Array.from({ length: weight * factor * 2 }, () => operation);
+    }),
+  );
+  const steps: ProbedStep[] = [];
+  const add = (step: Step | undefined): void => {
+    if (step === undefined) return;
+    const { dnsNames, ports, scaledServices } = scenario;
+    steps.push({ ...step, dnsNames: [...dnsNames], ports: [...ports], scaledServices: [...scaledServices] });
+  };
+  add(createNetwork(scenario, true));
+  if (scenario.chance(0.6)) add(createNetwork(scenario, true));
+  add(createContainer(scenario, scenario.role(), true));
+  while (steps.length < stepsBeforeRemoval) add(scenario.pick(operations)?.(scenario));
+  add(removeStack(scenario));
+  for (const service of scenario.services) add(removeService(scenario, service));
+  for (const container of scenario.containers) add(removeContainer(scenario, container));
+  for (const { name } of scenario.networks) add({ node: "manager", line: `docker network rm ${name}` });
+  return { seed, prefix: scenario.prefix, steps };
+}

@@ -1,0 +1,63 @@
+import { realClock } from "../../base/io/real.ts";
+import { wait } from "../../base/io/wait.ts";
+import type { Output } from "../../deploy/tools/command.ts";
+import type { Difference } from "./compare/differences.ts";
+import { type Observation, type StepRecord, unexpectedDifferences } from "./compare/record.ts";
+import type { ProbedStep } from "./generator/sequence.ts";
+import type { Side } from "./lab/side.ts";
+import type { Twins } from "./lab/twin-lab.ts";
+import { pendingChanges, pendingStarts } from "./observe/convergence.ts";
+import { readObjects } from "./observe/objects.ts";
+import { runProbes } from "./observe/probes.ts";
+
+/** Only a failing step waits for a timeout. */
+export interface StepOptions {
+  readonly prefix: string;
+  /** How long a side may take to converge. */
+  readonly convergenceMs: number;
+  /** How long a difference may last after both sides have converged. Swarm's gossip, for example, has no status. */
+  readonly agreementMs: number;
+  /** Whether an earlier step has reported the difference, so that this step does not wait for its end. */
+  readonly isReported: (difference: Difference) => boolean;
+}
+
+const pollMs = 400;
+
+/** Runs a command on both sides, and returns their observations as soon as they agree, or after a timeout. */
+export async function runStep({ skein, swarm }: Twins, step: ProbedStep, options: StepOptions): Promise<StepRecord> {
+  const outputs = {
+    skein: skein.run(step.node, step.line),
+    swarm: swarm.run(step.node, step.swarmLine ?? step.line),
+  };
+  const observeBoth = async (): Promise<StepRecord> => {
+    const observeSide = async (side: Side) => observe(side, step, await outputs[side.name], options);
+    const both = await Promise.all([observeSide(skein), observeSide(swarm)]);
+    return { step, skein: both[0], swarm: both[1] };
+  };
+  let record = await observeBoth();
+  const deadline = realClock.monotonic() + options.agreementMs;
+  for (let isLate = false; ; record = await observeBoth()) {
+    const differences = unexpectedDifferences(record).filter((difference) => !options.isReported(difference));
+    // The result of the command cannot change, and a side that has not converged has had its timeout.
+    const isFinal = differences.some(({ path }) => /^(command|convergence):/.test(path));
+    if (differences.length === 0 || isFinal || isLate) return record;
+    await wait(pollMs, new AbortController().signal);
+    isLate = realClock.monotonic() > deadline;
+  }
+}
+
+/** Waits until the side has converged. After the timeout, the observation lists the work that is still pending. */
+async function observe(side: Side, step: ProbedStep, output: Output, options: StepOptions): Promise<Observation> {
+  const deadline = realClock.monotonic() + options.convergenceMs;
+  for (;;) {
+    const isLate = realClock.monotonic() > deadline;
+    const objects = await readObjects(side, options.prefix);
+    const changes = pendingChanges(objects);
+    if (changes.length === 0 || isLate) {
+      const snapshot = { ...objects, ...(await runProbes(side, step, objects)) };
+      const pending = changes.length > 0 ? changes : pendingStarts(snapshot);
+      if (pending.length === 0 || isLate) return { output, snapshot, pending };
+    }
+    await wait(pollMs, new AbortController().signal);
+  }
+}
