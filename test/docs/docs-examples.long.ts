@@ -10,11 +10,12 @@ import { planBlock, retryFunction } from "./plan.ts";
 
 const lab = new Lab(`${labName.slice(0, 5)}doc`);
 const nodes = ["m1", "w1", "w2"] as const;
-const directory = `${lab.host("m1").stateDirectory}/examples`;
+/** The working directory, which all hosts see. It is removed with the lab. */
+const directory = (): string => `${lab.host("m1").stateDirectory}/examples`;
 
 function execute(line: string): ReturnType<Lab["exec"]> {
   const [, node = "m1", command = line] = /^on (\w+) (.*)$/.exec(line) ?? [];
-  const script = [retryFunction, `cd ${directory}`, `export STATE=${lab.host(node).stateDirectory}/skein`, command];
+  const script = [retryFunction, `cd ${directory()}`, `export STATE=${lab.host(node).stateDirectory}/skein`, command];
   return lab.exec(node, ["sh", "-ec", script.join("\n")]);
 }
 
@@ -22,21 +23,21 @@ beforeAll(async () => {
   await lab.down();
   const images = (await demoImages(() => undefined)).filter(({ name }) => name.startsWith("busybox"));
   await lab.up({ managers: 1, workers: 2, agents: true, images });
-  mkdirSync(directory);
+  mkdirSync(directory());
 });
 afterAll(() => lab.down());
 
 // Several examples use the same names.
 afterEach(async () => {
-  await execute("docker service ls -q | xargs -r docker service rm; docker rm -f standalone; iptables -F DOCKER-USER");
+  await execute("docker service ls -q | xargs -r docker service rm; docker rm -f standalone");
   await eventually("all containers to be removed", async () => {
     const lists = await Promise.all(
       nodes.map((node) => execute(`on ${node} docker -H unix:///run/docker.sock ps -aq`)),
     );
     return lists.every(({ stdout }) => stdout === "");
   });
-  await execute("docker network rm lan backend secure");
   await eventually("the networks to be removed", async () => {
+    await execute("docker network rm --force lan backend secure");
     const lists = await Promise.all(
       nodes.map((node) => execute(`on ${node} docker -H unix:///run/docker.sock network ls`)),
     );
