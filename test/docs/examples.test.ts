@@ -1,5 +1,6 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
+import { parse } from "yaml";
 import { docker } from "../../cli/test/cluster.ts";
 import { parseFlags, unknownVariables } from "../../daemon/flags.ts";
 import { openSecurely } from "../../daemon/test/remote-endpoint.ts";
@@ -8,6 +9,7 @@ import { serveOverTcp } from "../../daemon/test/serve-over-tcp.ts";
 import { until } from "../../daemon/test/world.ts";
 import { Prometheus } from "../../deploy/examples/monitoring/test/prometheus.ts";
 import { Script as Scenario } from "../../manager/plan/scenario/script.ts";
+import type { Labels } from "../../model/meta.ts";
 import { type CodeBlock, readCodeBlocks, root, splitCommands } from "./code-blocks.ts";
 import { excludedCommands } from "./exclusions.ts";
 import { ExampleCluster } from "./in-process.ts";
@@ -76,15 +78,28 @@ async function runPrometheus({ text }: CodeBlock, cluster: ExampleCluster): Prom
       "docker service create --detach --no-resolve-image --name web --network front busybox",
     ],
   });
-  const discovery = text.replaceAll("m1:2376", cluster.apiAddress).replaceAll("/run/secrets", directory);
-  // The targets are dropped, so that Prometheus connects to no task address.
-  const job = `  - job_name: tasks\n    relabel_configs: [{ action: drop }]\n${discovery.replace(/^(?=.)/gm, "    ")}`;
+  const example = parse(text.replaceAll("m1:2376", cluster.apiAddress).replaceAll("/run/secrets", directory));
+  const { relabel_configs: relabelling = [] } = example;
+  const job = {
+    job_name: "tasks",
+    dockerswarm_sd_configs: [{ host: `unix://${cluster.machine("m1").socket}`, role: "tasks" }],
+    ...example,
+    // Records the example's result, and redirects the scrape, so that Prometheus connects to no task address.
+    relabel_configs: [
+      ...relabelling,
+      { source_labels: ["__address__"], target_label: "address" },
+      { target_label: "__address__", replacement: cluster.apiAddress },
+    ],
+  };
   writeFileSync(`${directory}/rules.yml`, "");
-  const files = { config: `scrape_configs:\n${job}`, rules: `${directory}/rules.yml` };
+  const files = { config: JSON.stringify({ scrape_configs: [job] }), rules: `${directory}/rules.yml` };
   const prometheus = await Prometheus.start(`${directory}/prometheus`, files);
-  await until("Prometheus to discover the task", async () =>
-    JSON.stringify(await prometheus.ask("targets")).includes('"__meta_dockerswarm_service_name":"web"'),
-  ).finally(() => prometheus.stop());
+  const { labels, discoveredLabels } = await until("Prometheus to discover the task", async () => {
+    const { activeTargets } = (await prometheus.ask("targets")) as { activeTargets: Record<string, Labels>[] };
+    return activeTargets[0];
+  }).finally(() => prometheus.stop());
+  expect(discoveredLabels?.["__meta_dockerswarm_service_name"]).toBe("web");
+  expect(labels?.["address"]).toMatch(/^[\d.]+:\d+$/);
 }
 
 /** Each line that an excerpt of a planner scenario shows must be in the planner's output. */

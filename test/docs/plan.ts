@@ -24,7 +24,7 @@ export function planBlock(block: CodeBlock): Plan {
   const reason = block.skipReason ?? excludedBlocks.find(({ matches }) => matches.test(text))?.reason;
   if (reason !== undefined) return { kind: "excluded", reason };
   if (language === "text") return { kind: "excluded", reason: "output or a diagram" };
-  if (/^dockerswarm_sd_configs:/.test(text)) return { kind: "prometheus" };
+  if (/^(dockerswarm_sd|relabel)_configs:/.test(text)) return { kind: "prometheus" };
   if (/^----$/m.test(text)) return { kind: "scenario" };
   if (/^services:$/m.test(text)) return { kind: "in-process", script: composeScript(text) };
   if (splitCommands(text).every((line) => /^(skeind |SKEIND_\w+=)/.test(line))) return { kind: "daemon settings" };
