@@ -45,6 +45,11 @@ test("computes the disk usage summaries of API 1.52", async () => {
   expect((await endpoint.get("/v1.51/system/df")).value).toEqual(documents["/system/df"]);
 });
 
+test("never reports more reclaimable bytes than the images use", async () => {
+  endpoint.engine.replyTo = () => ({ status: 200, value: { LayersSize: 10, Images: images } });
+  expect((await endpoint.get("/v1.52/system/df")).value).toMatchObject({ ImageUsage: { Reclaimable: 10 } });
+});
+
 test("hides other stacks' objects in disk usage summaries", async () => {
   endpoint.node.rows = endpoint.manager.view();
   endpoint.caller = { name: "joe", role: "deploy", stacks: ["shop"] };

@@ -45,12 +45,14 @@ export function convertDiskUsage(lists: Document, isVerbose: boolean): Document 
       const items = listOf(lists[list]);
       const unused = items.filter((item) => !isActive(item));
       const sum = (some: readonly unknown[]): number => some.reduce<number>((total, item) => total + ownBytes(item), 0);
+      // Images share layers, so their total is not a sum.
+      const TotalSize = list === "Images" ? countOf(lists, "LayersSize") : sum(items);
       const usage = {
         ActiveCount: items.length - unused.length,
         TotalCount: items.length,
-        Reclaimable: sum(unused),
-        // Images share layers, so their total is not a sum.
-        TotalSize: list === "Images" ? countOf(lists, "LayersSize") : sum(items),
+        // With containerd's store, the images' own sizes can add up to more than the total.
+        Reclaimable: Math.min(sum(unused), TotalSize),
+        TotalSize,
         ...(isVerbose && { Items: items }),
       };
       return [summary, usage] as const;
