@@ -178,6 +178,7 @@ describe("the end", () => {
       "complete: finished",
     ],
     ["exit before it was seen running", { state: "starting", container: exited(0) }, "complete: finished"],
+    ["exit 3 at once", { state: "starting", container: exited(3) }, "failed: started (task: non-zero exit (3))"],
     [
       "unhealthy, stopped",
       { state: "running", container: exited(143), stop: unhealthy },

@@ -244,7 +244,9 @@ function ended(facts: TaskFacts, container: ContainerStatus): Step {
   if (container.exitCode === 0 && cause === "") return say(facts, { state: "complete", message: "finished" });
   const exit = `task: non-zero exit (${container.exitCode})`;
   const error = container.exitCode === 0 ? cause : cause === "" ? exit : `${exit}: ${cause}`;
-  return say(facts, { state: "failed", message: facts.report?.message ?? "", error });
+  // Without a health check, a container has started even if it exited before it was reported as running.
+  const message = container.health === "none" ? "started" : (facts.report?.message ?? "");
+  return say(facts, { state: "failed", message, error });
 }
 
 function causeOf(facts: TaskFacts, container: ContainerStatus): string {

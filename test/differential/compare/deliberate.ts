@@ -145,6 +145,13 @@ export const deliberateDifferences: readonly DeliberateDifference[] = [
     matches: onlySkein(/container .*: NetworkSettings\.Networks\.s\d+-[^.]+\.Gateway$/),
   },
   {
+    subject: "`NetworkID` of a stopped container that was disconnected from its first network",
+    swarm: "set for the remaining networks",
+    skein: "empty for the next network until the container starts",
+    reason: "Skein connects that network again to give it the default route.",
+    matches: onlySwarm(/^container .*: NetworkSettings\.Networks\.[^.]+\.NetworkID$/),
+  },
+  {
     subject: "A task with published ports and no network",
     swarm: "on `bridge`",
     skein: "on `skein_gateway`",
