@@ -20,6 +20,7 @@ const forAll = [
   tcpdump,
   requirements.age,
 ];
-const forLong = process.argv.includes("long") ? [requirements.qemu, requirements.cpio, requirements.kmod] : [];
+const { qemu, qemuArm, cpio, kmod, mmdebstrap, rpmbuild } = requirements;
+const forLong = process.argv.includes("long") ? [qemu, qemuArm, cpio, kmod, mmdebstrap, rpmbuild] : [];
 await setUp(printedSteps(process.stdout), [...forAll, ...forLong]);
 console.log("everything is there");

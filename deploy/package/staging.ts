@@ -25,7 +25,7 @@ export interface StagedPackage extends Release {
 }
 
 /** A directory that becomes the root of a package. */
-export class FileTree {
+class FileTree {
   readonly root: string;
 
   constructor(root: string) {

@@ -10,20 +10,20 @@ export interface Kernel {
   readonly root: string;
 }
 
-const cache = process.env["SKEIN_VM_CACHE"] ?? `${cacheDirectory}/vm`;
+export const vmCache = process.env["SKEIN_VM_CACHE"] ?? `${cacheDirectory}/vm`;
 
 /** Returns the kernel of the package `linux-image-amd64`. The first call downloads it (70 MB) into the cache. */
 export async function debianKernel(): Promise<Kernel> {
   const { stdout } = await run(["apt-cache", "depends", "linux-image-amd64"]);
   const version = /Depends: linux-image-(\S+)/.exec(stdout)?.[1];
   if (version === undefined) throw new Error("failed to find the package linux-image-amd64: run apt-get update");
-  const root = `${cache}/linux-image-${version}`;
+  const root = `${vmCache}/linux-image-${version}`;
   if (!existsSync(root)) await download({ version, root });
   return { version, root };
 }
 
 async function download({ version, root }: Kernel): Promise<void> {
-  await mkdir(cache, { recursive: true });
+  await mkdir(vmCache, { recursive: true });
   const directory = await mkdtemp(`${root}.`);
   try {
     await run(["apt-get", "-q", "-o", "APT::Sandbox::User=root", "download", `linux-image-${version}`], { directory });

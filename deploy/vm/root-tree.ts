@@ -1,0 +1,70 @@
+import { createHash } from "node:crypto";
+import { existsSync } from "node:fs";
+import { mkdir, readdir, rename, rm } from "node:fs/promises";
+import { debianMirror } from "../setup/newer-engine.ts";
+import { run } from "../tools/command.ts";
+import { type Kernel, vmCache } from "./kernel.ts";
+
+/** A Debian release for one CPU architecture. */
+export interface Distribution {
+  readonly suite: "bullseye" | "bookworm";
+  readonly architecture: "amd64" | "arm64";
+}
+
+/** The files of a minimal Debian server with systemd, Docker Engine and the release's own kernel. */
+export interface RootTree extends Kernel, Distribution {
+  /** The host cannot run the programs of a foreign architecture, so those packages are only extracted. */
+  readonly isForeign: boolean;
+}
+
+const packages = [
+  ["systemd-sysv", "udev", "kmod", "dbus", "busybox-static", "apparmor"],
+  ["docker.io", "libstdc++6", "iproute2", "nftables", "iptables", "wireguard-tools"],
+].flat();
+
+/** Documentation and hardware drivers, which are half of the size. */
+const excludedPaths = [
+  "/usr/share/{doc,man,locale}/*",
+  "/lib/modules/*/kernel/sound/*",
+  "/lib/modules/*/kernel/drivers/{gpu,media,infiniband,scsi,staging,usb,iio,net/ethernet,net/wireless}/*",
+].flatMap((pattern) => {
+  const [before = "", names = "", after = ""] = pattern.split(/[{}]/);
+  return names.split(",").map((name) => `${before}${name}${after}`);
+});
+
+/** Returns the root file system of a distribution. The first call downloads about 200 MB and builds it in the cache. */
+export async function rootTree(distribution: Distribution): Promise<RootTree> {
+  const { suite, architecture } = distribution;
+  const isForeign = architecture !== (await run(["dpkg", "--print-architecture"])).stdout.trim();
+  const included = [...packages, `linux-image-${architecture}`, ...(isForeign ? ["?essential"] : [])];
+  const options = [
+    `--variant=${isForeign ? "extract" : "essential"}`,
+    `--architectures=${architecture}`,
+    ...included.map((name) => `--include=${name}`),
+    ...excludedPaths.map((path) => `--dpkgopt=path-exclude=${path}`),
+  ];
+  const digest = createHash("sha256").update(options.join()).digest("hex").slice(0, 8);
+  const root = `${vmCache}/${suite}-${architecture}-${digest}`;
+  if (!existsSync(root)) await bootstrap(root, [...options, suite]);
+  return { ...distribution, isForeign, root, version: await kernelVersion(root) };
+}
+
+async function bootstrap(root: string, options: readonly string[]): Promise<void> {
+  const partial = `${root}.part`;
+  await rm(partial, { recursive: true, force: true });
+  await mkdir(vmCache, { recursive: true });
+  const targets = await run(["apt-get", "indextargets", "--format", "$(REPO_URI)", "Created-By: Packages"]);
+  const mirror = debianMirror(targets.stdout.split("\n"));
+  if (mirror === undefined) throw new Error("failed to find a Debian mirror in apt's sources: run apt-get update");
+  const command = ["mmdebstrap", '--aptopt=APT::Sandbox::User "root"', ...options, partial, mirror];
+  // In a mount namespace, an interrupted build leaves no mounts. The VMs boot with their own initramfs.
+  await run(["unshare", "--mount", ...command], { env: { INITRD: "No" } });
+  await run(["depmod", "-b", partial, await kernelVersion(partial)]);
+  await rename(partial, root);
+}
+
+async function kernelVersion(root: string): Promise<string> {
+  const [version] = await readdir(`${root}/lib/modules`);
+  if (version === undefined) throw new Error(`failed to find a kernel in ${root}: delete that directory`);
+  return version;
+}

@@ -1,0 +1,135 @@
+import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { relative } from "node:path";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { demoImages } from "../../deploy/images/build.ts";
+import { cacheDirectory } from "../../deploy/images/cache.ts";
+import { repositoryRoot } from "../../deploy/lab/plan.ts";
+import { installPackages } from "../../deploy/setup/packages.ts";
+import { run } from "../../deploy/tools/command.ts";
+import { DebianMachine } from "../e2e/debian-machine.ts";
+import { buildPackages } from "./build-package.ts";
+
+/* The RPM and the npm package on a host with systemd and Docker Engine. Each test builds on the previous test. */
+
+const machine = new DebianMachine(process.env["SKEIN_LAB"] ?? "e2erpm");
+const polling = { timeout: 120_000, interval: 500 };
+/** The machine sees the repository at /mnt. */
+const inMachine = (path: string): string => `/mnt/${relative(repositoryRoot, path)}`;
+
+let rpms: readonly string[];
+
+beforeAll(async () => {
+  await installPackages(["systemd"]);
+  rpms = await buildPackages("--format", "rpm", "--arch", "amd64", "--arch", "arm64");
+});
+afterAll(() => machine.stop());
+
+describe("RPM contents", () => {
+  test.each([
+    { index: 0, architecture: "x86_64", node: "x64" },
+    { index: 1, architecture: "aarch64", node: "arm64" },
+  ])("the $architecture package contains the binaries for $node only", async ({ index, architecture, node }) => {
+    // Debian's rpm would create a database in the home directory.
+    const rpm = ["rpm", "--dbpath", `${cacheDirectory}/rpmdb`, "--query", "--package", rpms[index] ?? ""];
+    const query = async (...args: readonly string[]): Promise<string> => (await run([...rpm, ...args])).stdout;
+    expect(await query("--queryformat", "%{ARCH}")).toBe(architecture);
+    expect((await query("--list")).match(/^.*(\/bin\/|\.)node$/gm)).toEqual([
+      `/usr/lib/skein/node_modules/@koromix/koffi-linux-${node}/linux_${node}/koffi.node`,
+      `/usr/lib/skein/node_modules/node-linux-${node}/bin/node`,
+    ]);
+    expect(await query("--requires")).toContain("(docker-ce >= 3:20.10 or moby-engine >= 20.10)");
+  });
+});
+
+describe("RPM scripts", () => {
+  let install: string;
+
+  beforeAll(async () => {
+    // Debian's packages provide the dependencies, so rpm has no record of them.
+    install = `rpm --upgrade --nodeps ${inMachine(rpms[process.arch === "x64" ? 0 : 1] ?? "")}`;
+    await startMachine();
+  });
+
+  test("installation enables and starts skeind", async () => {
+    await machine.sh(install);
+    await machine.sh("rpm --verify --nodeps skein");
+    await createService("skein");
+    expect((await machine.try("skeind --install-systemd")).stderr).toContain("has already installed them");
+  });
+
+  test("an upgrade restarts skeind and no container", () => checkUpgrade(`${install} --replacepkgs`));
+
+  test("removal deletes the swarm's containers and networks, and a reinstall restores the node", async () => {
+    const node = await machine.sh("skein info --format '{{.Swarm.NodeID}}'");
+    await machine.sh("rpm --erase skein");
+    await checkRemoval();
+    expect(await machine.sh("find /etc /usr/bin /usr/lib/systemd /usr/lib/skein* -name '*skein*' || true")).toBe("");
+    await machine.sh(install);
+    expect(await machine.sh("skein info --format '{{.Swarm.NodeID}}'")).toBe(node);
+    await expect.poll(containers, polling).not.toBe("");
+  });
+});
+
+describe("npm", () => {
+  let directory: string;
+  let bin: string;
+
+  beforeAll(async () => {
+    mkdirSync(cacheDirectory, { recursive: true });
+    directory = mkdtempSync(`${cacheDirectory}/npm-install-`);
+    const pack = await run(["npm", "pack", "--silent", "--pack-destination", directory], { directory: repositoryRoot });
+    const tarball = `${directory}/${pack.stdout.trim().split("\n").at(-1)}`;
+    // A space, a specifier and a variable each mean something in a unit file.
+    const prefix = `${directory}/my %h $prefix`;
+    await run(["npm", "install", "--global", "--prefix", prefix, "--no-audit", "--no-fund", tarball]);
+    bin = `'${inMachine(prefix)}/bin'`;
+    await startMachine();
+  });
+  afterAll(() => rmSync(directory, { recursive: true, force: true }));
+
+  test("--install-systemd enables and starts skeind from any prefix", async () => {
+    expect(await machine.sh(`${bin}/skeind --install-systemd`)).toContain("Enabled and started skeind.service.");
+    await createService(`${bin}/skein`);
+  });
+
+  test("--install-systemd restarts skeind and no container when it runs again", () =>
+    checkUpgrade(`${bin}/skeind --install-systemd`, `${bin}/skein`));
+
+  test("skeind-clear.service deletes the swarm's containers and networks", async () => {
+    await machine.sh("systemctl disable --now skeind.socket skeind.service && systemctl start skeind-clear");
+    await checkRemoval();
+  });
+});
+
+async function startMachine(): Promise<void> {
+  await machine.start("true");
+  const busybox = (await demoImages(() => {})).find(({ name }) => name === "busybox:latest");
+  await machine.sh(`docker load --quiet --input ${inMachine(busybox?.path ?? "")}`);
+}
+
+async function createService(skein: string): Promise<void> {
+  const units = "skeind.service skeind.socket";
+  const states = await machine.sh(`systemctl is-enabled ${units}; systemctl is-active ${units}`);
+  expect(states.split("\n")).toEqual(["enabled", "enabled", "active", "active"]);
+  await machine.sh(`${skein} swarm init && ${skein} network create inner`);
+  const flags = "--name web --network inner --publish 8080:80 --stop-grace-period 1s";
+  await machine.sh(`${skein} service create ${flags} busybox httpd -f`);
+}
+
+async function checkUpgrade(command: string, skein = "skein"): Promise<void> {
+  const mainPid = (): Promise<string> => machine.sh("systemctl show --property MainPID --value skeind");
+  const before = { pid: await mainPid(), containers: await containers() };
+  await machine.sh(command);
+  expect(await machine.sh(`${skein} service ls --format '{{.Name}} {{.Replicas}}'`)).toBe("web 1/1");
+  expect(await mainPid()).not.toBe(before.pid);
+  expect(await containers()).toBe(before.containers);
+}
+
+async function checkRemoval(): Promise<void> {
+  expect(await containers()).toBe("");
+  expect(await machine.sh("docker network ls --format '{{.Name}}'")).toBe("bridge\nhost\nnone");
+}
+
+function containers(): Promise<string> {
+  return machine.sh("docker ps --quiet");
+}

@@ -1,0 +1,189 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
+import { demoImages } from "../../deploy/images/build.ts";
+import { repositoryRoot } from "../../deploy/lab/plan.ts";
+import { run } from "../../deploy/tools/command.ts";
+import { until } from "../../deploy/tools/until.ts";
+import { buildDiskImage } from "../../deploy/vm/disk-image.ts";
+import { clientAddress, VmNetwork } from "../../deploy/vm/network.ts";
+import { type Distribution, rootTree } from "../../deploy/vm/root-tree.ts";
+import { emulationTimeoutMs, Server } from "../../deploy/vm/server.ts";
+import { debianPackage } from "../e2e/debian-package.ts";
+
+const network = new VmNetwork();
+// The example stack places redis on the node called w2.
+const manager = new Server(network, "m1", 11);
+const worker = new Server(network, "w2", 12);
+const servers = [manager, worker];
+const polling = { timeout: emulationTimeoutMs, interval: 3_000 };
+const timeoutMs = 2 * emulationTimeoutMs;
+
+/** Declares the tests of a swarm of two virtual machines. Each test builds on the previous test. */
+export function testTwoServers(suite: Distribution["suite"], kernel: RegExp): void {
+  let directory: string | undefined;
+
+  beforeAll(async () => {
+    directory = await mkdtemp(`${tmpdir()}/skein-vm-`);
+    const images = await demoImages(() => {});
+    const image = await buildDiskImage(directory, {
+      tree: await rootTree({ suite, architecture: "amd64" }),
+      debianPackage: `${repositoryRoot}/${await debianPackage()}`,
+      files: [
+        `${repositoryRoot}/deploy/examples/counter/compose.yml`,
+        `${import.meta.dirname}/encrypted.yml`,
+        ...images.map(({ path }) => path),
+      ],
+    });
+    await network.create();
+    await Promise.all(servers.map((server) => server.start(image)));
+  }, timeoutMs);
+
+  beforeEach(({ onTestFailed }) => {
+    onTestFailed(async () => {
+      for (const server of servers) console.error(await server.diagnostics());
+    }, timeoutMs);
+  });
+
+  afterAll(async () => {
+    await Promise.all(servers.map((server) => server.stop()));
+    await network.remove();
+    if (directory !== undefined) await rm(directory, { recursive: true, force: true });
+  });
+
+  const step = (title: string, body: () => Promise<void>): void => test(title, body, timeoutMs);
+  step("the package starts skeind at boot, with systemd and cgroup v2", () => checkHosts(kernel));
+  step("swarm init and swarm join create a swarm of two nodes", createSwarm);
+  step("the example stack and a stack with an encrypted network start", deployStacks);
+  step("tasks resolve service names, and reach virtual IPs on the other node", checkServiceDiscovery);
+  step("the routing mesh preserves the client address", checkRoutingMesh);
+  step("an encrypted overlay network sends no plaintext between the nodes", checkEncryption);
+  step("the swarm, its networks and its volume recover when both nodes reboot", checkReboot);
+}
+
+async function checkHosts(kernel: RegExp): Promise<void> {
+  for (const server of servers) {
+    expect(await server.sh("uname -r")).toMatch(kernel);
+    expect(await server.sh("systemctl is-system-running; systemctl is-active skeind")).toBe("running\nactive");
+    const format = "{{.CgroupDriver}} {{.CgroupVersion}} {{.Swarm.LocalNodeState}}";
+    expect(await server.docker("info", "--format", format)).toBe("systemd 2 inactive");
+  }
+  console.log(await manager.sh("uname -r; nft --version; dockerd --version"));
+}
+
+async function createSwarm(): Promise<void> {
+  // The clock of a busy guest runs slower than the clock of an idle guest, so heartbeats would seem late.
+  const init = await manager.sh(`skein swarm init --advertise-addr ${manager.address} --dispatcher-heartbeat 10m`);
+  const token = /SWMTKN-\S+/.exec(init)?.[0];
+  await worker.sh(`skein swarm join --token ${token} ${manager.address}:2377`);
+  await expect.poll(() => list("node", "{{.Hostname}} {{.Status}}"), polling).toEqual(["m1 Ready", "w2 Ready"]);
+}
+
+async function deployStacks(): Promise<void> {
+  await Promise.all(servers.map((server) => server.sh("for file in /root/*.tar; do docker load -q -i $file; done")));
+  await manager.sh("skein stack deploy --detach --resolve-image never -c /root/compose.yml counter");
+  await manager.sh("skein stack deploy --detach --resolve-image never -c /root/encrypted.yml vault");
+  await waitForTasks();
+}
+
+async function waitForTasks(): Promise<void> {
+  await expect
+    .poll(() => list("service", "{{.Name}} {{.Replicas}}"), polling)
+    .toEqual(["counter_agent 2/2", "counter_redis 1/1", "counter_web 3/3", "vault_client 1/1", "vault_server 1/1"]);
+}
+
+async function checkServiceDiscovery(): Promise<void> {
+  const format = "{{(index .Endpoint.VirtualIPs 0).Addr}}";
+  const [virtualIp = ""] = (await manager.docker("service", "inspect", "--format", format, "counter_redis")).split("/");
+  const resolve = async (name: string): Promise<readonly string[]> =>
+    (await exec("counter_agent", `nslookup -type=a ${name}.`)).match(/(?<=^Address: )[\d.]+$/gm) ?? [];
+  await expect.poll(() => resolve("tasks.web"), polling).toHaveLength(3);
+  expect(await resolve("redis")).toEqual([virtualIp]);
+  expect(await queryRedis(virtualIp, "PING")).toContain("+PONG");
+}
+
+/** Requests the page from each node until tasks on both nodes have responded. */
+async function checkRoutingMesh(): Promise<void> {
+  for (const server of servers) {
+    const nodes = new Set<string>();
+    for (let request = 0; request < 60 && nodes.size < servers.length; request++) {
+      const page = await fetchPage(server);
+      expect(page).toContain(`client: ${clientAddress}\n`);
+      nodes.add(/^node: (.*)$/m.exec(page)?.[1] ?? "");
+    }
+    expect([...nodes].sort()).toEqual(["m1", "w2"]);
+  }
+}
+
+async function checkEncryption(): Promise<void> {
+  const tcpdump = ["tcpdump", "-i", worker.hostname, "-n", "-l", "-A", "--immediate-mode", "udp"];
+  const [program = "", ...args] = network.wrap(tcpdump);
+  const capture = spawn(program, args, { stdio: ["ignore", "pipe", "pipe"] });
+  const closed = once(capture, "close");
+  let packets = "";
+  for (const stream of [capture.stdout, capture.stderr]) {
+    stream.setEncoding("latin1").on("data", (text: string) => {
+      packets += text;
+    });
+  }
+  const captured = (text: string): Promise<boolean> =>
+    until({ what: `"${text}" from tcpdump`, timeoutMs: 60_000 }, async () => packets.includes(text));
+  try {
+    await captured("listening on");
+    expect(await exec("vault_client", "wget -qO- http://encrypted-server/secret")).toBe("SECRET");
+    // The unencrypted response proves that the capture would show plaintext.
+    expect(await exec("vault_client", "wget -qO- http://plain-server/public")).toBe("PUBLIC");
+    await captured("PUBLIC");
+    expect(packets).toContain(`${manager.address}.4790`);
+    expect(packets).not.toMatch(/secret/i);
+  } finally {
+    capture.kill();
+    await closed;
+  }
+}
+
+async function checkReboot(): Promise<void> {
+  const visits = await countVisits();
+  expect(visits).toBeGreaterThan(0);
+  await Promise.all(servers.map((server) => server.reboot()));
+  // The manager reports the tasks from before the reboot until the nodes have reconnected, so query the engines first.
+  const countHealthy = async (): Promise<number> => {
+    const lists = servers.map((server) => server.docker("ps", "--quiet", "--filter", "health=healthy"));
+    return (await Promise.all(lists)).join("\n").match(/\w+/g)?.length ?? 0;
+  };
+  await expect.poll(countHealthy, polling).toBe(3);
+  await waitForTasks();
+  await checkServiceDiscovery();
+  expect(await countVisits()).toBe(visits);
+  await checkRoutingMesh();
+  await checkEncryption();
+}
+
+/** Reads the counter that redis keeps in its volume. */
+async function countVisits(): Promise<number> {
+  return Number(/^(\d+)\r$/m.exec(await queryRedis("redis", "GET visits"))?.[1]);
+}
+
+function queryRedis(host: string, command: string): Promise<string> {
+  return exec("counter_agent", `printf "${command}\\r\\nQUIT\\r\\n" | nc ${host} 6379`);
+}
+
+async function fetchPage({ address }: Server): Promise<string> {
+  return (await run(network.wrap(["busybox", "wget", "-Y", "off", "-qO-", `http://${address}:8080/`]))).stdout;
+}
+
+async function list(kind: "node" | "service", format: string): Promise<readonly string[]> {
+  return (await manager.docker(kind, "ls", "--format", format)).split("\n").sort();
+}
+
+/** Runs a shell command in the manager's task of a service. Uses the guest's CLI, because the socket proxy drops half-closed connections. */
+async function exec(service: string, command: string): Promise<string> {
+  const container = await manager.docker("ps", "--quiet", "--filter", `name=${service}`);
+  return await manager.sh(`docker exec ${container} sh -c ${quote(command)}`);
+}
+
+function quote(text: string): string {
+  return `'${text.replaceAll("'", `'\\''`)}'`;
+}
