@@ -4,6 +4,7 @@ import { booleanFilter, parseFilters } from "./filters.ts";
 import { listOf, memberOf, objectOf, textOf } from "./json.ts";
 import { ownNetworks, swarmIdOf } from "./network-lookup.ts";
 import { withRequestedEndpoints } from "./standalone/endpoint-view.ts";
+import { parsePortFilter } from "./standalone/port-filter.ts";
 import { withInspectedPorts, withListedPorts } from "./standalone/port-view.ts";
 
 /**
@@ -19,12 +20,23 @@ export function containerViewRoutes(): readonly LocalRoute[] {
 
 async function listContainers({ engine, node }: Here, call: Call): Promise<Answer> {
   const networks = await ownNetworks(engine, call.signal);
-  const isTask = booleanFilter(parseFilters(call.query.get("filters") ?? ""), "is-task");
-  const answer = await whole(engine.relay(call, urlFor(call, networks, isTask)));
-  const listed = isTask === false ? withoutTasks(answer, call.query.get("limit") ?? "") : answer;
+  const filters = parseFilters(call.query.get("filters") ?? "");
+  const isTask = booleanFilter(filters, "is-task");
   const hostPorts = node.hostPorts();
-  const withPorts = (list: unknown): unknown => listOf(list).map((one) => withListedPorts(objectOf(one), hostPorts));
-  return withSwarmIds(hostPorts.size === 0 ? listed : changed(listed, withPorts), networks);
+  // The engine does not know the ports that Skein publishes.
+  const hasPort = hostPorts.size === 0 ? undefined : parsePortFilter(filters);
+  const url = urlFor(call, networks, { isTask, filtersPorts: hasPort !== undefined });
+  const answer = await whole(engine.relay(call, url));
+  if (hostPorts.size === 0 && isTask !== false) return withSwarmIds(answer, networks);
+  const limit = Number(call.query.get("limit") ?? 0);
+  const select = (list: unknown): unknown =>
+    listOf(list)
+      .map((container) => withListedPorts(objectOf(container), hostPorts))
+      // Outside of a swarm, the engine knows no tasks.
+      .filter((container) => isTask !== false || !(taskLabel in objectOf(container["Labels"])))
+      .filter((container) => hasPort?.(container) ?? true)
+      .slice(0, limit > 0 ? limit : undefined);
+  return withSwarmIds(changed(answer, select), networks);
 }
 
 function changed(answer: WholeAnswer, change: (value: unknown) => unknown): WholeAnswer {
@@ -34,16 +46,6 @@ function changed(answer: WholeAnswer, change: (value: unknown) => unknown): Whol
 
 /** The label on every container of a task, as in Docker Swarm. */
 const taskLabel = "com.docker.swarm.task.id";
-
-/**
- * Removes the containers of tasks from a list. The engine cannot do that, because outside of a swarm it knows no tasks.
- */
-function withoutTasks(answer: WholeAnswer, limit: string): WholeAnswer {
-  if (answer.status !== 200) return answer;
-  const containers = listOf(JSON.parse(answer.body.toString("utf8")));
-  const others = containers.filter((container) => !(taskLabel in objectOf(memberOf(container, "Labels"))));
-  return { ...answer, body: Buffer.from(JSON.stringify(Number(limit) > 0 ? others.slice(0, Number(limit)) : others)) };
-}
 
 async function getContainer({ engines, node }: Here, call: Call): Promise<Answer> {
   const { engine, url } = await engines.targetOf(call.url, call.caller, call.signal);
@@ -70,10 +72,17 @@ function withSwarmIds(answer: WholeAnswer, networks: readonly unknown[]): Answer
  * The URL with filters that the engine understands: the engine's own id for `network=ID` (or the start of an id), and
  * the label of tasks for `is-task=true`.
  */
-function urlFor({ url, query, minor }: Call, networks: readonly unknown[], isTask: boolean | undefined): string {
-  const { "is-task": _, ...filters } = Object.fromEntries(parseFilters(query.get("filters") ?? ""));
+function urlFor(
+  { url, query, minor }: Call,
+  networks: readonly unknown[],
+  { isTask, filtersPorts }: { readonly isTask: boolean | undefined; readonly filtersPorts: boolean },
+): string {
+  const omitted = ["is-task", ...(filtersPorts ? ["publish", "expose"] : [])];
+  const filters = Object.fromEntries(
+    [...parseFilters(query.get("filters") ?? "")].filter(([key]) => !omitted.includes(key)),
+  );
   const wanted = filters["network"];
-  if (wanted === undefined && isTask === undefined) return url;
+  if (wanted === undefined && isTask === undefined && !filtersPorts) return url;
   const meant = networks.filter((network) => wanted?.some((key) => key !== "" && swarmIdOf(network).startsWith(key)));
   const translated = {
     ...filters,
@@ -83,7 +92,7 @@ function urlFor({ url, query, minor }: Call, networks: readonly unknown[], isTas
   const asked = new URLSearchParams(query);
   asked.set("filters", JSON.stringify(translated));
   // The limit is applied later, because containers that are removed from the list must not count.
-  if (isTask === false && Number(asked.get("limit") ?? 0) > 0) {
+  if ((isTask === false || filtersPorts) && Number(asked.get("limit") ?? 0) > 0) {
     asked.delete("limit");
     asked.set("all", "1"); // As an engine understands a limit.
   }

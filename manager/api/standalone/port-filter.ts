@@ -1,0 +1,25 @@
+import type { Filters } from "../filters.ts";
+import { listOf, memberOf } from "../json.ts";
+
+/** The filters of `docker ps` that select containers by port, each with the field of `Ports` that it compares. */
+const portFields = { publish: "PublicPort", expose: "PrivatePort" } as const;
+
+/**
+ * Returns a predicate for the filters `publish` and `expose`. As in Docker, a container matches if any of its ports matches any value.
+ * Undefined without these filters, or if a value is invalid, so that the engine reports the error.
+ */
+export function parsePortFilter(filters: Filters): ((container: unknown) => boolean) | undefined {
+  const ranges = Object.entries(portFields).flatMap(([key, field]) =>
+    (filters.get(key) ?? []).map((value) => {
+      const [, first, last = first, protocol] = /^(\d+)(?:-(\d+))?(?:\/(\w*))?$/.exec(value) ?? [];
+      return { field, first: Number(first), last: Number(last), protocol: protocol || "tcp" };
+    }),
+  );
+  if (ranges.length === 0 || !ranges.every(({ first, last }) => first <= last && last <= 65_535)) return undefined;
+  const matches = (port: unknown): boolean =>
+    ranges.some(({ field, first, last, protocol }) => {
+      const number = Number(memberOf(port, field) ?? 0);
+      return memberOf(port, "Type") === protocol && number >= first && number <= last;
+    });
+  return (container) => listOf(memberOf(container, "Ports")).some(matches);
+}
