@@ -1,4 +1,4 @@
-import type { Chance, Clock } from "../../base/clock.ts";
+import { type Chance, type Clock, never } from "../../base/clock.ts";
 import { messageOf, SkeinError } from "../../base/error.ts";
 import type { TaskId } from "../../base/id.ts";
 import { limits } from "../../base/limit.ts";
@@ -264,14 +264,22 @@ export class Executor {
   #isPassing(record: TaskRecord, deed: Deed, error: unknown, now: number): boolean {
     if (isEngineError(error, "away") || deed.do === "signal" || deed.do === "remove") return true;
     if (deed.do !== "create") return false;
+    // A network of that name is being replaced. The timeout starts when the containers on the old network have used their stop grace period.
+    if (messageOf(error).includes("active endpoints") && this.#hasStoppingContainer(now)) record.failingSince = now;
     const known = now - (record.failingSince ?? now) < pathPatienceMs;
-    // A network of that name is being replaced, and containers that still use the old one are being removed.
     if (isEngineError(error, "conflict")) return known;
     // The assignments are still incomplete; the missing ones are on their way.
     if (error instanceof SkeinError) return known && (error.code === "NOT_FOUND" || error.code === "UNAVAILABLE");
     const vanished = error instanceof EngineError && error.kind === "absent" && record.failures < 2;
     if (vanished) record.learn({ imageReady: false });
     return vanished;
+  }
+
+  #hasStoppingContainer(now: number): boolean {
+    return [...this.#records.values()].some(
+      ({ facts: { container, stop } }) =>
+        container?.state === "running" && stop !== undefined && now < (stop.overdueSince ?? never),
+    );
   }
 }
 
