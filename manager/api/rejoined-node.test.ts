@@ -60,6 +60,19 @@ test("node rm with the hostname removes nothing and names the previous entry", a
   expect(endpoint.manager.commands).toEqual([]);
 });
 
+test.each([
+  ["with --force", "ready", "?force=1"],
+  ["while the host is down", "down", ""],
+] as const)("node rm %s needs an id if the hostname has a previous entry", async (_, state, query) => {
+  putEntry("new", state);
+  expect(await endpoint.send("DELETE", `/nodes/w1${query}`, undefined, {})).toMatchObject({
+    status: 400,
+    text: expect.stringContaining("use its id: old; to remove the current node, use its id: new"),
+  });
+  await endpoint.send("DELETE", `/nodes/new${query}`, undefined, {});
+  expect(endpoint.manager.commands).toMatchObject([{ kind: "removeNode", id: "new" }]);
+});
+
 test("the metrics of a hostname are those of the live node", async () => {
   endpoint.node.presumed = { manager: endpoint.manager, confirm: () => Promise.resolve(true) };
   endpoint.manager.states.set(asId("new"), { leader: true, reachable: true });

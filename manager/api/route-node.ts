@@ -60,15 +60,23 @@ async function removeNode(manager: ManagerPort, { params, query, signal }: Call)
   const force = laxFlag(query, "force");
   const key = params["id"] ?? "";
   const node = findNode(manager.view(), key);
-  if (!force && node.status.state !== "down") rejectRejoined(manager.view(), node, key);
+  rejectRejoined(manager.view(), node, { key, force });
   await manager.submit({ kind: "removeNode", id: node.id, force }, signal);
   return empty(200);
 }
 
-/** Users who remove a rejoined host by its hostname mean the previous entry. Docker's error alone would suggest `--force`. */
-function rejectRejoined(view: View, node: Node, hostname: string): void {
-  const previous = [...findPreviousEntries(view.nodes())].filter((entry) => hostnameOf(entry) === hostname);
-  if (previous.length === 0) return;
-  const hint = `to remove the previous entry of ${hostname}, use its id: ${previous.map(({ id }) => id).join(" ")}`;
-  throw new SkeinError("PRECONDITION", { reason: `node ${node.id} is not down and can't be removed; ${hint}` });
+/** Users who remove a rejoined host by its hostname usually mean the previous entry, but the hostname refers to the current node. */
+function rejectRejoined(
+  view: View,
+  node: Node,
+  { key, force }: { readonly key: string; readonly force: boolean },
+): void {
+  const previous = [...findPreviousEntries(view.nodes())].filter((entry) => hostnameOf(entry) === key);
+  if (previous.length === 0 || key === node.id) return;
+  const hint = `to remove the previous entry of ${key}, use its id: ${previous.map(({ id }) => id).join(" ")}`;
+  if (!force && node.status.state !== "down")
+    throw new SkeinError("PRECONDITION", { reason: `node ${node.id} is not down and can't be removed; ${hint}` });
+  throw new SkeinError("BAD_REQUEST", {
+    reason: `node ${key} is ambiguous: ${hint}; to remove the current node, use its id: ${node.id}`,
+  });
 }
