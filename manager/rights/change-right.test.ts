@@ -104,6 +104,17 @@ describe("what gives root on a node needs a right of its own", () => {
 describe("a caller of one stack", () => {
   const onNetwork = (Target: string, Aliases: readonly string[] = []) =>
     withContainer({}, { Networks: [{ Target, Aliases }] });
+  const named = (Hostname: string, Target = "proxy") => withContainer({ Hostname }, { Networks: [{ Target }] });
+
+  test.each([
+    ["db", "proxy"],
+    ["db{{ .Task.Slot }}", "proxy"],
+    ["{{.Service.Name}}_{{.Node.Hostname}}", "proxy"],
+    ['blog_{{index .Service.Labels "zone"}}', "shop_net"],
+  ])("may use the hostname %s on network %s", (hostname, network) => {
+    expect(create(ofShop, named(hostname, network))).not.toThrow();
+  });
+
   const labelled = (Labels: Readonly<Record<string, string>>) => ({
     ...withContainer({}),
     Labels: { ...inShop, ...Labels },
@@ -127,6 +138,9 @@ describe("a caller of one stack", () => {
     ["the right to place tasks by service shop_admin_db", labelled({ "skein.affinity": "service!=shop_admin_db" })],
     ["the right to place tasks by service admin_db:", labelled({ "skein.prefer": "service==admin_db" })],
     ["the right to answer for the name shop_admin_db", onNetwork("proxy", ["shop_admin_db"])],
+    ["the right to answer for the name shop_admin_db on a network: use a hostname", named("shop_admin_db")],
+    ["the right to answer for the name blog_db{{.Task.Slot}}", named("blog_db{{.Task.Slot}}")],
+    ["the right to answer for the name shop_{{", named('shop_{{"admin_db"}}')],
     [
       "the right to use a Docker socket, which shows all stacks",
       withContainer({ Mounts: [socket], Labels: { "skein.docker-socket": "view" } }),

@@ -189,17 +189,19 @@ function mayBeOfOtherStack(caller: Caller, name: string): boolean {
   return name.includes("_") && stackByName(caller, name) === undefined;
 }
 
-/** An alias must not take over the DNS name of another stack's service. */
+/** An alias or a hostname must not take over the DNS name of another stack's service. */
 function requireOwnAliases(caller: Caller, spec: ServiceSpec, { all, visible, before }: Rowed): void {
   const attachmentsOf = (one: ServiceSpec | undefined) => [
     ...(one?.Networks ?? []),
     ...(one?.TaskTemplate.Networks ?? []),
   ];
   const stack = spec.Labels[stackLabel] ?? "";
-  // `stack deploy` adds the name in the compose file as an alias, and existing services keep their aliases.
+  const [hostname, previousHostname] = [sampleHostnameOf(spec), before && sampleHostnameOf(before)];
+  // `stack deploy` adds the name in the compose file as an alias, and existing services keep their aliases and hostname.
   const expected = new Set([
     spec.Name.slice(stack.length + 1),
     ...attachmentsOf(before).flatMap(({ Aliases = [] }) => Aliases),
+    previousHostname,
   ]);
   for (const { Target, Aliases = [] } of attachmentsOf(spec)) {
     const network = visible.network(asId(Target)) ?? visible.networkByName(Target);
@@ -209,6 +211,11 @@ function requireOwnAliases(caller: Caller, spec: ServiceSpec, { all, visible, be
       const other = visible.serviceByName(alias) === undefined ? all.serviceByName(alias) : undefined;
       return other !== undefined && (isShared || hasOtherStacks(network?.id, { all, visible }));
     };
+    if (isDenied(hostname) || (isShared && hostname.includes("{{") && hostname !== previousHostname)) {
+      const fix = `use a hostname that begins with "${stack}_", and only templates such as {{.Task.Slot}}`;
+      const name = spec.TaskTemplate.ContainerSpec.Hostname;
+      throw lacks(caller, `the right to answer for the name ${name} on a network: ${fix}`);
+    }
     const denied = Aliases.find(isDenied);
     if (denied === undefined) continue;
     throw lacks(
@@ -216,6 +223,13 @@ function requireOwnAliases(caller: Caller, spec: ServiceSpec, { all, visible, be
       `the right to answer for the name ${denied} on a network: use an alias that begins with "${stack}_"`,
     );
   }
+}
+
+/** The hostname with sample values for the usual templates. Other templates stay, and could expand to any name. */
+function sampleHostnameOf({ Name, TaskTemplate }: ServiceSpec): string {
+  return (TaskTemplate.ContainerSpec.Hostname ?? "")
+    .replace(/\{\{ *\.(?:Service|Task)\.Name *\}\}/g, () => Name)
+    .replace(/\{\{ *\.(?:Task\.Slot|Node\.Hostname|Node\.Platform\.\w+|\w+\.ID) *\}\}/g, "0");
 }
 
 /** Whether an admin has attached a service of another stack to the network. */
