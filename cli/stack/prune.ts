@@ -30,11 +30,18 @@ export async function findUnusedObjects(
       kind !== "service" && !needed[kind].has(name) && !needed[kind].has(labels[versionLabel] ?? name),
   );
   if (candidates.length === 0) return [];
-  const used = new Set((await api.get<readonly Service[]>("/services")).filter(isUser).flatMap(referencedIds));
+  const users = (await api.get<readonly Service[]>("/services")).filter(isUser);
+  const used = new Set(users.flatMap(specsInUse).flatMap(referencedIds));
   return candidates.filter(({ id }) => !used.has(id));
 }
 
-function referencedIds({ Spec: { TaskTemplate, Networks } }: Service): readonly string[] {
+/** With `--detach`, an update may still fail and roll back to the previous spec. */
+function specsInUse({ Spec, PreviousSpec, UpdateStatus }: Service): readonly Service["Spec"][] {
+  const mayRollBack = UpdateStatus?.State === "updating" && Spec.UpdateConfig?.FailureAction === "rollback";
+  return mayRollBack && PreviousSpec !== undefined ? [Spec, PreviousSpec] : [Spec];
+}
+
+function referencedIds({ TaskTemplate, Networks }: Service["Spec"]): readonly string[] {
   const { Secrets, Configs } = TaskTemplate.ContainerSpec;
   return [
     ...(TaskTemplate.Networks ?? Networks ?? []).map(({ Target }) => Target),

@@ -182,6 +182,14 @@ describe("--prune", () => {
     expect(names()).toEqual(["shop_front", "shop_site", "shop_site.2"]);
   });
 
+  test("with --detach keeps the objects that an automatic rollback needs", async () => {
+    await deploy("skein", before);
+    await cluster.restingWith("shop_web");
+    const web = { ...after.services.web, deploy: { update_config: { failure_action: "rollback" } } };
+    await deploy("skein", { ...after, services: { web } }, "--prune");
+    expect(names()).toEqual(all);
+  });
+
   test("is required for the removal", async () => {
     await deploy("skein", before);
     await deploy("skein", after);
