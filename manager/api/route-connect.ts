@@ -14,7 +14,7 @@ import { listOf, memberOf, objectOf, textOf } from "./json.ts";
 import { ownNetworks, swarmIdOf } from "./network-lookup.ts";
 import type { Attachment, AttachmentRequest } from "./port.ts";
 import { targetsOf, withBody } from "./route-container.ts";
-import { portsLabel } from "./standalone/port-bindings.ts";
+import { parsePortsLabel } from "./standalone/port-bindings.ts";
 
 /** One request to connect or disconnect a container. */
 interface Change {
@@ -178,7 +178,7 @@ function attach(
 export async function match(
   change: Change,
   networking: ContainerNetworking,
-  hasBindings = portsLabel in change.container.labels,
+  hasBindings = parsePortsLabel(change.container.labels) !== undefined,
 ): Promise<Answer> {
   const { here, call, container, held } = change;
   const hasPorts = hasBindings || (held?.task.ports.length ?? 0) > 0;

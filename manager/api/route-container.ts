@@ -139,7 +139,12 @@ async function createOnSwarm(
   const { dns, dnsOptions = [] } = place.networking;
   const attached = {
     ...body,
-    Labels: { ...objectOf(body["Labels"]), [managedLabel]: "", [attachmentLabel]: place.taskId, [portsLabel]: ports },
+    Labels: {
+      ...objectOf(body["Labels"]),
+      [managedLabel]: "",
+      [attachmentLabel]: place.taskId,
+      [portsLabel]: ports ?? "", // Overrides the label of an image that `docker commit` made from a container with ports.
+    },
     HostConfig: {
       ...host,
       ...(ports !== undefined && { PortBindings: {}, PublishAllPorts: false }), // Skein publishes them.

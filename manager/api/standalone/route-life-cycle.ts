@@ -112,7 +112,9 @@ async function reattach(
   try {
     // Ports are reserved for a task, which exists only now.
     const { networking } = await ask({ Id: id, Networks }, times.requestMs);
-    const change = { ...context, body: {}, held: undefined };
+    // A client that disconnects must not leave the container without its networks.
+    const call = { ...context.call, signal: AbortSignal.timeout(4 * times.requestMs) };
+    const change = { here, call, container, body: {}, held: undefined };
     // The connections may refer to a removed network whose name now belongs to another one.
     const removal = await match(change, { attachments: [], dns: [] });
     const answer = removal.status === 200 ? await match(change, networking, bindings.length > 0) : removal;
