@@ -57,6 +57,13 @@ describe.runIf(isRoot).each([
     expect(await cluster.request("client", "10.99.1.2", 53)).toBe("host");
   });
 
+  test("resolves names when another program has taken the resolver's usual port", async () => {
+    await cluster.killNode(1);
+    await cluster.at.node1.serve([process.execPath, "-e", dnsServer.replaceAll("(53,", "(61053,")]);
+    await cluster.startNode(1);
+    expect(await cluster.resolve("gatewayTask", "udp")).toBe(virtualIp);
+  });
+
   test("lets a DNS server bind port 53 after Skein has started", async () => {
     await cluster.at.node2.serve([process.execPath, "-e", dnsServer]);
     expect(await cluster.request("client", "10.99.2.2", 53)).toBe("host");
