@@ -98,8 +98,9 @@ test("rejects a locked manager's certificate in exchange for a node certificate"
 
 test("removes the containers and the keys in memory when a locked manager leaves", async () => {
   const { locked } = await lockThirdManager();
+  expect(await locked.engine.list("skein.managed")).toHaveLength(1);
   expect((await locked.ask("POST", "/swarm/leave?force=1")).status).toBe(200);
-  expect(await locked.engine.list("")).toEqual([]);
+  expect(await locked.engine.list("skein.managed")).toEqual([]);
   expect(locked.node.memory.read("session")).toBeUndefined();
 });
 

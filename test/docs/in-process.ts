@@ -12,6 +12,9 @@ import { apiLabel } from "../../model/node.ts";
 import { root } from "./code-blocks.ts";
 import { retryFunction, type Script } from "./plan.ts";
 
+/** `timeout` then stops the shell and its commands, so that a command that never exits leaves no process behind. */
+const scriptSeconds = 180;
+const taskNameLabel = "com.docker.swarm.task.name";
 const defaultCompose = "services:\n  web:\n    image: busybox\n";
 /** Runs the remote command on this machine. The docker CLI puts "--" before the host. */
 const fakeSsh = `#!/bin/sh
@@ -82,7 +85,11 @@ export class ExampleCluster {
       retryFunction,
       `use() { DOCKER_HOST=unix://${this.world.directory}/$1.sock; }`,
       'on() { (use "$1"; shift; "$@"); }',
-      `restart_m1() { node -e 'fetch(process.argv[1]).then(({ ok }) => process.exit(ok ? 0 : 1))' "$WEBHOOK/restart"; }`,
+      `control() { node -e 'fetch(process.argv[1]).then(({ ok }) => process.exit(ok ? 0 : 1))' "$WEBHOOK/$1"; }`,
+      "restart_m1() { control restart; }",
+      "has_output() { control print; test -s followed; }",
+      // Runs a command that follows logs until it has printed a line. `kill` fails if the command has exited.
+      'follow() { "$@" >followed & pid=$!; retry has_output; kill $pid; }',
       "set -x",
       ...["{", ":", ...before, "} >&2"],
       ...["{", ...commands, "} >output"],
@@ -90,7 +97,19 @@ export class ExampleCluster {
       "cat output",
     ].join("\n");
     const environment = Object.entries(variables).map(([name, value]) => `${name}=${value}`);
-    const shell = ["env", "-i", ...environment, "bash", "-e", "-o", "pipefail", "-c", script];
+    const shell = [
+      "env",
+      "-i",
+      ...environment,
+      "timeout",
+      `${scriptSeconds}`,
+      "bash",
+      "-e",
+      "-o",
+      "pipefail",
+      "-c",
+      script,
+    ];
     const { code, stdout, stderr } = await attempt(shell, { directory, input: "" });
     if (code !== 0) throw new Error(`the example failed with exit code ${code}:\n${stderr}`);
     return stdout;
@@ -120,14 +139,21 @@ export class ExampleCluster {
     );
   }
 
-  /** Accepts alerts. The path /restart restarts m1. */
+  /** Accepts alerts. The path /restart restarts m1, and /print makes every container write a log line. */
   async #serveWebhook(): Promise<string> {
     const restart = async (): Promise<void> => {
       await this.machine("m1").stop();
       this.#machines.set("m1", await this.world.start("m1"));
     };
+    const print = async (): Promise<void> => {
+      for (const { engine } of this.#machines.values()) {
+        for (const { labels } of await engine.list(taskNameLabel))
+          engine.print(labels[taskNameLabel] ?? "", "stdout", "a line", new Date().toISOString());
+      }
+    };
+    const actions: Readonly<Record<string, () => Promise<void>>> = { "/restart": restart, "/print": print };
     const server = createServer((request, response) => {
-      const done = request.resume().url === "/restart" ? restart() : Promise.resolve();
+      const done = actions[request.resume().url ?? ""]?.() ?? Promise.resolve();
       done.then(
         () => response.end(),
         () => response.writeHead(500).end(),

@@ -58,7 +58,7 @@ const inProcessAddresses: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** Programs that change nothing outside the test's cluster and directory. `ssh` is a stand-in that runs the command locally. */
-const harmlessProgram = /^(on \w+ )?(docker|skein|ssh|age|export|echo|printf|mkdir|gunzip|head|grep)\b/;
+const harmlessProgram = /^(on \w+ |follow )?(docker|skein|ssh|age|export|echo|printf|mkdir|gunzip|head|grep)\b/;
 /** URLs and paths outside the test, and commands that connect to an address. */
 const outside =
   /\b(https?|tcp|unix):\/\/(?!\$)|docker (login|manifest|buildx)|[ >]\/(etc|var|usr|run|root|home|srv|opt)\/|-(advertise|listen)-addr[ =](?!\$|\[?::1\b)|swarm (join|reconnect) (?!.*\$M1)/;

@@ -41,6 +41,7 @@ export const recipes: readonly Recipe[] = [
     matches: /service rollback --to/,
     before: [1, 2, 3].map((number) => `skein service update --detach --no-resolve-image --env-add N=${number} web`),
   },
+  { matches: /service logs .*(--follow|-f) /, replace: [[/^.* service logs .*(--follow|-f) .*/, "follow $&"]] },
   { matches: / NODE$/, replace: [[/ NODE$/, " w1"]] },
   { matches: /^skein node promote w1 w2/, after: ["retry sh -c 'test $(skein node ls | grep -c Reachable) = 2'"] },
   { matches: /\bstack deploy\b/, after: ['test -n "$(docker service ls -q)"'] },
