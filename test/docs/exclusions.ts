@@ -18,6 +18,13 @@ export const excludedBlocks: readonly Exclusion[] = [
 
 /** Matched against each command. The other commands of the block still run. */
 export const excludedCommands: readonly Exclusion[] = [
+  { matches: /^dnf |^systemctl enable --now docker$/, reason: "needs a RHEL host" },
+  {
+    matches:
+      /^npm (un)?install --global |^skeind --install-systemd$|^systemctl .* skeind[-.]|^rm \/etc\/systemd\/system\/skeind/,
+    reason: "needs a host with systemd",
+    coveredBy: "test/real-hosts/rpm-and-npm.long.ts",
+  },
   { matches: /^ethtool /, reason: "changes a hardware network interface, which test hosts do not have" },
   {
     matches: /^(sudo )?npm (start|stop|run (--silent )?lab)\b/,
