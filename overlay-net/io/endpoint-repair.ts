@@ -43,9 +43,20 @@ export class EndpointRepair {
     }
   }
 
-  /** The endpoints whose interfaces were set up completely. */
+  /**
+   * The endpoints whose interfaces were set up completely. A container that exits while skeind is stopped leaves its endpoint behind, so
+   * an address belongs to the newest endpoint that has it.
+   */
   #joined(): readonly Endpoint[] {
-    return [...this.#store.endpoints].filter(([, { sandbox }]) => sandbox !== undefined);
+    const endpoints = [...this.#store.endpoints];
+    const keyOf = ({ network, address }: EndpointRecord): string =>
+      `${this.#store.overlayIdOf(network) ?? "mesh"} ${address}`;
+    const owners = new Map<string, string>();
+    for (const [id, record] of endpoints) {
+      owners.set(keyOf(record), id);
+      if (record.mesh !== undefined) owners.set(`mesh ${record.mesh}`, id);
+    }
+    return endpoints.filter(([id, record]) => record.sandbox !== undefined && owners.get(keyOf(record)) === id);
   }
 
   async #repairGatewayLinks(): Promise<void> {
