@@ -114,6 +114,14 @@ test("reconnects a disconnected container with its address, and recreates the re
   expect(engine.connections).toEqual([{ ...blue, driverOptions: { "skein.reconnected": "true" } }]);
 });
 
+test("reconnects the container of a job", async () => {
+  const job = aTask("t1", { ...onOneNetwork, desiredState: "complete" });
+  const { engine, check, disconnect } = await monitored({ attachments: [blue] }, job);
+  disconnect();
+  expect(await check(5)).toBeUndefined();
+  expect(engine.connections).toHaveLength(1);
+});
+
 test("fails the task when reconnecting keeps failing, but not while the engine is unavailable", async () => {
   const { engine, check, disconnect } = await monitored({ attachments: [blue] });
   disconnect();

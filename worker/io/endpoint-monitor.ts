@@ -166,8 +166,9 @@ export class EndpointMonitor {
 
 /** Undefined unless the task's container runs and is meant to keep running. Standalone containers are their user's to connect. */
 function runningTaskOf({ facts: { item, container, report, gone, stop } }: TaskRecord): RunningTask | undefined {
-  if (item?.desiredState !== "running" || item.spec.Runtime === "attachment" || gone || stop !== undefined)
-    return undefined;
+  // The tasks of jobs have the desired state "complete".
+  if (item?.desiredState !== "running" && item?.desiredState !== "complete") return undefined;
+  if (item.spec.Runtime === "attachment" || gone || stop !== undefined) return undefined;
   if (report?.state !== "running" && report?.state !== "starting") return undefined;
   if (container?.state !== "running" || container.network === undefined) return undefined;
   return { task: item, id: container.id, pid: container.pid, network: container.network };
