@@ -1,11 +1,11 @@
-import { asId } from "../base/id.ts";
+import { asId, type NodeId } from "../base/id.ts";
 import { hasSeveralSubnets, ipv6MtuMin } from "./addressing.ts";
 import { isEncrypted, isMeshEncrypted, needsEncryption, whyCannotEncrypt } from "./encryption.ts";
 import { familyOf } from "./ip-address.ts";
 import { lacksLocalNetworks, needsLocalNetworks } from "./local-network.ts";
 import type { Network } from "./network.ts";
 import type { Node } from "./node.ts";
-import { isTranslated, whyUnreachable } from "./node-reach.ts";
+import { findFallbackManager, isTranslated, whyUnreachable } from "./node-reach.ts";
 import type { PortConfig, TaskSpec } from "./service-spec.ts";
 import type { View } from "./view.ts";
 
@@ -61,7 +61,7 @@ const needs = {
   },
   unencryptedPath: {
     concerns: (spec, view) =>
-      isMeshEncrypted(view.cluster()) && overlaysOf(spec, view).some((network) => !isEncrypted(network)),
+      overlaysOf(spec, view).some((network) => !isEncrypted(network)) && isMeshEncrypted(view.cluster()),
     lack: (node) =>
       isTranslated(node) && node.description?.localAddress === undefined
         ? `it is behind NAT (${node.status.address}), where only encrypted networks reach it: recreate the network, so that it is encrypted`
@@ -78,14 +78,30 @@ function overlaysOf({ Networks = [] }: TaskSpec, view: View): readonly Network[]
   return Networks.flatMap(({ Target }) => view.network(asId(Target)) ?? []).filter(({ kind }) => kind === "overlay");
 }
 
-export type NetworkNeed = keyof typeof needs;
-const names = Object.keys(needs) as readonly NetworkNeed[]; // The object's own keys.
+type NeedName = keyof typeof needs;
+/** The object is the need `reachability` with an exception for one node. */
+export type NetworkNeed = NeedName | { readonly reachableOr: NodeId };
+const names = Object.keys(needs) as readonly NeedName[]; // The object's own keys.
 
-export function networkNeedsOf(spec: TaskSpec, view: View, ports: readonly PortConfig[] = []): readonly NetworkNeed[] {
-  return names.filter((name) => needs[name].concerns(spec, view, ports));
+/** `nodes` lets the planner pass its index, because a draft that has a changed node copies all nodes to list them. */
+export function networkNeedsOf(
+  spec: TaskSpec,
+  view: View,
+  ports: readonly PortConfig[] = [],
+  nodes: () => Iterable<Node> = () => view.nodes(),
+): readonly NetworkNeed[] {
+  return names
+    .filter((name) => needs[name].concerns(spec, view, ports))
+    .map((name) => {
+      const fallback = name === "reachability" ? findFallbackManager(nodes()) : undefined;
+      return fallback === undefined ? name : { reachableOr: fallback.id };
+    });
 }
 
 /** A sentence for each of the needs that the node does not meet. */
 export function unmetNeeds(wanted: readonly NetworkNeed[], node: Node): readonly string[] {
-  return wanted.flatMap((name) => needs[name].lack(node) ?? []);
+  return wanted.flatMap((need) => {
+    if (typeof need === "string") return needs[need].lack(node) ?? [];
+    return need.reachableOr === node.id ? [] : (whyUnreachable(node) ?? []);
+  });
 }

@@ -40,6 +40,21 @@ export function whyUnreachable(node: Node): string | undefined {
   return `overlay traffic does not reach it at ${dataPathAddress}: ${fix}`;
 }
 
+/**
+ * The manager that takes tasks although it is unreachable, because every node is. Otherwise a second manager with a closed UDP port
+ * would stop all scheduling. Tasks on a single node need no traffic between nodes.
+ */
+export function findFallbackManager(nodes: Iterable<Node>): Node | undefined {
+  let found: Node | undefined;
+  for (const node of nodes) {
+    if (node.status.state === "down") continue;
+    if (node.description?.meshReach !== "none") return undefined;
+    const isCandidate = node.manager !== undefined && node.spec.Availability === "active";
+    if (isCandidate && (found === undefined || node.slice < found.slice)) found = node;
+  }
+  return found;
+}
+
 function isInSubnet(address: string, subnet: string): boolean {
   const [base = "", prefix = "32"] = subnet.split("/");
   const blockOf = (text: string): number =>

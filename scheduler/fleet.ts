@@ -25,6 +25,10 @@ export class Fleet {
     return this.#hosts.values();
   }
 
+  *nodes(): Iterable<Node> {
+    for (const { node } of this.#hosts.values()) yield node;
+  }
+
   get size(): number {
     return this.#hosts.size;
   }

@@ -152,7 +152,7 @@ function faceOfNode(node: Node | undefined): string {
 
 /** The other fields of a node's peer item, apart from its key. */
 function underlayOf(node: Node): string {
-  return `${pathMtuOf(node)} ${node.role} ${otherSourceAddresses(node).join()}`;
+  return `${pathMtuOf(node)} ${node.manager !== undefined} ${otherSourceAddresses(node).join()}`;
 }
 
 function faceOfService(service: Service | undefined): string {

@@ -37,7 +37,8 @@ export function peerItem(peer: Node): PeerItem | undefined {
     ...(wireguard && { wireguard }),
     ...(pathMtu !== undefined && { pathMtu }),
     ...(sourceAddresses.length > 0 && { sourceAddresses }),
-    ...(peer.role === "manager" && { isManager: true }),
+    // A lost manager keeps the role of its certificate after a recovery or a restore, but is no Raft member.
+    ...(peer.manager !== undefined && { isManager: true }),
   };
 }
 

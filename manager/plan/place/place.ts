@@ -254,7 +254,9 @@ class Placer {
 
   /** What all tasks of the group ask of a node. */
   #like(task: Task): Group {
-    const networkNeeds = networkNeedsOf(task.spec, this.#draft, task.ports);
+    const networkNeeds = networkNeedsOf(task.spec, this.#draft, task.ports, () =>
+      this.#turn.clusterIndex.fleet.nodes(),
+    );
     const first = networkNeeds.length > 0 ? { ...task, networkNeeds } : task;
     if (!this.#turn.clusterIndex.affinities.concern(first)) return first;
     const service = present(this.#draft.service(first.serviceId), "a waiting task's service");

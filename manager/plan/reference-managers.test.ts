@@ -1,0 +1,89 @@
+import { beforeEach, expect, test } from "vitest";
+import { present } from "../../base/assert.ts";
+import { asId, type NodeId } from "../../base/id.ts";
+import type { Node } from "../../model/node.ts";
+import type { MeshReach } from "../../model/node-reach.ts";
+import { parseServiceSpec } from "../../model/parse/service-spec.ts";
+import { desiredOf } from "../../overlay-net/desired.ts";
+import { MeshReachMonitor } from "../../overlay-net/io/mesh-reach.ts";
+import { Assigner } from "../assign/assigner.ts";
+import { joining, nodeStatus, World } from "./scenario/world.ts";
+
+/* From the assignments of m1, through its probes and its report, to the placement of tasks. */
+
+const [m1, m2] = [asId<"node">("m1"), asId<"node">("m2")];
+let world: World;
+let assigner: Assigner;
+
+beforeEach(() => {
+  world = new World();
+  assigner = new Assigner(() => world.state);
+  world.onApplied = (changes) => {
+    assigner.committed(changes);
+    assigner.wantedOf(m1);
+  };
+  world.must(joining("m2", "manager"));
+  report(m2, "managers");
+  world.must({ kind: "setManager", nodeId: m2, manager: { raftId: 2, address: "m2" } });
+});
+
+function nodeOf(id: NodeId): Node {
+  return present(world.state.node(id), "the node");
+}
+
+function report(nodeId: NodeId, meshReach: MeshReach): void {
+  const { description, dataPathAddress: address } = nodeOf(nodeId);
+  const changed = { ...present(description, "a description"), meshReach };
+  world.observe({ kind: "nodeStatus", nodeId, state: "ready", message: "", address, description: changed });
+}
+
+/** The result of m1's probes if no peer responds. */
+async function probeWithoutResponses(): Promise<MeshReach> {
+  const { own, shared } = present(assigner.wantedOf(m1), "the assignments");
+  const items = shared.flatMap((part) =>
+    [...part.keys()].map((key) => [key, present(part.get(key), key).item] as const),
+  );
+  const desired = present(desiredOf(new Map([...items, ...own]), 1_500), "the desired state");
+  const monitor = new MeshReachMonitor({ probe: async () => false, now: () => 0, log: () => {} });
+  for (let round = 0; round < 5; round += 1) await monitor.check(desired);
+  return monitor.reach;
+}
+
+/** Creates a service with an ingress port, and returns the nodes of its tasks. */
+function deploy(): readonly (NodeId | undefined)[] {
+  const spec = {
+    Name: "web",
+    TaskTemplate: { ContainerSpec: { Image: "x" } },
+    Mode: { Replicated: { Replicas: 2 } },
+    EndpointSpec: { Ports: [{ TargetPort: 80 }] },
+  };
+  world.must({ kind: "createService", spec: parseServiceSpec(spec) });
+  return [...world.state.tasks()].map(({ nodeId }) => nodeId);
+}
+
+test("reports a manager as unreachable when the other manager does not respond", async () => {
+  expect(await probeWithoutResponses()).toBe("none");
+});
+
+test("does not probe the lost managers after a recovery from loss of quorum", async () => {
+  world.must({ kind: "takeOver", nodeId: m1, manager: { raftId: 3, address: "m1" }, lost: [m2] });
+  expect(await probeWithoutResponses()).toBe("managers");
+});
+
+test("places all tasks on one manager when no node reaches another", () => {
+  report(m1, "none");
+  report(m2, "none");
+  expect(deploy()).toEqual([m1, m1]);
+});
+
+test("places tasks on a manager whose only peer is down", () => {
+  report(m1, "none");
+  world.observe(nodeStatus(m2, "down"));
+  expect(deploy()).toEqual([m1, m1]);
+});
+
+test("keeps tasks off an unreachable manager while another node is reachable", () => {
+  report(m1, "none");
+  report(m2, "workers");
+  expect(deploy()).toEqual([m2, m2]);
+});
