@@ -13,9 +13,7 @@ import type { PlanTurn } from "./index/plan-turn.ts";
  */
 export function releaseStandaloneContainers(draft: Draft, node: Node, turn: Pick<PlanTurn, "now" | "budget">): boolean {
   const { now, budget } = turn;
-  const tasks = draft
-    .tasksOfNode(node.id)
-    .filter((task) => task.spec.Runtime === "attachment" && isAssigned(task) && !isTerminal(task));
+  const tasks = draft.find("task", "standalone", node.id).filter((task) => isAssigned(task) && !isTerminal(task));
   if (tasks.length === 0) return true;
   const hasRejoined = [...draft.nodes()].some((other) => isRejoinOf(other, node));
   const message = "the node joined the swarm again with another id";

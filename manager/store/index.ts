@@ -36,6 +36,8 @@ export const indexes = {
   task: {
     service: (task: Task) => task.serviceId,
     node: (task: Task) => task.nodeId,
+    /** The tasks of standalone containers, by node. A damaged row without a spec must still be applied. */
+    standalone: ({ spec, nodeId }: Partial<Task>) => (spec?.Runtime === "attachment" ? nodeId : undefined),
     network: ({ attachments }: Task) =>
       attachments.length === 0 ? undefined : attachments.map(({ networkId }) => networkId),
     address: (task: Task) =>

@@ -43,8 +43,8 @@ export class ClusterIndex {
   readonly full = new Set<NetworkId>();
   /** By service, the number of turns in a row in which its reconciler still had something to do at the end. */
   readonly restless = new Map<ServiceId, number>();
-  /** The rows in which a task's predecessor is looked up. */
-  rows: Pick<View, "task">;
+  /** The rows in which a task's predecessor and removed networks are looked up. */
+  rows: Pick<View, "task" | "networks">;
   /**
    * Services with at most this many tasks are always reconciled as a whole: for them that is faster than keeping a slot
    * index.
@@ -107,7 +107,8 @@ export class ClusterIndex {
 
   changeNode(id: NodeId, after: Node | undefined): void {
     // Tasks that reuse a removed network's subnet do not wait for a down node.
-    if (after === undefined || after.status.state === "down") this.mayAddress = true;
+    if (after === undefined || after.status.state === "down")
+      this.mayAddress ||= [...this.rows.networks()].some(({ removedAt }) => removedAt !== undefined);
     if (this.fleet.setNode(id, after)) this.#hasMoved = true;
     else this.#touch(this.fleet.get(id));
   }

@@ -15,6 +15,7 @@ import { networksOf } from "../../store/index.ts";
 
 /** The reason why the service's new tasks must wait for a removed network; undefined if they need not wait. */
 export function findNetworkReuseWait(draft: Draft, service: Service): string | undefined {
+  if (networksOf(service).length === 0) return undefined;
   for (const removed of draft.find("network", "removed", "yes")) {
     for (const { Target } of networksOf(service)) {
       const network = draft.get("network", Target);
