@@ -340,9 +340,10 @@ test("a locked manager can leave, if its user insists", async () => {
     status: 503,
     body: { message: expect.stringContaining("Swarm is encrypted and locked") },
   });
+  expect(await again.engine.list("skein.managed")).toHaveLength(1);
   expect((await again.ask("POST", "/swarm/leave?force=1")).status).toBe(200);
   expect(again.node.state().local).toBe("inactive");
-  expect(await again.engine.list("")).toEqual([]);
+  expect(await again.engine.list("skein.managed")).toEqual([]);
   expect(readdirSync(again.stateDir)).toEqual([]);
   expect((await again.ask("POST", "/swarm/init", {})).status).toBe(200);
 });

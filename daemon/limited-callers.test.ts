@@ -263,7 +263,8 @@ test("a caller of one stack hears no word of another one, and changes nothing th
       const { said } = await ask(method, url, /^(?:GET|HEAD|DELETE)$/.test(method) ? undefined : body, manager);
       const asked = `${decodeURIComponent(url)} ${JSON.stringify(body)}`;
       const words = [...(said.match(hidden) ?? []), ...ids.hidden.filter((id) => said.includes(id))];
-      expect(words.filter((word) => !asked.includes(word))).toEqual([]);
+      // A denial suggests the caller's own name with the prefix of the caller's stack.
+      expect(words.filter((word) => !asked.includes(word.replace(/^walnut_/, "")))).toEqual([]);
     }),
     { numRuns: 300 },
   );

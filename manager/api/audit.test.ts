@@ -63,7 +63,7 @@ test("a change that the caller has no right to is noted, and refused", async () 
     signal: new AbortController().signal,
   };
   await expect(guarded(route).handle(manager, call)).rejects.toMatchObject({ code: "FORBIDDEN" });
-  const reason: unknown = expect.stringContaining("lacks secret key in stack shop");
+  const reason: unknown = expect.stringContaining('name for secret key that begins with "shop_"');
   expect(manager.commands).toEqual([
     { kind: "noteRefusal", refused: { kind: "createSecret", spec }, reason, askedFrom: "10.0.0.9" },
   ]);

@@ -96,6 +96,11 @@ export const longSuites: readonly Suite[] = [
     config: "test/e2e/underlay.config.ts",
     files: find("test/e2e/underlay/*.e2e.ts"),
   }),
+  suite("mixed", "upgrade from version 6b3cf54 node by node, and downgrade", {
+    config: "test/e2e/upgrade.config.ts",
+    files: find("test/e2e/upgrade/*.e2e.ts"),
+    env: { SKEIN_LAB: `${labPrefix}mix`, SKEIN_FORMER: "6b3cf54" },
+  }),
   suite("install", "the npm packages", { config: "test/e2e/own-lab.config.ts", files: find("deploy/build/*.e2e.ts") }),
 ];
 
