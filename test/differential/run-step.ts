@@ -5,6 +5,7 @@ import type { Difference } from "./compare/differences.ts";
 import { type Observation, type StepRecord, unexpectedDifferences } from "./compare/record.ts";
 import type { ProbedStep } from "./generator/sequence.ts";
 import type { Side } from "./lab/side.ts";
+import { runOnSwarm } from "./lab/swarm-command.ts";
 import type { Twins } from "./lab/twin-lab.ts";
 import { pendingChanges, pendingStarts } from "./observe/convergence.ts";
 import { readObjects } from "./observe/objects.ts";
@@ -27,7 +28,7 @@ const pollMs = 400;
 export async function runStep({ skein, swarm }: Twins, step: ProbedStep, options: StepOptions): Promise<StepRecord> {
   const outputs = {
     skein: skein.run(step.node, step.line),
-    swarm: swarm.run(step.node, step.swarmLine ?? step.line),
+    swarm: runOnSwarm((line) => swarm.run(step.node, line), step.swarmLine ?? step.line),
   };
   const observeBoth = async (): Promise<StepRecord> => {
     const observeSide = async (side: Side) => observe(side, step, await outputs[side.name], options);

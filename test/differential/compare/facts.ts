@@ -13,7 +13,8 @@ type RawFact = readonly [path: string, value: string | readonly string[]];
 const arbitraryFields = /(Version\.Index|\.PID|\.Pid|MacAddress|vxlanid_list)$/;
 /** Docker 28 returns this field in every API version, and older engines do not have it. */
 const ignoredFields = /^EnableIPv4$/;
-const unorderedLists = /\.(Aliases|Ports)$|Mounts$/;
+/** `docker service update --env-add`, for example, sends the variables in a random order. */
+const unorderedLists = /\.(Aliases|Env|Ports)$|Mounts$/;
 
 export function factsOf(step: Step, output: Output, snapshot: Snapshot): Facts {
   const normalize = createNormalizer(snapshot);

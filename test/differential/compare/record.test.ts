@@ -73,7 +73,7 @@ describe("the comparison", () => {
   test.each([
     ["command: exit code", '"code":0', '"code":1'],
     ["command: output", '"stdout":""', '"stdout":"s1-web"'],
-    ["service s1-web: Spec.TaskTemplate.ContainerSpec.Env.0", "VERSION=1", "VERSION=2"],
+    ["service s1-web: Spec.TaskTemplate.ContainerSpec.Env", "VERSION=1", "VERSION=2"],
     ["task s1-web.1: Status.State", '"State":"running"', '"State":"failed"'],
     ["network s1-net: Internal", '"Name":"s1-net"', '"Name":"s1-net","Internal":true'],
     ["task-container s1-web.1: exists", '"Running":true', '"Running":false'],
@@ -85,6 +85,12 @@ describe("the comparison", () => {
   ])("finds a difference in %s", (path, from, to) => {
     const differences = unexpectedDifferences({ ...record, skein: edited(skein, from, to) });
     expect(differences.map((difference) => difference.path)).toEqual([path]);
+  });
+
+  test("ignores the order of environment variables", () => {
+    const withEnv = (side: Observation, env: string) => edited(side, '"VERSION=1"', env);
+    const reordered = { ...record, skein: withEnv(skein, '"A=1","B=2"'), swarm: withEnv(swarm, '"B=2","A=1"') };
+    expect(unexpectedDifferences(reordered)).toEqual([]);
   });
 
   test("accepts a deliberate difference only with the listed values", () => {

@@ -10,7 +10,7 @@ const commonCommands = [
   ...["service create", "service update", "service rm"],
   ...["run", "create", "stop", "start", "rename", "rm"],
 ].map((command) => `docker ${command} `);
-const commonFlags = ["-job ", "--publish mode=host", "--hostname", "--network-alias"];
+const commonFlags = ["-job ", "--publish mode=host", "--hostname", "--alias"];
 
 describe("generated sequences", () => {
   test("are equal for one seed, and differ between seeds", () => {
@@ -27,6 +27,7 @@ describe("generated sequences", () => {
   test("of test:long also contain the rare commands", () => {
     const lines = linesOf(parseSeeds(longSeeds));
     const rare = [
+      "--network-alias",
       ...["service scale", "service rollback", "service logs", "service ps", "service ls", "--force", "global-job"],
       ...["--network-add", "--network-rm", "--publish-add", "--publish-rm", "--constraint-add", "--prune", "/missing"],
       ...["network disconnect", "docker kill", "docker restart", "docker update", "docker port", "--ip", "127.0.0.1:"],
