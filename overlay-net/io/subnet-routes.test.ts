@@ -66,7 +66,7 @@ function withContainers(count: number): Pick<Desired, "networks"> {
 function countEntriesAfterCalls(): number {
   const all = ["overlay", ...addresses];
   for (const name of all) sh(name, "ip -4 neigh flush all");
-  const calls = `for to in ${addresses.join(" ")}; do timeout 10 bash -c ": </dev/tcp/$to/9" 2>&1 | grep -q refused; done`;
+  const calls = `for to in ${addresses.join(" ")}; do timeout 10 bash --norc -c ": </dev/tcp/$to/9" 2>&1 | grep -q refused; done`;
   for (const address of addresses) sh(address, calls);
   return all.flatMap((name) => sh(name, "ip -4 neigh").split("\n").filter(Boolean)).length;
 }

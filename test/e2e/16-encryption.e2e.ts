@@ -154,7 +154,7 @@ test("without skeind traffic goes on; without packet rules and WireGuard, clear 
   for (const fault of ["set skein-wg down", "delete skein-wg"]) {
     await inTunnel("w1", `ip link ${fault}`);
     const send = (network: Network) =>
-      inTask("w1", `bash -c "echo over-${network} >/dev/udp/${taskOn("w2")[network]}/9"`);
+      inTask("w1", `bash --norc -c "echo over-${network} >/dev/udp/${taskOn("w2")[network]}/9"`);
     const cable = await onCable("w1", () => send("closed").then(() => send("open")));
     expect(cable).toContain("over-open");
     expect(cable).not.toContain("over-closed");

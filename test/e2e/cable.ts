@@ -15,7 +15,7 @@ export async function onCable(host: string, work: () => Promise<unknown>): Promi
   // A packet that is seen before and after the work proves that nothing between them was missed.
   const mark = (text: string): Promise<unknown> =>
     eventually(`tcpdump to see ${text}`, async () => {
-      await lab.exec("client", ["bash", "-c", `echo ${text} >/dev/udp/${lab.host(host).address}/9`]);
+      await lab.exec("client", ["bash", "--norc", "-c", `echo ${text} >/dev/udp/${lab.host(host).address}/9`]);
       return printed.includes(text);
     });
   try {

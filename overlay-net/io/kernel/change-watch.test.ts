@@ -79,5 +79,5 @@ test.runIf(isRoot)("the tables of iptables-legacy are watched where they are in 
   expect(await after("iptables-legacy -A INPUT -s 192.0.2.1 -j DROP")).toEqual(ruled);
   expect(await after("iptables-legacy -R INPUT 1 -s 192.0.2.2 -j DROP")).toEqual(ruled);
   // Traffic changes the counters only.
-  expect(await after("bash -c 'echo x >/dev/udp/127.0.0.1/9'")).toEqual(none);
+  expect(await after("bash --norc -c 'echo x >/dev/udp/127.0.0.1/9'")).toEqual(none);
 });

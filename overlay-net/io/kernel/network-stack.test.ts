@@ -218,7 +218,7 @@ test.runIf(isRoot)("UDP conversations over IPv6 are listed apart, and can be for
     "nft",
     "table ip6 t { chain out { type nat hook output priority -100; udp dport 53 dnat to [::1]:5353; }; }",
   );
-  within(names[1], "bash", "-c", "echo >/dev/udp/::1/53");
+  within(names[1], "bash", "--norc", "-c", "echo >/dev/udp/::1/53");
   const flows = await own.udpFlows(6);
   expect(flows).toMatchObject([{ address: "::1", port: 53, backend: "::1", backendPort: 5_353 }]);
   expect(await own.udpFlows()).toEqual([]);

@@ -91,7 +91,7 @@ export class NamespaceCluster {
 
   /** Connects to a task, and returns the client address that the task saw; "" if there is no response. */
   request(from: keyof Namespaces, host: string, port: number): Promise<string> {
-    return this.at[from].sh(`timeout 3 bash -c 'cat </dev/tcp/${host}/${port}' 2>/dev/null || :`);
+    return this.at[from].sh(`timeout 3 bash --norc -c 'cat </dev/tcp/${host}/${port}' 2>/dev/null || :`);
   }
 
   /** Resolves the service `web` at node 1's DNS address, and returns its address; "" if there is no response. */
@@ -100,7 +100,7 @@ export class NamespaceCluster {
     const send = `printf "${protocol === "tcp" ? "\\0\\25" : ""}${query}" >&3`;
     const receive = `dd bs=512 count=1 <&3 | tail -c 4 | od -An -tu1 | xargs | tr " " .`;
     return this.at[from].sh(
-      `timeout 3 bash -c 'exec 3<>/dev/${protocol}/10.200.1.1/53; ${send}; ${receive}' 2>/dev/null || :`,
+      `timeout 3 bash --norc -c 'exec 3<>/dev/${protocol}/10.200.1.1/53; ${send}; ${receive}' 2>/dev/null || :`,
     );
   }
 

@@ -79,7 +79,7 @@ test("a network keeps the MTU that it was given, and its published port clamps T
   await expectPublished("m1", 8_082);
   const connection = `exec 3<>/dev/tcp/${lab.host("m1").address}/8082; ss -tin dport = 8082`;
   // 40 bytes of headers, and 12 of timestamps.
-  expect(await onHost("client", `bash -c '${connection}'`)).toContain(` mss:${1_330 - 52} `);
+  expect(await onHost("client", `bash --norc -c '${connection}'`)).toContain(` mss:${1_330 - 52} `);
 });
 
 test("a node joins over a narrow path, and the MTU rises again when it is removed", async () => {
