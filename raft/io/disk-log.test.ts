@@ -170,7 +170,8 @@ test("after a clean stop even the last entry is protected", async () => {
   const { log } = await open();
   await append(log, [entry(1)]);
   const [name = ""] = await segments(directory);
-  const end = lastByte(await readFile(join(directory, name)));
+  // The end of the entry. On a busy machine, the idle log may already have written its proof after it.
+  const end = frameOffsets(await readFile(join(directory, name)))[2] ?? 0;
   await log.close();
   await flip(join(directory, name), end - 20);
   await expect(open()).rejects.toBeInstanceOf(DamagedError);
