@@ -1,39 +1,26 @@
 import { once } from "node:events";
-import type { AddressInfo } from "node:net";
 import tls from "node:tls";
 import { afterEach, expect, test } from "vitest";
-import { realChance, realClock } from "../base/io/real.ts";
-import { type Api, createApi } from "../manager/api/api.ts";
-import { createLogger } from "./log.ts";
-import { serveRemotely } from "./remote-api.ts";
 import { inNewWorlds } from "./test/new-worlds.ts";
 import { openSecurely, sha256 } from "./test/remote-endpoint.ts";
 import { swarmOf, trustRoot } from "./test/rotation.ts";
+import { serveOverTcp, type TcpApi } from "./test/serve-over-tcp.ts";
 import { type Machine, until, type World } from "./test/world.ts";
 
 let world: World;
 inNewWorlds((fresh) => {
   world = fresh;
 });
-const apis: Api[] = [];
+const apis: TcpApi[] = [];
 afterEach(async () => {
   for (const api of apis.splice(0)) await api.close();
 });
 
 /** Serves the machine's API over TLS; returns the port. */
-async function served({ node, engineSocket }: Machine): Promise<number> {
-  const log = createLogger({ level: "debug", now: realClock.now, print: (line) => world.note(line.trim()) });
-  const api = createApi({ node, engineSocket, version: "test", log, clock: realClock });
+async function served(machine: Machine): Promise<number> {
+  const api = await serveOverTcp(world, machine);
   apis.push(api);
-  const { promise: port, resolve } = Promise.withResolvers<number>();
-  const listen: Api["listen"] = async (socket, callerOf) => {
-    const server = await api.listen(socket, callerOf);
-    resolve((server.address() as AddressInfo).port); // It listens on a port, not on a path.
-    return server;
-  };
-  const hosts = [{ kind: "tcp", address: "127.0.0.1", port: 0 }] as const;
-  await serveRemotely({ hosts, tls: {}, api: { listen }, node, clock: realClock, chance: realChance, log });
-  return await port;
+  return api.port;
 }
 
 async function grant({ node }: Machine, token: string): Promise<void> {
