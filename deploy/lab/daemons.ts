@@ -40,13 +40,16 @@ function engineCommand(host: HostPlan): readonly string[] {
  * Runs a command ahead of the machine's other processes. When two labs share the CPUs, container starts in one lab would
  * otherwise delay heartbeats and restarts in the other. With autogroups, only the nice value of the session counts.
  */
-const withPriority = ["nice", "-n", "-15", "sh", "-c", 'echo -15 2>/dev/null >/proc/self/autogroup; exec "$@"', "sh"];
+export function priorityPrefix(): readonly string[] {
+  if (process.env["SKEIN_LAB_PRIORITY"] !== "1") return [];
+  return ["nice", "-n", "-15", "sh", "-c", 'echo -15 2>/dev/null >/proc/self/autogroup; exec "$@"', "sh"];
+}
 
 /** skeind's command line. No other file of the lab contains its flags. */
 function agentCommand(host: HostPlan): readonly string[] {
   const any = hasIpv4(host) ? "0.0.0.0" : "[::]";
   return [
-    ...(process.env["SKEIN_LAB_PRIORITY"] === "1" ? withPriority : []),
+    ...priorityPrefix(),
     // Variables, because former versions refuse flags that they do not know.
     ...["env", `SKEIND_HOST=tcp://${any}:2376`, "SKEIND_TLSVERIFY=1", ...(host.agentEnvironment ?? [])],
     process.env["SKEIN_LAB_SKEIND"] ?? `${repositoryRoot}/bin/skeind`,

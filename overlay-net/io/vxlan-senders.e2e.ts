@@ -2,6 +2,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import { Lab } from "../../deploy/lab/lab.ts";
 import type { PeerItem } from "../../model/assignment.ts";
+import { resolverPorts } from "../resolver-rules.ts";
 import { hosts, type Plan, type PlannedTask, World } from "./test/world.ts";
 
 /*
@@ -82,20 +83,22 @@ test("a VXLAN of other software on the same port hears whom it likes", async () 
 
 test("the resolver answers its node's tasks alone", async () => {
   await ip("client", [`route add 10.200.1.1 via ${w1}`]);
-  const script = `
+  const script = (port: number): string => `
     const { Resolver } = require("dns").promises;
     const resolver = new Resolver({ timeout: 1000, tries: 1 });
-    resolver.setServers(["10.200.1.1"]);
+    resolver.setServers(["10.200.1.1:${port}"]);
     const byUdp = resolver.resolve4("web").then(() => "answered", ({ code }) => code);
     const byTcp = new Promise((resolve) => {
-      const socket = require("net").connect({ host: "10.200.1.1", port: 53, timeout: 1000 });
+      const socket = require("net").connect({ host: "10.200.1.1", port: ${port}, timeout: 1000 });
       socket.on("connect", () => resolve("connected")).on("error", ({ code }) => resolve(code));
       socket.on("timeout", () => resolve("ETIMEOUT"));
     });
     Promise.all([byUdp, byTcp]).then((said) => { console.log(said.join(" ")); process.exit(); });`;
   for (const host of ["client", "w1", "w2"]) {
-    const { stdout } = await world.lab.exec(host, ["node", "-e", script]);
-    expect({ host, said: stdout.trim() }).toEqual({ host, said: "ETIMEOUT ETIMEOUT" });
+    const query = async (port: number) => (await world.lab.exec(host, ["node", "-e", script(port)])).stdout.trim();
+    // Port 53 belongs to the host, which runs no DNS server here.
+    expect(await query(53), host).toBe("ECONNREFUSED ECONNREFUSED");
+    expect(await query(resolverPorts[0]), host).toBe("ETIMEOUT ETIMEOUT");
   }
   expect(await world.inTask("near", "nslookup -type=a web")).toContain("10.0.1.100");
 });

@@ -134,7 +134,8 @@ test("all keys are replaced, and no packet is lost", async () => {
     return await eventually("more pings", async () => (await answered()).length > count + 10);
   };
   await sh("w1", ": >/run/pings");
-  const ping = await inTask("w1", `busybox ping -i 0.05 ${taskOn("m2").closed} >>/run/pings 2>&1 & echo $!`);
+  // WireGuard holds 128 packets. They must last for the new key to reach the peer, and for a handshake that is repeated after 5 seconds.
+  const ping = await inTask("w1", `busybox ping -i 0.1 ${taskOn("m2").closed} >>/run/pings 2>&1 & echo $!`);
   await more();
   await skein("m1", "swarm", "update", "--rotate-encryption-keys");
   await eventually("new keys everywhere", async () => (await keys()).every((key) => !before.has(key)));

@@ -1,6 +1,7 @@
 import { fileURLToPath } from "node:url";
 import { asId } from "../../../base/id.ts";
 import { demoImages } from "../../../deploy/images/build.ts";
+import { priorityPrefix } from "../../../deploy/lab/daemons.ts";
 import { type Lab, startEngines } from "../../../deploy/lab/lab.ts";
 import { run } from "../../../deploy/tools/command.ts";
 import { until } from "../../../deploy/tools/until.ts";
@@ -203,7 +204,8 @@ export class World {
     const script = fileURLToPath(new URL("agent.ts", import.meta.url));
     const env = Object.entries(this.#environments[host] ?? {}).map(([name, value]) => `${name}=${value}`);
     const command = ["env", ...env, process.execPath, script, `${stateDirectory}/skein/network`, engineSocket];
-    const agent = new Agent(this.lab.inside(host, command));
+    // In a session of its own and with the priority of a lab's skeind, so that another lab does not delay a restart.
+    const agent = new Agent(["setsid", ...priorityPrefix(), ...this.lab.inside(host, command)]);
     this.#agents.set(host, agent);
     await agent.answer();
   }
