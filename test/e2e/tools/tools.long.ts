@@ -83,7 +83,7 @@ test("Dozzle in swarm mode finds its peers", async () => {
   await expectNoRestart("dozzle_dozzle", 2);
 });
 
-test("swarm-cronjob runs replicated, global and failing jobs again and again", async () => {
+test("swarm-cronjob runs replicated, global and failing jobs repeatedly", async () => {
   await deploy("cron", { services: { app: { ...replay("swarm-cronjob"), deploy: onManager } } });
   await untilLogged("cron_app", 1);
   const job = (command: string, mode: object, labels: readonly string[] = []): object => ({
