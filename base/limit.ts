@@ -147,7 +147,7 @@ export const limits = {
   nameConnectionBytesMax: 512 * 1024,
 } as const;
 
-/** Times in milliseconds. Where one differs from Swarm's, the comment says why (see docs/SWARM.md). */
+/** Times in milliseconds. Where one differs from Swarm's, the comment says why (see docs/reference/swarm-differences.md). */
 export const times = {
   /** Swarm: 5 s. With one second, the replacement of a task whose worker was killed runs in less than five seconds. */
   heartbeatMs: 1_000,

@@ -8,9 +8,9 @@ import { dynamicPorts } from "../overlay-net/published-port.ts";
 import { allocateSlice, freeGatewayHost } from "../overlay-net/slice.ts";
 import { type Machine, World } from "./test/world.ts";
 
-/* Sends input beyond each limit of docs/LIMITS.md to a real manager. */
+/* Sends input beyond each limit of docs/reference/limits.md to a real manager. */
 
-const page = readFileSync(new URL("../docs/LIMITS.md", import.meta.url), "utf8");
+const page = readFileSync(new URL("../docs/reference/limits.md", import.meta.url), "utf8");
 const world = new World();
 const engine = new FakeEngine();
 let manager: Machine;

@@ -5,7 +5,7 @@ import type { GenericResource, PortConfig, TaskSpec } from "./service-spec.ts";
 
 /**
  * One container of a service. Its spec, service, slot and, once set, node never change: a change creates a new task.
- * docs/TASKS.md tells how tasks follow each other.
+ * docs/internals/tasks.md tells how tasks follow each other.
  */
 export interface Task {
   readonly id: TaskId;

@@ -2,7 +2,7 @@ import type { NodeId } from "../base/id.ts";
 import type { Meta } from "./meta.ts";
 import type { Node } from "./node.ts";
 
-/** One node's copy of a named volume. docs/VOLUMES.md explains how placement follows the copies. */
+/** One node's copy of a named volume. docs/guides/volumes.md explains how placement follows the copies. */
 export interface Volume extends ReportedVolume {
   /** See `volumeId`. */
   readonly id: string;

@@ -5,10 +5,10 @@ import { expect, test } from "vitest";
 import { loadCompose } from "../cli/compose/load.ts";
 import { skeinLabels } from "../cli/compose/skein-keys.ts";
 
-/* Checks that docs/LABELS.md names every label that the code knows, and no other. */
+/* Checks that docs/reference/labels.md names every label that the code knows, and no other. */
 
 const root = fileURLToPath(new URL("../", import.meta.url));
-const page = readFileSync(`${root}docs/LABELS.md`, "utf8");
+const page = readFileSync(`${root}docs/reference/labels.md`, "utf8");
 const rows = page.split("\n").filter((line) => line.startsWith("| `skein."));
 const cells = rows.map((row) =>
   row

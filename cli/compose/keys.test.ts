@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { documentWith, everyKey, sentFor } from "./test/every-key.ts";
 
 /*
- * docs/COMPOSE.md tells for every key of the Compose Specification what Skein does with it. These tests try every form
+ * docs/reference/compose.md tells for every key of the Compose Specification what Skein does with it. These tests try every form
  * of every key: it is refused, causes a warning, or changes what managers are sent.
  */
 
@@ -54,8 +54,8 @@ function rowFor(key: string, rows: ReadonlyMap<string, string>): string | undefi
   return names.find((name) => rows.has(name));
 }
 
-const page = readFileSync(new URL("../../docs/COMPOSE.md", import.meta.url), "utf8");
-test.each(everyKey)("%s: %s counts as docs/COMPOSE.md says", (section, key, values) => {
+const page = readFileSync(new URL("../../docs/reference/compose.md", import.meta.url), "utf8");
+test.each(everyKey)("%s: %s counts as docs/reference/compose.md says", (section, key, values) => {
   const rows = rowsOf(titles[section] ?? "");
   const outcomes = new Set(values.map((value) => outcomeOf(section, key, value)));
   // Some forms change nothing anyway, such as `command:` without a value.
@@ -63,7 +63,7 @@ test.each(everyKey)("%s: %s counts as docs/COMPOSE.md says", (section, key, valu
   expect([...outcomes]).toEqual([rows.get(rowFor(key, rows) ?? "")]);
 });
 
-test("docs/COMPOSE.md has no keys but those of the specification", () => {
+test("docs/reference/compose.md has no keys but those of the specification", () => {
   for (const [section, title] of Object.entries(titles)) {
     const rows = rowsOf(title);
     const used = everyKey.filter(([other]) => titles[other] === title).map(([, key]) => rowFor(key, rows));

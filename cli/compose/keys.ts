@@ -3,7 +3,7 @@ import type { Shape } from "./shape.ts";
 
 /*
  * What happens to service keys that a stack cannot honour. Docker's own command drops some of them without a word. Here
- * each one causes a warning with its place, or an error that says what to write instead. docs/COMPOSE.md has all keys.
+ * each one causes a warning with its place, or an error that says what to write instead. docs/reference/compose.md has all keys.
  */
 
 const noPlace = "a stack's tasks can run on any node";

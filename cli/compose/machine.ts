@@ -3,7 +3,7 @@ import { listOf, oneOfTexts, pairs, record, type Shape, text, textOrNumber } fro
 
 /*
  * Keys that give a container something of its machine. Docker's API has them only for single containers. For services,
- * labels of their containers say the same (docs/LABELS.md).
+ * labels of their containers say the same (docs/reference/labels.md).
  */
 
 interface OfMachine {

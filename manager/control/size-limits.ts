@@ -12,7 +12,7 @@ import { isPortTaken } from "../store/published-ports.ts";
 import { precondition } from "./check.ts";
 
 /**
- * Rejects an object that is too large for what follows from it (docs/LIMITS.md). It is not enough that the command's own Raft entry fits:
+ * Rejects an object that is too large for what follows from it (docs/reference/limits.md). It is not enough that the command's own Raft entry fits:
  * later entries contain the object several times, or together with many others. Call it after the command has written to the draft.
  */
 export function enforceSizeLimits(draft: Draft, command: Command): void {

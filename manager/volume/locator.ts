@@ -41,7 +41,7 @@ interface MountedVolume {
 const anywhere: VolumeLocation = { kind: "anywhere", preferred: [] };
 
 /**
- * Locates the volume data for the tasks of one service and spec, by the rules in docs/VOLUMES.md. It caches what it reads,
+ * Locates the volume data for the tasks of one service and spec, by the rules in docs/guides/volumes.md. It caches what it reads,
  * so it must not be used after volumes or nodes have changed. Locate each slot only once.
  */
 export class VolumeLocator {

@@ -16,7 +16,7 @@ import { timeToRunning } from "./running.ts";
 import { throughput } from "./throughput.ts";
 
 /*
- * `npm run bench`: the figures of docs/BENCHMARKS.md, measured in one run on a lab of three managers and two workers.
+ * `npm run bench`: the figures of docs/internals/benchmarks.md, measured in one run on a lab of three managers and two workers.
  * Ratios within the run are what counts; absolute figures depend on the machine. Nothing here has a pass or a fail.
  * Words choose the measures whose name has one of them: `-- loss`, `-- swarm`, `-- "swarm: 10"`. Comparisons with Docker
  * Swarm take `rounds=5` as well.

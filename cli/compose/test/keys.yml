@@ -1,5 +1,5 @@
 # Every key of the Compose Specification's schema, with a value for each form that it may have.
-# What docs/COMPOSE.md says of a key is tried with these. A key of something that has no effect as a whole stands inside its value.
+# What docs/reference/compose.md says of a key is tried with these. A key of something that has no effect as a whole stands inside its value.
 
 top:
   version: ["3.8", "2.4", 3]

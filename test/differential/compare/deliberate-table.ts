@@ -2,9 +2,10 @@ import { deliberateDifferences } from "./deliberate.ts";
 
 const section = /(?<=<!-- Generated from test\/differential\/compare\/deliberate\.ts[^\n]*-->\n\n)(\|.*\n)*/;
 
-/** Returns the text of docs/SWARM.md with the current table of deliberate differences. */
+/** Returns the text of docs/reference/swarm-differences.md with the current table of deliberate differences. */
 export function withDeliberateTable(page: string): string {
-  if (!section.test(page)) throw new Error("docs/SWARM.md lacks the comment that marks the generated table");
+  if (!section.test(page))
+    throw new Error("docs/reference/swarm-differences.md lacks the comment that marks the generated table");
   const header = ["what", "Swarm", "Skein", "why"];
   const rows = deliberateDifferences.map(({ subject, swarm, skein, reason }) => [subject, swarm, skein, reason]);
   const widths = header.map((title, column) => Math.max(title.length, ...rows.map((row) => row[column]?.length ?? 0)));

@@ -3,7 +3,7 @@ import type { Difference } from "./differences.ts";
 
 /** A difference from Docker Swarm that Skein has by design. A bug does not belong here. */
 export interface DeliberateDifference {
-  /** The first four fields are the cells of a row in docs/SWARM.md. */
+  /** The first four fields are the cells of a row in docs/reference/swarm-differences.md. */
   readonly subject: string;
   readonly swarm: string;
   readonly skein: string;
