@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { globSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { beforeAll, expect, test } from "vitest";
 import { commands, type Entry, isGroup } from "../cli/commands.ts";
@@ -7,9 +7,7 @@ import { parseFlags } from "../daemon/flags.ts";
 /* What the docs tell people to type has to exist. */
 
 const root = fileURLToPath(new URL("../", import.meta.url));
-const pages = ["README.md", ...readdirSync(`${root}docs`).map((name) => `docs/${name}`)].filter((path) =>
-  path.endsWith(".md"),
-);
+const pages = ["README.md", ...globSync("docs/**/*.md", { cwd: root })];
 const texts = pages.map((path) => ({ path, text: readFileSync(root + path, "utf8") }));
 /** Every command with its --help, by its words. */
 const helps = new Map<string, string>();
@@ -43,7 +41,7 @@ test("every command of skein exists", () => {
 test("every flag in the operators' pages is one of skeind's or of skein's", () => {
   const daemon = parseFlags(["--help"], {});
   const known = [daemon.kind === "say" ? daemon.text : "", ...helps.values()].join("\n");
-  const operators = texts.filter(({ path }) => /OPERATIONS|ACCESS/.test(path));
+  const operators = texts.filter(({ path }) => /OPERATIONS|security/.test(path));
   const named = operators.flatMap(({ path, text }) =>
     [...text.matchAll(/`(--[a-z-]+)`/g)].map(([, flag = ""]) => ({ path, flag })),
   );

@@ -5,15 +5,15 @@ import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
 
 /*
- * Checks the rules of docs/internals/architecture.md that a machine can check. It scans plain text on purpose, because that needs
+ * Checks the rules of docs/internals/directories.md that a machine can check. It scans plain text on purpose, because that needs
  * no compiler API and its mistakes are easy to see.
  */
 
 const root = fileURLToPath(new URL("../", import.meta.url));
 
-/** Which folders each folder may import, from docs/internals/architecture.md. The longest folder that matches a file counts. */
+/** Which folders each folder may import, from docs/internals/directories.md. The longest folder that matches a file counts. */
 const mayImport: Record<string, readonly string[]> = Object.fromEntries(
-  [...(read("docs/internals/architecture.md") ?? "").matchAll(/^- \*\*`([a-z/-]+)\/`\*\*: .* Imports (.*)\.$/gm)].map(
+  [...(read("docs/internals/directories.md") ?? "").matchAll(/^- \*\*`([a-z/-]+)\/`\*\*: .* Imports (.*)\.$/gm)].map(
     ([, folder = "", imports = ""]) => [
       folder,
       imports === "anything" ? ["*"] : [...imports.matchAll(/`([^`]+)`/g)].map((match) => match[1] ?? ""),
