@@ -2,16 +2,16 @@
 export type Instant = number;
 
 /** Milliseconds on a clock that nobody can set, for waits and deadlines. Values mean nothing outside this process. */
-export type SteadyTime = number;
+export type MonotonicTime = number;
 
 /** The source of time. Code takes it as an argument, so that tests can set it. */
 export interface Clock {
   now(): Instant;
-  monotonic(): SteadyTime;
+  monotonic(): MonotonicTime;
 }
 
 /** The source of random numbers. Code takes it as an argument, so that tests can seed it. */
-export interface Chance {
+export interface Random {
   bytes(count: number): Uint8Array;
   /** A number in [0, 1). */
   fraction(): number;

@@ -1,4 +1,4 @@
-import type { SteadyTime } from "./clock.ts";
+import type { MonotonicTime } from "./clock.ts";
 
 export interface PauseLimits {
   /** After a time without news. */
@@ -12,14 +12,14 @@ export interface PauseLimits {
 export class RisingPause {
   readonly #limits: PauseLimits;
   #lastMs = 0;
-  #endsAt: SteadyTime = Number.NEGATIVE_INFINITY;
+  #endsAt: MonotonicTime = Number.NEGATIVE_INFINITY;
 
   constructor(limits: PauseLimits) {
     this.#limits = limits;
   }
 
   /** To be called with the first news after each pause. Returns how long the next one is. */
-  begin(now: SteadyTime): number {
+  begin(now: MonotonicTime): number {
     const { firstMs, mostMs } = this.#limits;
     const isCalm = now - this.#endsAt > mostMs;
     this.#lastMs = isCalm ? firstMs : Math.min(this.#lastMs * 2, mostMs);

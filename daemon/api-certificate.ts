@@ -1,7 +1,7 @@
 import { hostname, networkInterfaces } from "node:os";
 import type { Duplex } from "node:stream";
 import { setTimeout } from "node:timers/promises";
-import type { Chance, Clock } from "../base/clock.ts";
+import type { Clock, Random } from "../base/clock.ts";
 import { messageOf } from "../base/error.ts";
 import type { ServerCertificate } from "../manager/api/http/tls-server.ts";
 import type { NodePort } from "../manager/api/port.ts";
@@ -28,7 +28,7 @@ export interface ApiCertificateOptions {
   /** Names of this machine that its administrator has given, besides its hostname. */
   readonly names: readonly string[];
   readonly clock: Clock;
-  readonly chance: Chance;
+  readonly chance: Random;
   readonly log: Logger;
 }
 

@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { rm } from "node:fs/promises";
-import type { Chance, Clock } from "../base/clock.ts";
+import type { Clock, Random } from "../base/clock.ts";
 import { messageOf, SkeinError } from "../base/error.ts";
 import { asId, type ServiceId } from "../base/id.ts";
 import { abortable } from "../base/io/abortable.ts";
@@ -42,7 +42,7 @@ export interface MemberOptions {
   readonly stateDir: string;
   readonly log: Logger;
   readonly clock: Clock;
-  readonly chance: Chance;
+  readonly chance: Random;
   readonly startWorker: StartWorker;
   /** Handles a client's request that a follower has forwarded. */
   readonly handle: (request: HandedRequest, signal: AbortSignal) => Promise<HandedResponse>;

@@ -1,5 +1,5 @@
 import type { Server } from "node:http";
-import type { Chance, Clock } from "../base/clock.ts";
+import type { Clock, Random } from "../base/clock.ts";
 import { messageOf, SkeinError } from "../base/error.ts";
 import type { Api } from "../manager/api/api.ts";
 import type { CertificateSource } from "../manager/api/http/tls-server.ts";
@@ -17,7 +17,7 @@ export interface RemoteApiOptions {
   readonly api: Pick<Api, "listen">;
   readonly node: ApiCallersOptions["node"] & ApiCertificateOptions["node"];
   readonly clock: Clock;
-  readonly chance: Chance;
+  readonly chance: Random;
   readonly log: Logger;
 }
 

@@ -1,4 +1,4 @@
-import type { Chance, Clock } from "../base/clock.ts";
+import type { Clock, Random } from "../base/clock.ts";
 import { messageOf } from "../base/error.ts";
 import { wait } from "../base/io/wait.ts";
 import { validityOf } from "../manager/ca/io/validity.ts";
@@ -14,7 +14,7 @@ export interface RenewalOptions {
   /** Says what is wrong with the clocks, if anything is. */
   readonly clockFault: () => Promise<string | undefined>;
   readonly clock: Clock;
-  readonly chance: Chance;
+  readonly chance: Random;
   readonly log: Logger;
   readonly signal: AbortSignal;
 }

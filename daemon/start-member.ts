@@ -1,11 +1,11 @@
-import type { Chance, Clock } from "../base/clock.ts";
+import type { Clock, Random } from "../base/clock.ts";
 import { type Id, idFrom } from "../base/id.ts";
 import type { NodeDescription } from "../model/node.ts";
 import type { Addresses } from "./address.ts";
 import type { Member, MemberOptions } from "./member.ts";
 
 export interface NodeOptions extends Omit<MemberOptions, "chance"> {
-  readonly chance: Chance;
+  readonly chance: Random;
   readonly clock: Clock;
   readonly engineSocket: string;
   readonly defaults: { readonly advertise: string; readonly dataPath: string; readonly listen: string };
@@ -37,6 +37,6 @@ export async function startMember(member: Member, first: () => Promise<void>): P
   }
 }
 
-export function newId<Kind extends string>(chance: Chance): Id<Kind> {
+export function newId<Kind extends string>(chance: Random): Id<Kind> {
   return idFrom<Kind>(chance.bytes(25));
 }

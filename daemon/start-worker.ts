@@ -1,7 +1,7 @@
 import { rm } from "node:fs/promises";
 import { hostname } from "node:os";
 import { join } from "node:path";
-import type { Chance, Clock } from "../base/clock.ts";
+import type { Clock, Random } from "../base/clock.ts";
 import { version } from "../base/version.ts";
 import { type NodeDescription, versionLabel } from "../model/node.ts";
 import { kernelHasIpv6 } from "../overlay-net/io/forward6.ts";
@@ -29,7 +29,7 @@ export interface WorkerStartOptions {
   /** This machine's description as a node with this identity. Rejects while its engine does not answer. */
   readonly describe: (identity: PublicIdentity) => Promise<NodeDescription>;
   readonly clock: Clock;
-  readonly chance: Chance;
+  readonly chance: Random;
   readonly log: Logger;
   readonly onFatal: (error: unknown) => void;
 }

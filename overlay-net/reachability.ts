@@ -1,4 +1,4 @@
-import type { SteadyTime } from "../base/clock.ts";
+import type { MonotonicTime } from "../base/clock.ts";
 import type { Desired, DesiredNetwork } from "./desired.ts";
 import { formatAddress, parseAddress, parseSubnet } from "./ipv4.ts";
 import { sliceGateway } from "./slice.ts";
@@ -20,7 +20,7 @@ const missesMax = 8;
 const openQuestionsMax = 32;
 
 interface Watched {
-  dueAt: SteadyTime;
+  dueAt: MonotonicTime;
   misses: number;
   isAsked: boolean;
 }
@@ -30,7 +30,7 @@ export class Reachability {
   readonly #nodes = new Map<number, Watched>();
 
   /** Sets the nodes to watch. A new one counts as answering, and is asked at once. */
-  watch(slices: ReadonlySet<number>, now: SteadyTime): void {
+  watch(slices: ReadonlySet<number>, now: MonotonicTime): void {
     for (const slice of this.#nodes.keys()) if (!slices.has(slice)) this.#nodes.delete(slice);
     for (const slice of slices) {
       if (!this.#nodes.has(slice)) this.#nodes.set(slice, { dueAt: now, misses: 0, isAsked: false });
@@ -42,14 +42,14 @@ export class Reachability {
   }
 
   /** When the next question is due; undefined if that depends on the answers to open ones. */
-  get wakeAt(): SteadyTime | undefined {
+  get wakeAt(): MonotonicTime | undefined {
     const idle = [...this.#nodes.values()].filter(({ isAsked }) => !isAsked);
     const isFull = this.#nodes.size - idle.length >= openQuestionsMax;
     return isFull || idle.length === 0 ? undefined : Math.min(...idle.map(({ dueAt }) => dueAt));
   }
 
   /** The nodes to ask now. The caller must tell the result of each question: `answered`, `missed` or `failed`. */
-  ask(now: SteadyTime): readonly number[] {
+  ask(now: MonotonicTime): readonly number[] {
     const open = [...this.#nodes.values()].filter(({ isAsked }) => isAsked).length;
     // Nodes that are due soon are asked as well, so that the process wakes up once for all of them.
     const due = [...this.#nodes].filter(([, node]) => !node.isAsked && node.dueAt <= now + times.silentMs / 2);
@@ -58,18 +58,18 @@ export class Reachability {
     return next.map(([slice]) => slice);
   }
 
-  answered(slice: number, now: SteadyTime): void {
+  answered(slice: number, now: MonotonicTime): void {
     this.#settle(slice, { misses: 0, dueAt: now + this.#calmMs });
   }
 
   /** The node has not answered in time. It is asked again at once, or after a pause if it is silent already. */
-  missed(slice: number, now: SteadyTime): void {
+  missed(slice: number, now: MonotonicTime): void {
     const misses = Math.min((this.#nodes.get(slice)?.misses ?? 0) + 1, missesMax);
     this.#settle(slice, { misses, dueAt: misses < missesMax ? now : now + times.silentMs });
   }
 
   /** The question could not be sent, which says nothing about the node. */
-  failed(slice: number, now: SteadyTime): void {
+  failed(slice: number, now: MonotonicTime): void {
     this.#settle(slice, { dueAt: now + times.silentMs });
   }
 

@@ -1,4 +1,4 @@
-import type { Chance } from "../base/clock.ts";
+import type { Random } from "../base/clock.ts";
 import { never } from "../base/clock.ts";
 
 /** One manager to dial, and how long to wait for its welcome. */
@@ -32,7 +32,7 @@ interface Standing {
  * monotonic clock.
  */
 export class Candidates {
-  readonly #chance: Pick<Chance, "fraction">;
+  readonly #chance: Pick<Random, "fraction">;
   readonly #standings = new Map<string, Standing>();
   #known: readonly string[];
   #hint: string | undefined;
@@ -44,7 +44,7 @@ export class Candidates {
   #aloneMs: number = staggerMs.other;
   #patienceMs: number = patienceMs.first;
 
-  constructor(known: readonly string[], chance: Pick<Chance, "fraction">) {
+  constructor(known: readonly string[], chance: Pick<Random, "fraction">) {
     this.#chance = chance;
     this.#known = known;
     // Workers that start together should not all ask the same manager first.

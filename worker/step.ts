@@ -1,5 +1,5 @@
 import { present } from "../base/assert.ts";
-import { nanosPerMs, never, type SteadyTime } from "../base/clock.ts";
+import { type MonotonicTime, nanosPerMs, never } from "../base/clock.ts";
 import { times } from "../base/limit.ts";
 import type { TaskItem, TaskReport } from "../model/assignment.ts";
 import { drainTimeoutMs } from "../model/drain.ts";
@@ -17,7 +17,7 @@ export interface TaskFacts {
   /** The last report about the task, if there is one. */
   readonly report?: TaskReport;
   /** When this process made that report, or loaded it after a restart. */
-  readonly reportedAt: SteadyTime;
+  readonly reportedAt: MonotonicTime;
   /** The task's container, if there is one. */
   readonly container?: ContainerStatus;
   /** This process has created the container, or completed it, with all its networks. */
@@ -38,7 +38,7 @@ export interface TaskFacts {
 /** Whether the data path has applied this task's newest assignment. */
 export interface PathFacts {
   readonly ready: boolean;
-  readonly since: SteadyTime;
+  readonly since: MonotonicTime;
   /** Why the data path is not ready. */
   readonly error?: string;
 }
@@ -47,16 +47,16 @@ export interface StopProgress {
   readonly because: "wanted" | "unhealthy";
   /** The task's error, if the container is unhealthy for another reason than its health check. */
   readonly cause?: string;
-  readonly since: SteadyTime;
+  readonly since: MonotonicTime;
   /** When to send the stop signal. By then no load balancer sends traffic to the container any more. */
-  readonly askAt?: SteadyTime;
-  readonly askedAt?: SteadyTime;
-  readonly killedAt?: SteadyTime;
+  readonly askAt?: MonotonicTime;
+  readonly askedAt?: MonotonicTime;
+  readonly killedAt?: MonotonicTime;
   /**
    * Since when the container should have ended although the engine answers: after it was killed, or after its grace
    * period if no signal could be sent.
    */
-  readonly overdueSince?: SteadyTime;
+  readonly overdueSince?: MonotonicTime;
 }
 
 /** The timestamp is added when the report is made. */
@@ -71,7 +71,7 @@ export type Step =
   | { readonly do: "listen"; readonly ports: AwaitedPorts }
   | { readonly do: "signal"; readonly signal: string; readonly stop: StopProgress }
   /** Do nothing until that time, or until a fact changes. */
-  | { readonly do: "wait"; readonly until: SteadyTime };
+  | { readonly do: "wait"; readonly until: MonotonicTime };
 
 /** After this time with a broken data path a node rejects its tasks, so that other nodes can run them. */
 export const pathPatienceMs = 20_000;
@@ -87,7 +87,7 @@ const rest: Step = { do: "wait", until: never };
 /**
  * Decides what to do next for a task. A pure function of the facts, so that a restarted worker goes on where they are.
  */
-export function step(facts: TaskFacts, now: SteadyTime): Step {
+export function step(facts: TaskFacts, now: MonotonicTime): Step {
   if (facts.item?.spec.Runtime === "attachment") return attachment(facts, facts.item, now);
   if (facts.gone || facts.item === undefined) return leave(facts, now);
   const { desiredState } = facts.item;
@@ -116,7 +116,7 @@ export function step(facts: TaskFacts, now: SteadyTime): Step {
  * For a container that a user starts by hand, once its network address is assigned. The worker only reports whether
  * that container exists and runs.
  */
-function attachment(facts: TaskFacts, { desiredState }: TaskItem, now: SteadyTime): Step {
+function attachment(facts: TaskFacts, { desiredState }: TaskItem, now: MonotonicTime): Step {
   if (facts.gone) return { do: "forget" };
   const state = stateOf(facts);
   if (taskStates[state] > taskStates.running) return rest;
@@ -139,7 +139,7 @@ export function failure(facts: TaskFacts, error: string): NewReport {
   return reportOf(facts, { state, message: facts.report?.message ?? "", error });
 }
 
-function prepare(facts: TaskFacts, now: SteadyTime): Step {
+function prepare(facts: TaskFacts, now: MonotonicTime): Step {
   const { container } = facts;
   // A container from before this process started may lack networks, if its creation was interrupted.
   if (container !== undefined && (facts.containerReady || container.state !== "created")) {
@@ -152,12 +152,12 @@ function prepare(facts: TaskFacts, now: SteadyTime): Step {
   return make(facts, now);
 }
 
-function make(facts: TaskFacts, now: SteadyTime): Step {
+function make(facts: TaskFacts, now: MonotonicTime): Step {
   if (!facts.imageReady) return { do: "pull" };
   return facts.path.ready ? { do: "create" } : waitForPath(facts, now);
 }
 
-function begin(facts: TaskFacts, now: SteadyTime): Step {
+function begin(facts: TaskFacts, now: MonotonicTime): Step {
   const { container } = facts;
   // After waiting for a volume, the container is created only now. One that already exists may lack networks.
   if (!hadContainer(facts) && !facts.containerReady && (container?.state ?? "created") === "created")
@@ -176,7 +176,7 @@ function begin(facts: TaskFacts, now: SteadyTime): Step {
   return say(facts, { state: "running", message: "started" });
 }
 
-function keep(facts: TaskFacts, now: SteadyTime): Step {
+function keep(facts: TaskFacts, now: MonotonicTime): Step {
   const { container } = facts;
   if (container === undefined) return lost(facts);
   if (container.state !== "running") return ended(facts, container);
@@ -186,17 +186,17 @@ function keep(facts: TaskFacts, now: SteadyTime): Step {
   return hasUnreportedNames(facts) ? say(facts, { state: "running", message: "started" }) : rest;
 }
 
-function shutDown(facts: TaskFacts, now: SteadyTime): Step {
+function shutDown(facts: TaskFacts, now: MonotonicTime): Step {
   return runs(facts) ? stopping(facts, now, "wanted") : say(facts, { state: "shutdown", message: "shutdown" });
 }
 
-function leave(facts: TaskFacts, now: SteadyTime): Step {
+function leave(facts: TaskFacts, now: MonotonicTime): Step {
   if (facts.container === undefined) return { do: "forget" };
   return runs(facts) ? stopping(facts, now, "wanted") : { do: "remove" };
 }
 
 /** Takes the container out of the load balancers, then sends its stop signal, and SIGKILL after the grace period. */
-function stopping(facts: TaskFacts, now: SteadyTime, because: StopProgress["because"]): Step {
+function stopping(facts: TaskFacts, now: MonotonicTime, because: StopProgress["because"]): Step {
   const { stop, container } = facts;
   if (stop === undefined) return { do: "note", stop: { because, since: now } };
   if (stop.askAt === undefined) return drain(facts, stop, now);
@@ -212,7 +212,7 @@ function stopping(facts: TaskFacts, now: SteadyTime, because: StopProgress["beca
 }
 
 /** Waits until no load balancer uses the container, then schedules the stop signal so that requests in flight can finish. */
-function drain(facts: TaskFacts, stop: StopProgress, now: SteadyTime): Step {
+function drain(facts: TaskFacts, stop: StopProgress, now: MonotonicTime): Step {
   const isServing = stop.because === "wanted" && stateOf(facts) === "running";
   const isCalled = isServing && !facts.gone && facts.item?.isDraining === true;
   const deadline = stop.since + (isCalled ? drainWaitMs : pathWaitMs);
@@ -221,18 +221,18 @@ function drain(facts: TaskFacts, stop: StopProgress, now: SteadyTime): Step {
 }
 
 /** The progress of the stop after the engine answered, but could not send the signal. */
-export function resisted(facts: TaskFacts, stop: StopProgress, now: SteadyTime): StopProgress {
+export function resisted(facts: TaskFacts, stop: StopProgress, now: MonotonicTime): StopProgress {
   const graceLeftMs = stop.askedAt === undefined ? graceMs(facts) : 0;
   return { ...stop, overdueSince: stop.overdueSince ?? now + graceLeftMs };
 }
 
 /** Whether to report that the container does not end, so that managers do not wait for it any more. */
-function isUnkillable({ gone, item, report }: TaskFacts, { overdueSince }: StopProgress, now: SteadyTime): boolean {
+function isUnkillable({ gone, item, report }: TaskFacts, { overdueSince }: StopProgress, now: MonotonicTime): boolean {
   if (gone || item === undefined || overdueSince === undefined || now < overdueSince + times.unkillableMs) return false;
   return report === undefined || (taskStates[report.state] <= taskStates.running && report.error === undefined);
 }
 
-function waitForPath(facts: TaskFacts, now: SteadyTime): Step {
+function waitForPath(facts: TaskFacts, now: MonotonicTime): Step {
   const { error, since } = facts.path;
   if (error === undefined) return rest;
   if (now < since + pathPatienceMs) return { do: "wait", until: since + pathPatienceMs };

@@ -1,4 +1,4 @@
-import type { Chance, Clock } from "../../base/clock.ts";
+import type { Clock, Random } from "../../base/clock.ts";
 import { messageOf } from "../../base/error.ts";
 import type { NodeId } from "../../base/id.ts";
 import { abortable } from "../../base/io/abortable.ts";
@@ -21,7 +21,7 @@ export interface SessionCertificateOptions {
   /** The manager's own certificate, which an external CA may require. */
   readonly credentials: () => Credentials;
   readonly clock: Clock;
-  readonly chance: Chance;
+  readonly chance: Random;
   readonly log: Logger;
 }
 

@@ -1,6 +1,6 @@
 import type { Server } from "node:http";
 import { connect } from "node:net";
-import type { Chance, Clock } from "../../base/clock.ts";
+import type { Clock, Random } from "../../base/clock.ts";
 import { type ErrorCode, SkeinError } from "../../base/error.ts";
 import { realChance } from "../../base/io/real.ts";
 import { wait } from "../../base/io/wait.ts";
@@ -63,7 +63,7 @@ export interface ApiOptions {
   readonly version: string;
   readonly log: ApiLog;
   readonly clock: Clock;
-  readonly chance?: Chance;
+  readonly chance?: Random;
 }
 
 /** A complete Docker endpoint. Skein answers what belongs to swarm mode, and this node's engine everything else. */

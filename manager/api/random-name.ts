@@ -1,4 +1,4 @@
-import type { Chance } from "../../base/clock.ts";
+import type { Random } from "../../base/clock.ts";
 
 const adjectives =
   "bold brave bright calm clever daring eager gentle happy keen kind lively lucid merry noble proud quick steady wise";
@@ -6,7 +6,7 @@ const surnames =
   "ampere bell bohr curie darwin euler faraday galileo hopper kepler lamport liskov newton noether pascal turing";
 
 /** A name for a service whose user gave none: adjective_surname. */
-export function randomName(chance: Chance): string {
+export function randomName(chance: Random): string {
   const pick = (words: string): string => {
     const choices = words.split(" ");
     return choices[Math.floor(chance.fraction() * choices.length)] ?? "";

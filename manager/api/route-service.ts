@@ -1,4 +1,4 @@
-import type { Chance } from "../../base/clock.ts";
+import type { Random } from "../../base/clock.ts";
 import { SkeinError } from "../../base/error.ts";
 import type * as answer from "../../model/answer.ts";
 import { validateServiceSpec } from "../../model/parse/service-check.ts";
@@ -21,7 +21,7 @@ import type { ManagerPort, ReadPort } from "./port.ts";
 import { randomName } from "./random-name.ts";
 import { findService, servicesOf } from "./rows.ts";
 
-export function serviceRoutes(chance: Chance): readonly ClusterRoute[] {
+export function serviceRoutes(chance: Random): readonly ClusterRoute[] {
   return [
     readRoute("/services", listServices),
     { method: "POST", path: "/services/create", handle: (manager, call) => createService(manager, call, chance) },
@@ -53,7 +53,7 @@ function matches(service: Service, filters: Filters): boolean {
   );
 }
 
-async function createService(manager: ManagerPort, call: Call, chance: Chance): Promise<Answer> {
+async function createService(manager: ManagerPort, call: Call, chance: Random): Promise<Answer> {
   const parsed = specOf(call);
   const spec = parsed.Name === "" ? { ...parsed, Name: randomName(chance) } : parsed;
   validateServiceSpec(spec);

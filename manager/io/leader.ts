@@ -1,6 +1,6 @@
 import type { Duplex } from "node:stream";
 import { present } from "../../base/assert.ts";
-import type { Chance, Clock, Instant } from "../../base/clock.ts";
+import type { Clock, Instant, Random } from "../../base/clock.ts";
 import { messageOf, SkeinError } from "../../base/error.ts";
 import { asId, idFrom, type NodeId, type ServiceId } from "../../base/id.ts";
 import { loadMeter } from "../../base/io/load.ts";
@@ -51,7 +51,7 @@ export interface LeaderOptions {
   /** How long the swarm had no leader before; infinite if unknown. */
   readonly leaderlessMs: number;
   readonly clock: Clock;
-  readonly chance: Chance;
+  readonly chance: Random;
   /** This manager's own certificate and key. */
   readonly credentials: SignerOptions["credentials"];
   readonly log: LoopOptions["log"];

@@ -1,5 +1,5 @@
 import { assert } from "../../base/assert.ts";
-import type { Chance, Clock, Instant } from "../../base/clock.ts";
+import type { Clock, Instant, Random } from "../../base/clock.ts";
 import { never } from "../../base/clock.ts";
 import { SkeinError } from "../../base/error.ts";
 import { type Id, idFrom, type NodeId } from "../../base/id.ts";
@@ -27,7 +27,7 @@ export interface LoopOptions {
   readonly store: Store;
   readonly raft: Pick<RaftNode, "propose" | "readIndex" | "status">;
   readonly clock: Clock;
-  readonly chance: Chance;
+  readonly chance: Random;
   readonly log: (message: string, fields: Record<string, unknown>, level?: "warn" | "error") => void;
   /** How long there was no leader before this one; infinite if that is not known. */
   readonly leaderlessMs: number;

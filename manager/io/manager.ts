@@ -1,7 +1,7 @@
 import type { Server } from "node:net";
 import type { Duplex } from "node:stream";
 import * as grpc from "@grpc/grpc-js";
-import type { Chance, Clock } from "../../base/clock.ts";
+import type { Clock, Random } from "../../base/clock.ts";
 import { messageOf, SkeinError } from "../../base/error.ts";
 import type { ClusterId, NodeId } from "../../base/id.ts";
 import { Tunnel } from "../../base/io/tunnel.ts";
@@ -50,7 +50,7 @@ export interface ManagerOptions {
   readonly bootstrap: boolean;
   readonly trust: Trust;
   readonly clock: Clock;
-  readonly chance: Chance;
+  readonly chance: Random;
   readonly log: Log;
   /** Handles a client's request that a follower has forwarded. Must not forward it again. */
   readonly handle: (request: HandedRequest, signal: AbortSignal) => Promise<HandedResponse>;

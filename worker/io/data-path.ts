@@ -1,4 +1,4 @@
-import type { Clock, SteadyTime } from "../../base/clock.ts";
+import type { Clock, MonotonicTime } from "../../base/clock.ts";
 import { messageOf } from "../../base/error.ts";
 import type { TaskId } from "../../base/id.ts";
 import { abortable } from "../../base/io/abortable.ts";
@@ -29,7 +29,7 @@ export class DataPath {
   readonly #options: DataPathOptions;
   #wanted: { readonly version: number; readonly assignments: Assignments } | undefined;
   #applied = 0;
-  #since: SteadyTime;
+  #since: MonotonicTime;
   #error: string | undefined;
   #loop: Promise<void> | undefined;
   /** Resolves when assignments are set or applied, and is then replaced. */

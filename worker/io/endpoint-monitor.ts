@@ -1,4 +1,4 @@
-import type { Clock, SteadyTime } from "../../base/clock.ts";
+import type { Clock, MonotonicTime } from "../../base/clock.ts";
 import { messageOf, SkeinError } from "../../base/error.ts";
 import { waitAbout } from "../../base/io/coalesced-wait.ts";
 import type { Assignments, TaskItem } from "../../model/assignment.ts";
@@ -37,7 +37,7 @@ const failuresMax = { inside: 2, outside: 4, reconnect: 3 } as const;
 /** The last state of a container in which all its endpoints worked. */
 interface Verified {
   readonly routes: string;
-  readonly at: SteadyTime;
+  readonly at: MonotonicTime;
   readonly hasDefaultRoute: boolean;
 }
 

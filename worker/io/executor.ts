@@ -1,4 +1,4 @@
-import { type Chance, type Clock, never } from "../../base/clock.ts";
+import { type Clock, never, type Random } from "../../base/clock.ts";
 import { messageOf, SkeinError } from "../../base/error.ts";
 import type { TaskId } from "../../base/id.ts";
 import { limits } from "../../base/limit.ts";
@@ -21,7 +21,7 @@ export interface ExecutorOptions {
   readonly actions: Actions;
   readonly dataPath: DataPath;
   readonly clock: Clock;
-  readonly chance: Chance;
+  readonly chance: Random;
   readonly log: Log;
   readonly signal: AbortSignal;
   /** Where the kernel describes processes: "/proc". */

@@ -1,7 +1,7 @@
 import { readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
-import type { Chance } from "../../base/clock.ts";
+import type { Random } from "../../base/clock.ts";
 import { asId } from "../../base/id.ts";
 import { endDueWaits } from "../../base/io/coalesced-wait.ts";
 import { realChance } from "../../base/io/real.ts";
@@ -105,7 +105,7 @@ test("who led a moment ago is asked first, wherever it stands among the managers
   for (const follower of followers) follower.redirect = { to: world.leader.address };
   world.leader.assign(aTask("t1"));
   const managers = [...followers, world.leader].map(({ address }) => address);
-  const firstOfAll: Chance = { ...realChance, fraction: () => 0 };
+  const firstOfAll: Random = { ...realChance, fraction: () => 0 };
   await world.start(managers, firstOfAll, world.leader.address);
   await world.untilState("t1", "running");
   expect(followers.map(({ refusals }) => refusals)).toEqual([0, 0]);

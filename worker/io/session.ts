@@ -1,6 +1,6 @@
 import type * as grpc from "@grpc/grpc-js";
 import { present } from "../../base/assert.ts";
-import { type Chance, never } from "../../base/clock.ts";
+import { never, type Random } from "../../base/clock.ts";
 import { messageOf } from "../../base/error.ts";
 import type { TaskId } from "../../base/id.ts";
 import { abortable } from "../../base/io/abortable.ts";
@@ -22,7 +22,7 @@ export interface SessionOptions {
   /** Address of the manager that led a moment ago, if that is known. It is asked first. */
   readonly leader?: string | undefined;
   readonly dataPathAddress: string;
-  readonly chance: Chance;
+  readonly chance: Random;
   readonly log: Log;
   readonly signal: AbortSignal;
   /** Called for every connection, because certificates are renewed while the process runs. */

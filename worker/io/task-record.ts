@@ -1,5 +1,5 @@
 import { present } from "../../base/assert.ts";
-import type { SteadyTime } from "../../base/clock.ts";
+import type { MonotonicTime } from "../../base/clock.ts";
 import { messageOf } from "../../base/error.ts";
 import type { TaskId } from "../../base/id.ts";
 import { CoalescedJob } from "../../base/io/coalesced-job.ts";
@@ -26,8 +26,8 @@ export class TaskRecord {
   /** Aborts the action in progress when the task is not wanted any more. */
   effort: AbortController | undefined;
   failures = 0;
-  failingSince: SteadyTime | undefined;
-  retryAt: SteadyTime = 0;
+  failingSince: MonotonicTime | undefined;
+  retryAt: MonotonicTime = 0;
   readonly #looks: CoalescedJob;
   /** The event that this node's last action causes, until it has come. */
   #expected: ContainerEvent["action"] | undefined;
@@ -95,7 +95,7 @@ export class TaskRecord {
     this.retryAt = 0;
   }
 
-  failed(now: SteadyTime, pauseMs: number): void {
+  failed(now: MonotonicTime, pauseMs: number): void {
     this.failures += 1;
     this.failingSince ??= now;
     this.retryAt = now + pauseMs;

@@ -1,4 +1,4 @@
-import type { Chance, Clock } from "../../base/clock.ts";
+import type { Clock, Random } from "../../base/clock.ts";
 import { messageOf } from "../../base/error.ts";
 import type { NodeId, TaskId } from "../../base/id.ts";
 import { asId } from "../../base/id.ts";
@@ -36,7 +36,7 @@ export interface WatcherOptions {
   readonly engine: Engine;
   readonly watched: Watched;
   readonly clock: Pick<Clock, "monotonic">;
-  readonly chance: Chance;
+  readonly chance: Random;
   readonly log: Log;
   readonly signal: AbortSignal;
 }

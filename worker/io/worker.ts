@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type * as grpc from "@grpc/grpc-js";
-import type { Chance, Clock } from "../../base/clock.ts";
+import type { Clock, Random } from "../../base/clock.ts";
 import { messageOf, SkeinError } from "../../base/error.ts";
 import type { NodeId, TaskId } from "../../base/id.ts";
 import { abortable } from "../../base/io/abortable.ts";
@@ -54,7 +54,7 @@ export interface WorkerOptions {
   readonly openPorts?: OpenPorts;
   readonly readSandbox?: ReadSandbox;
   readonly clock: Clock;
-  readonly chance: Chance;
+  readonly chance: Random;
   readonly log: Log;
   /** Where to look for the leader at first, besides the managers that this node remembers from earlier leaders. */
   managers(): readonly string[];

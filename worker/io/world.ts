@@ -2,7 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as grpc from "@grpc/grpc-js";
-import type { Chance, Clock } from "../../base/clock.ts";
+import type { Clock, Random } from "../../base/clock.ts";
 import { asId } from "../../base/id.ts";
 import { realChance, realClock } from "../../base/io/real.ts";
 import type { Dataplane } from "../dataplane.ts";
@@ -71,7 +71,7 @@ export class World {
   /** Starts the worker, or starts it again after its stop. */
   async start(
     managers: readonly string[] = [this.leader.address],
-    chance: Chance = realChance,
+    chance: Random = realChance,
     leader?: string,
   ): Promise<Worker> {
     const worker = await createWorker({

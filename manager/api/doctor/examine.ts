@@ -1,4 +1,4 @@
-import type { Chance, Clock } from "../../../base/clock.ts";
+import type { Clock, Random } from "../../../base/clock.ts";
 import { messageOf } from "../../../base/error.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
 import {
@@ -25,7 +25,7 @@ export interface ExamineOptions {
   readonly manager: Pick<ManagerPort, "view" | "questionsOf">;
   readonly egress: Destination | undefined;
   readonly clock: Clock;
-  readonly chance: Chance;
+  readonly chance: Random;
   readonly signal: AbortSignal;
 }
 
@@ -59,7 +59,7 @@ export async function examine(nodes: readonly Node[], options: ExamineOptions): 
 }
 
 /** Drawn at random, so that each run tests other pairs. */
-function groupsOf(nodes: readonly Node[], chance: Chance): readonly (readonly Node[])[] {
+function groupsOf(nodes: readonly Node[], chance: Random): readonly (readonly Node[])[] {
   const count = Math.ceil(nodes.length / doctorGroupMax);
   const drawn = nodes.map((node) => ({ node, lot: chance.fraction() })).sort((left, right) => left.lot - right.lot);
   return [

@@ -1,4 +1,4 @@
-import type { Chance, Clock } from "../../../base/clock.ts";
+import type { Clock, Random } from "../../../base/clock.ts";
 import { SkeinError } from "../../../base/error.ts";
 import type { Destination } from "../../../model/doctor.ts";
 import { splitHostPort } from "../../../model/host-port.ts";
@@ -17,7 +17,7 @@ const body = shape<{ Nodes?: readonly string[]; Egress?: string }>(
 );
 
 /** `POST /skein/v1/doctor`: has the nodes test their network, and tells what is wrong. */
-export function doctorRoutes(clock: Clock, chance: Chance): readonly ClusterRoute[] {
+export function doctorRoutes(clock: Clock, chance: Random): readonly ClusterRoute[] {
   // Runs take turns, because a node is prepared for one at a time.
   let last: Promise<unknown> = Promise.resolve();
   const handle = async (manager: ManagerPort, call: Call): Promise<Answer> => {

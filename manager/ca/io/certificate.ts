@@ -1,6 +1,6 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { noticeOrganization } from "../../../base/certificate-notice.ts";
-import type { Chance, Instant } from "../../../base/clock.ts";
+import type { Instant, Random } from "../../../base/clock.ts";
 import type { TlsDescription } from "../../../model/node.ts";
 import { commonServerName, unitOf, type WorkerIdentity } from "../identity.ts";
 import { rootValidity, type Validity } from "../renewal.ts";
@@ -16,7 +16,7 @@ export interface Root {
 }
 
 /** Creates a self-signed root certificate: ECDSA P-256, CN swarm-ca, valid for 20 years. */
-export function createRoot(now: Instant, chance: Chance): Root {
+export function createRoot(now: Instant, chance: Random): Root {
   const key = newKey();
   const signer = createPrivateKey(key);
   const publicKey = publicHalf(signer);
@@ -61,7 +61,7 @@ export class Issuer {
   }
 
   /** Returns a certificate (PEM). Its subject contains the node's id, role and cluster, and its DNS names are those that clients expect. */
-  sign({ role, nodeId, clusterId, publicKey, validity }: NodeSubject, chance: Chance): string {
+  sign({ role, nodeId, clusterId, publicKey, validity }: NodeSubject, chance: Random): string {
     const unit = unitOf(role);
     const subject = nameOf([
       [oids.organization, clusterId],
@@ -73,13 +73,13 @@ export class Issuer {
   }
 
   /** Returns a certificate (PEM) with these names and addresses, which no node accepts as another node's. */
-  signServer({ publicKey, validity, ...names }: ServerSubject, chance: Chance): string {
+  signServer({ publicKey, validity, ...names }: ServerSubject, chance: Random): string {
     const subject = nameOf([[oids.commonName, serverCommonName]]);
     return this.#issue({ subject, publicKey, validity }, [serverUsage, alternativeNames(names)], chance);
   }
 
   /** Returns another root's certificate (PEM), signed with this root, so that whoever trusts this root trusts the other as well. */
-  signRoot(certificate: string, chance: Chance): string {
+  signRoot(certificate: string, chance: Random): string {
     const [parsed, own] = [certificate, this.root.certificate].map((pem) => new X509Certificate(pem));
     if (parsed === undefined || own === undefined) throw new Error("two certificates are given");
     const validity = {
@@ -96,7 +96,7 @@ export class Issuer {
   #issue(
     subject: { readonly subject: Asn1; readonly publicKey: Buffer; readonly validity: Validity },
     extensions: readonly Asn1[],
-    chance: Chance,
+    chance: Random,
   ): string {
     const body = { ...subject, issuer: this.#name, extensions: [...leafExtensions, ...this.#authority, ...extensions] };
     return issue(body, this.#key, chance);
@@ -128,7 +128,7 @@ function alternativeNames({ names, addresses }: Pick<ServerSubject, "names" | "a
 export function createNoticeCertificate(
   message: string,
   { validity, ...names }: Omit<ServerSubject, "publicKey">,
-  chance: Chance,
+  chance: Random,
 ): { readonly cert: string; readonly key: string } {
   const [key, signer] = [newKey(), createPrivateKey(newKey())];
   const issuer = nameOf([
@@ -145,7 +145,7 @@ export function createNoticeCertificate(
 }
 
 /** Signs a single certificate. */
-export function signNode(root: Root, node: NodeSubject, chance: Chance): string {
+export function signNode(root: Root, node: NodeSubject, chance: Random): string {
   return new Issuer(root).sign(node, chance);
 }
 

@@ -1,4 +1,4 @@
-import type { Chance, Clock } from "../../../base/clock.ts";
+import type { Clock, Random } from "../../../base/clock.ts";
 import { SkeinError } from "../../../base/error.ts";
 import type { Cluster } from "../../../model/cluster.ts";
 import { externalCasOf, signingRoot } from "../../../model/root.ts";
@@ -25,7 +25,7 @@ export interface Signer {
 }
 
 export interface SignerOptions {
-  readonly chance: Chance;
+  readonly chance: Random;
   readonly clock: Clock;
   /** This manager's own certificate and key (PEM), which an external CA may want to see. A new swarm has none yet. */
   readonly credentials: () => { readonly certificate?: string; readonly key?: string };
@@ -47,9 +47,9 @@ export function signerOf(cluster: Pick<Cluster, "rootCa" | "nextRoot" | "spec">,
 /** Signs with the root's own key. */
 class LocalSigner implements Signer {
   readonly #issuer: Issuer;
-  readonly #chance: Chance;
+  readonly #chance: Random;
 
-  constructor(issuer: Issuer, chance: Chance) {
+  constructor(issuer: Issuer, chance: Random) {
     this.#issuer = issuer;
     this.#chance = chance;
   }

@@ -1,5 +1,5 @@
 import { createHash, type KeyObject, sign, X509Certificate } from "node:crypto";
-import type { Chance } from "../../../base/clock.ts";
+import type { Random } from "../../../base/clock.ts";
 import type { Validity } from "../renewal.ts";
 import {
   type Asn1,
@@ -35,7 +35,7 @@ export interface Body {
 }
 
 /** Signs a certificate (PEM). */
-export function issue(body: Body, signer: KeyObject, chance: Chance): string {
+export function issue(body: Body, signer: KeyObject, chance: Random): string {
   const { hash, algorithm } = algorithmOf(signer);
   // 127 random bits: unique without a counter, and a positive number.
   const serial = Buffer.from(chance.bytes(16));
