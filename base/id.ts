@@ -23,8 +23,8 @@ const alphabet = "0123456789abcdefghijklmnopqrstuvwxyz";
  * Makes an id of 25 characters [0-9a-z], like Swarm's, from 25 random bytes. The remainder favours some characters slightly, which is
  * harmless: nothing relies on ids being hard to guess.
  */
-export function idFrom<Kind extends string>(chance: Uint8Array): Id<Kind> {
+export function idFrom<Kind extends string>(random: Uint8Array): Id<Kind> {
   let text = "";
-  for (let position = 0; position < idLength; position += 1) text += alphabet[(chance[position] ?? 0) % 36];
+  for (let position = 0; position < idLength; position += 1) text += alphabet[(random[position] ?? 0) % 36];
   return asId<Kind>(text);
 }

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { hostname, networkInterfaces } from "node:os";
 import tls from "node:tls";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { realChance, realClock } from "../base/io/real.ts";
+import { realClock, realRandom } from "../base/io/real.ts";
 import { sample } from "../manager/api/test/fake-manager.ts";
 import { createRoot, Issuer } from "../manager/ca/io/certificate.ts";
 import { dayMs } from "../manager/ca/renewal.ts";
@@ -82,8 +82,8 @@ test("a certificate is renewed long before it expires, and else stays the same",
 test("clients that trust a former root accept the server after the root has changed", async () => {
   const port = await endpoint.listen({});
   const first = await connected(port);
-  const next = createRoot(realClock.now(), realChance);
-  const successor = new Issuer(endpoint.root).signRoot(next.certificate, realChance);
+  const next = createRoot(realClock.now(), realRandom);
+  const successor = new Issuer(endpoint.root).signRoot(next.certificate, realRandom);
   const formerRoots = [{ certificate: endpoint.root.certificate, successor }];
   endpoint.base.manager.put("cluster", { ...sample.cluster(), rootCa: next, formerRoots });
   endpoint.letSecondPass();

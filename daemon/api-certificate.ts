@@ -28,7 +28,7 @@ export interface ApiCertificateOptions {
   /** Names of this machine that its administrator has given, besides its hostname. */
   readonly names: readonly string[];
   readonly clock: Clock;
-  readonly chance: Random;
+  readonly random: Random;
   readonly log: Logger;
 }
 
@@ -127,9 +127,9 @@ export class ApiCertificate {
     this.#noteRefusal(reason);
     const purpose = JSON.stringify([reason, subject]);
     if (this.#notice?.purpose === purpose) return this.#notice.certificate;
-    const { clock, chance } = this.#options;
+    const { clock, random } = this.#options;
     const { createNoticeCertificate } = await import("../manager/ca/io/certificate.ts");
-    const certificate = createNoticeCertificate(reason, { ...subject, validity: rootValidity(clock.now()) }, chance);
+    const certificate = createNoticeCertificate(reason, { ...subject, validity: rootValidity(clock.now()) }, random);
     this.#notice = { purpose, certificate };
     return certificate;
   }

@@ -2,13 +2,13 @@ import { once } from "node:events";
 import http2 from "node:http2";
 import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { realChance, realClock } from "../base/io/real.ts";
+import { realClock, realRandom } from "../base/io/real.ts";
 import { createRoot } from "../manager/ca/io/certificate.ts";
 import { clockFault } from "./clock-fault.ts";
 
 /** A manager whose clock says whatever `time` is. */
 let time = 0;
-const root = createRoot(realClock.now(), realChance);
+const root = createRoot(realClock.now(), realRandom);
 const manager = http2.createSecureServer({ key: root.key, cert: root.certificate });
 let address: string;
 beforeAll(async () => {

@@ -16,14 +16,14 @@ const seedMs = 15_000;
 
 /** Creates a new swarm with this node as its only manager. */
 export async function createSwarm(request: InitRequest, addresses: Addresses, options: NodeOptions): Promise<Member> {
-  const { clock, chance } = options;
+  const { clock, random } = options;
   const { firstRoot } = await import("../manager/ca/io/prepare-root.ts");
-  const { config, root } = await firstRoot(request.spec.CAConfig, { clock, chance, credentials: () => ({}) });
+  const { config, root } = await firstRoot(request.spec.CAConfig, { clock, random, credentials: () => ({}) });
   const spec = { ...request.spec, CAConfig: config };
-  const who = { nodeId: newId<"node">(chance), clusterId: newId<"cluster">(chance), role: "manager" } as const;
+  const who = { nodeId: newId<"node">(random), clusterId: newId<"cluster">(random), role: "manager" } as const;
   const raft = newRaftIdentity();
   const isLocked = request.spec.EncryptionConfig.AutoLockManagers;
-  const unlockKey = isLocked ? unlockKeyFrom(chance.bytes(unlockKeyBytes)) : undefined;
+  const unlockKey = isLocked ? unlockKeyFrom(random.bytes(unlockKeyBytes)) : undefined;
   const identity: Identity = {
     ...who,
     ...(await ownCertificate(who, { rootCa: root, spec }, options)),
@@ -47,7 +47,7 @@ async function seedOf(
   secret: { readonly root: SeedCommand["rootCa"]; readonly unlockKey: string | undefined },
   options: NodeOptions,
 ): Promise<SeedCommand> {
-  const token = (): string => joinTokenFor(secret.root.certificate, options.chance.bytes(secretBytes));
+  const token = (): string => joinTokenFor(secret.root.certificate, options.random.bytes(secretBytes));
   const { spec, defaultAddressPool, subnetSize, dataPathPort, availability } = request;
   return {
     kind: "seedCluster",

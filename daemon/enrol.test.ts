@@ -1,7 +1,7 @@
 import * as grpc from "@grpc/grpc-js";
 import { afterEach, expect, test } from "vitest";
 import { asId } from "../base/id.ts";
-import { realChance, realClock } from "../base/io/real.ts";
+import { realClock, realRandom } from "../base/io/real.ts";
 import { createRoot, Issuer, type Root, signNode } from "../manager/ca/io/certificate.ts";
 import { newKey, publicHalf } from "../manager/ca/io/key.ts";
 import { publicKeyOf } from "../manager/ca/io/request.ts";
@@ -14,8 +14,8 @@ import { enrol } from "./enrol.ts";
 import { freePort } from "./test/world.ts";
 
 const now = realClock.now();
-const [genuine, forged] = [createRoot(now, realChance), createRoot(now, realChance)];
-const token = joinTokenFor(genuine.certificate, realChance.bytes(16));
+const [genuine, forged] = [createRoot(now, realRandom), createRoot(now, realRandom)];
+const token = joinTokenFor(genuine.certificate, realRandom.bytes(16));
 
 const listeners: ManagerListener[] = [];
 afterEach(() => {
@@ -69,7 +69,7 @@ async function authorityThat({
       connections.add(call.getPeer());
       const node = { nodeId: asId<"node">("new"), role: "worker", clusterId } as const;
       const validity = { notBefore: now + aheadMs - 60_000, notAfter: now + aheadMs + 60_000 };
-      const certificate = signNode(by, { ...node, publicKey: publicKeyOf(call.request.request), validity }, realChance);
+      const certificate = signNode(by, { ...node, publicKey: publicKeyOf(call.request.request), validity }, realRandom);
       reply(null, {
         ...node,
         certificate,
@@ -80,7 +80,7 @@ async function authorityThat({
   });
   const key = newKey();
   const node = { nodeId: asId<"node">("x"), clusterId, role, publicKey: publicHalf(key), validity } as const;
-  const trust = new Trust({ certificate: signNode(by, node, realChance) + chain, key, root: by.certificate });
+  const trust = new Trust({ certificate: signNode(by, node, realRandom) + chain, key, root: by.certificate });
   const address = `127.0.0.1:${await freePort()}`;
   listeners.push(await ManagerListener.open(address, trust, () => server));
   return { address, asked, connections };
@@ -110,12 +110,12 @@ test("the root is fetched and the certificate asked for on one connection", asyn
 });
 
 test("while the root changes, the token's root leads to the next one by a certificate between them", async () => {
-  const next = createRoot(now, realChance);
-  const chain = new Issuer(genuine).signRoot(next.certificate, realChance);
+  const next = createRoot(now, realRandom);
+  const chain = new Issuer(genuine).signRoot(next.certificate, realRandom);
   const trusted = next.certificate + genuine.certificate;
   const { address } = await authorityThat({ root: genuine, by: next, chain, trusted });
   expect(await join(address)).toMatchObject({ nodeId: "new", root: trusted });
-  const other = new Issuer(forged).signRoot(next.certificate, realChance);
+  const other = new Issuer(forged).signRoot(next.certificate, realRandom);
   const impostor = await authorityThat({ root: genuine, by: next, chain: other, trusted });
   await expect(join(impostor.address)).rejects.toThrow("not signed by");
 });

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { realChance, realClock } from "../base/io/real.ts";
+import { realClock, realRandom } from "../base/io/real.ts";
 import { createRoot, signNode } from "../manager/ca/io/certificate.ts";
 import { publicHalf } from "../manager/ca/io/key.ts";
 import { validityOf } from "../manager/ca/io/validity.ts";
@@ -14,7 +14,7 @@ inNewWorlds((fresh) => {
   world = fresh;
 });
 
-const root = createRoot(realClock.now() - 400 * dayMs, realChance);
+const root = createRoot(realClock.now() - 400 * dayMs, realRandom);
 
 async function swarm(names: readonly string[]): Promise<Machine[]> {
   const first = await world.start("m1");
@@ -37,7 +37,7 @@ async function sleepFor(machine: Machine, days: number): Promise<void> {
   if (identity === undefined) throw new Error("it is in a swarm");
   const now = realClock.now();
   const validity = { notBefore: now - (days + 90) * dayMs, notAfter: now - days * dayMs };
-  const certificate = signNode(root, { ...identity, publicKey: publicHalf(identity.key), validity }, realChance);
+  const certificate = signNode(root, { ...identity, publicKey: publicHalf(identity.key), validity }, realRandom);
   await writeIdentity(machine.stateDir, { ...identity, certificate });
 }
 

@@ -1,7 +1,7 @@
 import { expect, test, vi } from "vitest";
 import { present } from "../base/assert.ts";
 import { SkeinError } from "../base/error.ts";
-import { realChance, realClock } from "../base/io/real.ts";
+import { realClock, realRandom } from "../base/io/real.ts";
 import { clusterRoutesWith } from "../manager/api/api.ts";
 import { bytesOf, type Call } from "../manager/api/call.ts";
 import { createMatcher } from "../manager/api/http/match-route.ts";
@@ -17,7 +17,7 @@ inNewWorlds((fresh) => {
   world = fresh;
 });
 
-const routes = clusterRoutesWith({ clock: realClock, chance: realChance }).filter(({ method }) => method === "GET");
+const routes = clusterRoutesWith({ clock: realClock, random: realRandom }).filter(({ method }) => method === "GET");
 const matchRoute = createMatcher(routes);
 
 /** A call for each route: its path, with the ids of what `furnish` has made. */

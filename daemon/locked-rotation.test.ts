@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { realChance, realClock } from "../base/io/real.ts";
+import { realClock, realRandom } from "../base/io/real.ts";
 import { createRoot, signNode } from "../manager/ca/io/certificate.ts";
 import { publicHalf } from "../manager/ca/io/key.ts";
 import { nameOfUnlockKey } from "../manager/ca/io/seal.ts";
@@ -19,7 +19,7 @@ inNewWorlds((fresh) => {
 });
 
 /** The swarm's first root, old enough for certificates that have expired. */
-const firstRoot = createRoot(realClock.now() - 400 * dayMs, realChance);
+const firstRoot = createRoot(realClock.now() - 400 * dayMs, realRandom);
 
 async function lockedSwarm(...names: readonly string[]): Promise<[Machine, ...Machine[]]> {
   const first = await world.start("m1");
@@ -69,7 +69,7 @@ async function expire({ stateDir }: Machine, unlockKey: string): Promise<void> {
   const open = identity && isLocked(identity) ? unlocked(identity, unlockKey) : undefined;
   if (open === undefined) throw new Error("it is locked with this key");
   const validity = { notBefore: realClock.now() - 190 * dayMs, notAfter: realClock.now() - 100 * dayMs };
-  const certificate = signNode(firstRoot, { ...open, publicKey: publicHalf(open.key), validity }, realChance);
+  const certificate = signNode(firstRoot, { ...open, publicKey: publicHalf(open.key), validity }, realRandom);
   await writeIdentity(stateDir, { ...open, certificate });
 }
 
@@ -118,7 +118,7 @@ test("the managers know the key of one that went on alone, so that it can be awa
 });
 
 test("a manager whose disk is locked just while it is made to go on alone stays locked, and can read its log", async () => {
-  const root = createRoot(realClock.now(), realChance);
+  const root = createRoot(realClock.now(), realRandom);
   const server = await serveCa(root);
   try {
     const first = await world.start("m1");

@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { realChance, realClock } from "../base/io/real.ts";
+import { realClock, realRandom } from "../base/io/real.ts";
 import { readIdentity } from "./identity.ts";
 import { createLogger } from "./log.ts";
 import { Member } from "./member.ts";
@@ -19,7 +19,7 @@ test("a renewal and a change of role may write the identity at once; after the e
   const member = new Member(identity, {
     stateDir,
     clock: realClock,
-    chance: realChance,
+    random: realRandom,
     log: createLogger({ level: "error", now: realClock.now, print: () => undefined }),
     startWorker: () => Promise.reject(new Error("it does not run")),
     handle: () => Promise.reject(new Error("nobody asks")),

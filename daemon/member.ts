@@ -42,7 +42,7 @@ export interface MemberOptions {
   readonly stateDir: string;
   readonly log: Logger;
   readonly clock: Clock;
-  readonly chance: Random;
+  readonly random: Random;
   readonly startWorker: StartWorker;
   /** Handles a client's request that a follower has forwarded. */
   readonly handle: (request: HandedRequest, signal: AbortSignal) => Promise<HandedResponse>;
@@ -99,7 +99,7 @@ export class Member {
     this.#wanted = identity.role;
     this.#options = options;
     this.trust = new Trust({ certificate: identity.certificate, key: identity.key, root: identity.root });
-    const { clock, chance, log } = options;
+    const { clock, random, log } = options;
     const { signal } = this.#ended;
     this.#autolock = new Autolock(this, log, signal);
     this.#renewal = new Renewal({
@@ -107,7 +107,7 @@ export class Member {
       renew: () => this.#certify(() => this.#renew()),
       clockFault: () => clockFault(this.#others(), signal),
       clock,
-      chance,
+      random,
       log,
       signal,
     });
@@ -143,7 +143,7 @@ export class Member {
 
   /** Starts the manager part. `bootstrap` makes it the only member of a new cluster. */
   async startManager({ bootstrap }: { readonly bootstrap: boolean }): Promise<Manager> {
-    const { clock, chance, log, handle, onFatal, stateDir } = this.#options;
+    const { clock, random, log, handle, onFatal, stateDir } = this.#options;
     const { nodeId, clusterId, advertiseAddress, listenAddress, raft } = this.#identity;
     if (raft === undefined) throw new Error("a manager's identity has a raft id");
     // Imported here, because workers need neither Raft nor the store, nor the memory that they take.
@@ -163,7 +163,7 @@ export class Member {
       bootstrap,
       trust: this.trust,
       clock,
-      chance,
+      random,
       log: (level, message, fields) => log.write(level, message, fields),
       handle,
       onFatal,

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { realChance, realClock } from "../base/io/real.ts";
+import { realClock, realRandom } from "../base/io/real.ts";
 import { readIdentity, writeIdentity } from "./identity.ts";
 import { createLogger } from "./log.ts";
 import { SwarmNode } from "./node.ts";
@@ -61,7 +61,7 @@ function nodeWith(startWorker: StartWorker): SwarmNode {
     startWorker,
     keepContainers: () => Promise.reject(new Error("it is not locked")),
     clock: realClock,
-    chance: realChance,
+    random: realRandom,
     log: createLogger({ level: "error", now: realClock.now, print: () => undefined }),
     handle: () => Promise.reject(new Error("nobody asks")),
     onFatal: () => undefined,

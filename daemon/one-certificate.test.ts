@@ -5,7 +5,7 @@ import * as grpc from "@grpc/grpc-js";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { Instant } from "../base/clock.ts";
 import { asId } from "../base/id.ts";
-import { realChance, realClock } from "../base/io/real.ts";
+import { realClock, realRandom } from "../base/io/real.ts";
 import { createRoot, signNode } from "../manager/ca/io/certificate.ts";
 import { publicKeyOf } from "../manager/ca/io/request.ts";
 import { dayMs, nodeValidity } from "../manager/ca/renewal.ts";
@@ -40,7 +40,7 @@ interface Call {
   readonly isOver: Promise<unknown>;
 }
 
-const root = createRoot(realClock.now() - 400 * dayMs, realChance);
+const root = createRoot(realClock.now() - 400 * dayMs, realRandom);
 const clusterId = asId<"cluster">("c1");
 let address: string;
 let stateDir: string;
@@ -72,7 +72,7 @@ function issue(
   call.on("cancelled", resolve);
   const who = { nodeId: asId<"node">(from), clusterId, role: "worker" } as const;
   const publicKey = publicKeyOf(call.request.request);
-  const certificate = signNode(root, { ...who, publicKey, validity: nodeValidity(realClock.now(), 0) }, realChance);
+  const certificate = signNode(root, { ...who, publicKey, validity: nodeValidity(realClock.now(), 0) }, realRandom);
   before({ from, shows: shown?.fingerprint256 ?? "", isOver }).then(
     () => reply(null, { ...who, certificate, rootCertificate: root.certificate, managers: [] }),
     () => undefined, // The test is over.
@@ -82,7 +82,7 @@ function issue(
 async function identityOf(id: string, role: Role, signedAt: Instant = realClock.now()): Promise<Identity> {
   const who = { nodeId: asId<"node">(id), clusterId, role };
   const clock = { ...realClock, now: () => signedAt };
-  const own = await ownCertificate(who, { rootCa: root, spec: defaultSwarmSpec }, { clock, chance: realChance });
+  const own = await ownCertificate(who, { rootCa: root, spec: defaultSwarmSpec }, { clock, random: realRandom });
   const addresses = { advertiseAddress: address, listenAddress: address, dataPathAddress: "", managers: [address] };
   return { ...who, ...own, ...addresses };
 }
@@ -94,7 +94,7 @@ async function started(identity: Identity): Promise<WorkerContext> {
   member = new Member(identity, {
     stateDir,
     clock: realClock,
-    chance: realChance,
+    random: realRandom,
     log: createLogger({ level: "error", now: realClock.now, print: () => undefined }),
     startWorker: async (context) => {
       resolve(context);

@@ -13,7 +13,7 @@ type Who = Pick<Identity, "nodeId" | "clusterId" | "role">;
 export async function ownCertificate(
   who: Who,
   cluster: Pick<Cluster, "rootCa" | "nextRoot" | "formerRoots" | "spec">,
-  { clock, chance }: Pick<NodeOptions, "clock" | "chance">,
+  { clock, random }: Pick<NodeOptions, "clock" | "random">,
   former?: { readonly key: string; readonly validity: Validity },
 ): Promise<Pick<Identity, "certificate" | "key" | "root">> {
   const [{ signerOf }, { createRequest }, { apiChain }, { trustedRoots }] = await Promise.all([
@@ -27,7 +27,7 @@ export async function ownCertificate(
   // A manager that was demoted while it was away must not look as if it had been promoted since.
   const notBefore = Math.min(fresh.notBefore, former?.validity.notBefore ?? fresh.notBefore);
   const validity = { ...fresh, notBefore };
-  const signer = signerOf(cluster, { clock, chance, credentials: () => ({}) });
+  const signer = signerOf(cluster, { clock, random, credentials: () => ({}) });
   const certificate = await signer.sign({ ...who, request: createRequest(key), validity });
   return { certificate: `${certificate.trimEnd()}\n${apiChain(cluster)}`, key, root: trustedRoots(cluster) };
 }

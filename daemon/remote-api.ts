@@ -17,7 +17,7 @@ export interface RemoteApiOptions {
   readonly api: Pick<Api, "listen">;
   readonly node: ApiCallersOptions["node"] & ApiCertificateOptions["node"];
   readonly clock: Clock;
-  readonly chance: Random;
+  readonly random: Random;
   readonly log: Logger;
 }
 

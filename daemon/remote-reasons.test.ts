@@ -1,7 +1,7 @@
 import { execFile } from "node:child_process";
 import { existsSync, writeFileSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
-import { realChance, realClock } from "../base/io/real.ts";
+import { realClock, realRandom } from "../base/io/real.ts";
 import { docker } from "../cli/test/cluster.ts";
 import { skein } from "../cli/test/session.ts";
 import { createRoot } from "../manager/ca/io/certificate.ts";
@@ -95,6 +95,6 @@ withDocker("a manager that has left responds that it is in no swarm", async () =
 
 withDocker("the certificate error names the reason when a node was never in a swarm", async () => {
   const api = await serve(await world.start("new"));
-  const errors = await errorsOf(api, createRoot(realClock.now(), realChance).certificate);
+  const errors = await errorsOf(api, createRoot(realClock.now(), realRandom).certificate);
   for (const error of errors) expect(error).toContain("this node is in no swarm: create or join one");
 });

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { realChance, realClock } from "../base/io/real.ts";
+import { realClock, realRandom } from "../base/io/real.ts";
 import type { Identity } from "./identity.ts";
 import { createLogger } from "./log.ts";
 import { Renewal } from "./renewal.ts";
@@ -28,7 +28,7 @@ beforeEach(async () => {
     },
     clockFault: () => Promise.resolve(undefined),
     clock: realClock,
-    chance: { ...realChance, fraction: () => 0.5 },
+    random: { ...realRandom, fraction: () => 0.5 },
     log: createLogger({ level: "error", now: realClock.now, print: () => undefined }),
     signal: stop.signal,
   });

@@ -14,7 +14,7 @@ export interface RenewalOptions {
   /** Says what is wrong with the clocks, if anything is. */
   readonly clockFault: () => Promise<string | undefined>;
   readonly clock: Clock;
-  readonly chance: Random;
+  readonly random: Random;
   readonly log: Logger;
   readonly signal: AbortSignal;
 }
@@ -52,8 +52,8 @@ export class Renewal {
   /** Tells which roots the managers want this node to trust. */
   follow({ roots, spreadMs }: TrustItem): void {
     if (this.#wanted?.roots === roots) return;
-    const { clock, chance } = this.#options;
-    this.#wanted = { roots, at: clock.monotonic() + chance.fraction() * spreadMs };
+    const { clock, random } = this.#options;
+    this.#wanted = { roots, at: clock.monotonic() + random.fraction() * spreadMs };
     this.#sleep.abort();
   }
 
@@ -68,8 +68,8 @@ export class Renewal {
 
   /** Runs until the signal aborts, and rejects with its reason. */
   async run(): Promise<void> {
-    const { identity, chance, log, renew } = this.#options;
-    for (let fraction = chance.fraction(), failures = 0; ; ) {
+    const { identity, random, log, renew } = this.#options;
+    for (let fraction = random.fraction(), failures = 0; ; ) {
       const certificate = identity().certificate;
       const ms = this.#dueInMs(certificate, fraction);
       if (ms > 0) {
@@ -82,7 +82,7 @@ export class Renewal {
       const wanted = this.#wanted;
       try {
         await renew();
-        [failures, fraction] = [0, chance.fraction()];
+        [failures, fraction] = [0, random.fraction()];
         [this.#isStranger, this.#fault, this.#renewedAt] = [false, undefined, this.#options.clock.monotonic()];
         // The leader knows best which roots count. What came meanwhile may be newer than its answer.
         if (this.#wanted === wanted) this.#wanted = { roots: identity().root, at: 0 };

@@ -39,7 +39,7 @@ export async function prepareRestore(
   const store = await readBackup(request);
   const { state } = store;
   const cluster = present(state.cluster(), "the cluster in the backup");
-  const who = { nodeId: newId<"node">(options.chance), clusterId: cluster.id, role: "manager" } as const;
+  const who = { nodeId: newId<"node">(options.random), clusterId: cluster.id, role: "manager" } as const;
   const formerIds = [...state.nodes()].flatMap(({ manager }) => manager?.raftId ?? []);
   const raft = { ...newRaftIdentity(), formerIds };
   const unlockKeys = unlockKeysOf(cluster);
@@ -56,7 +56,7 @@ export async function prepareRestore(
   const draft = draftOf(state);
   const context = {
     now: options.clock.now(),
-    mint: <Kind extends string>() => newId<Kind>(options.chance),
+    mint: <Kind extends string>() => newId<Kind>(options.random),
     voters: [],
   };
   const command = { kind: "restoreBackup", node, manager, backupCreatedAt: request.header.createdAt } as const;

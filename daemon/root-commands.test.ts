@@ -3,7 +3,7 @@ import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
-import { realChance, realClock } from "../base/io/real.ts";
+import { realClock, realRandom } from "../base/io/real.ts";
 import { skein } from "../cli/test/session.ts";
 import { createRoot } from "../manager/ca/io/certificate.ts";
 import { inNewWorlds } from "./test/new-worlds.ts";
@@ -33,7 +33,7 @@ test.runIf(isHere)("docker swarm ca --rotate ends by itself and prints the new r
 test("skein swarm ca changes to a root of one's own, and says what is wrong with it", async () => {
   const machines = await swarmOf(world, 1, 1);
   const [via] = machines as [Machine];
-  const [root, other] = [createRoot(realClock.now(), realChance), createRoot(realClock.now(), realChance)];
+  const [root, other] = [createRoot(realClock.now(), realRandom), createRoot(realClock.now(), realRandom)];
   const file = (name: string, text: string): string => {
     const path = join(world.directory, name);
     writeFileSync(path, text);

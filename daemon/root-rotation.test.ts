@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { realChance, realClock } from "../base/io/real.ts";
+import { realClock, realRandom } from "../base/io/real.ts";
 import { createRoot, type Root } from "../manager/ca/io/certificate.ts";
 import { type ExternalCaServer, serveCa } from "../manager/ca/io/test/cfssl.ts";
 import { inNewWorlds } from "./test/new-worlds.ts";
@@ -11,7 +11,7 @@ inNewWorlds((fresh) => {
   world = fresh;
 });
 
-const newRoot = (): Root => createRoot(realClock.now(), realChance);
+const newRoot = (): Root => createRoot(realClock.now(), realRandom);
 const bring = ({ certificate, key }: Root) => ({ SigningCACert: certificate, SigningCAKey: key });
 
 async function machinesOf(managers: number, workers: number): Promise<[Machine, Machine, ...Machine[]]> {

@@ -4,8 +4,8 @@ import type { NodeDescription } from "../model/node.ts";
 import type { Addresses } from "./address.ts";
 import type { Member, MemberOptions } from "./member.ts";
 
-export interface NodeOptions extends Omit<MemberOptions, "chance"> {
-  readonly chance: Random;
+export interface NodeOptions extends Omit<MemberOptions, "random"> {
+  readonly random: Random;
   readonly clock: Clock;
   readonly engineSocket: string;
   readonly defaults: { readonly advertise: string; readonly dataPath: string; readonly listen: string };
@@ -37,6 +37,6 @@ export async function startMember(member: Member, first: () => Promise<void>): P
   }
 }
 
-export function newId<Kind extends string>(chance: Random): Id<Kind> {
-  return idFrom<Kind>(chance.bytes(25));
+export function newId<Kind extends string>(random: Random): Id<Kind> {
+  return idFrom<Kind>(random.bytes(25));
 }

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { realChance } from "../base/io/real.ts";
+import { realRandom } from "../base/io/real.ts";
 import { createRoot } from "../manager/ca/io/certificate.ts";
 import { MemoryEngine } from "../worker/engine/memory.ts";
 import { describe, tlsReader } from "./start-worker.ts";
@@ -13,7 +13,7 @@ test("a node says with what version it runs, as a label that docker shows and fi
 });
 
 test("a root certificate is read once, until there is another", async () => {
-  const [first, second] = [createRoot(0, realChance).certificate, createRoot(0, realChance).certificate];
+  const [first, second] = [createRoot(0, realRandom).certificate, createRoot(0, realRandom).certificate];
   const read = tlsReader();
   const known = await read(first);
   expect(known.trustRoot).toBe(first);

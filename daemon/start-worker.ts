@@ -29,14 +29,14 @@ export interface WorkerStartOptions {
   /** This machine's description as a node with this identity. Rejects while its engine does not answer. */
   readonly describe: (identity: PublicIdentity) => Promise<NodeDescription>;
   readonly clock: Clock;
-  readonly chance: Random;
+  readonly random: Random;
   readonly log: Logger;
   readonly onFatal: (error: unknown) => void;
 }
 
 /** Returns the function that starts a member's worker part with this engine and data path. */
 export function workerStarter(options: WorkerStartOptions): StartWorker {
-  const { stateDir, engine, engineSocket, socket, dataplane, describe, clock, chance, log, onFatal } = options;
+  const { stateDir, engine, engineSocket, socket, dataplane, describe, clock, random, log, onFatal } = options;
   const tlsOf = tlsReader();
   return async (context) => {
     const { nodeId, dataPathAddress } = context.identity();
@@ -53,7 +53,7 @@ export function workerStarter(options: WorkerStartOptions): StartWorker {
       readSandbox,
       folders: { secrets: memoryFolder(stateDir, "secrets"), configs: join(statePaths(stateDir).worker, "configs") },
       clock,
-      chance,
+      random,
       log: (level, text, details) => log.write(level, text, details),
       managers: context.managers,
       leader: context.leader,

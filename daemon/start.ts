@@ -1,7 +1,7 @@
 import { mkdirSync } from "node:fs";
 import { dirname } from "node:path";
 import { messageOf, SkeinError } from "../base/error.ts";
-import { realChance, realClock } from "../base/io/real.ts";
+import { realClock, realRandom } from "../base/io/real.ts";
 import { version } from "../base/version.ts";
 import { type Api, createApi } from "../manager/api/api.ts";
 import type { NodeDescription } from "../model/node.ts";
@@ -69,7 +69,7 @@ export async function startDaemon({ settings, activatedSocket, log, onFatal }: D
       ...dataplane.underlay(identity?.dataPathAddress),
     };
   };
-  const basis = { stateDir, engineSocket, log, clock: realClock, chance: realChance, onFatal };
+  const basis = { stateDir, engineSocket, log, clock: realClock, random: realRandom, onFatal };
   const parts: { api?: Api } = {};
   const node = new SwarmNode({
     ...basis,

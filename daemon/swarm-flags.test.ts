@@ -1,7 +1,7 @@
 import { execFile } from "node:child_process";
 import { existsSync, readdirSync, writeFileSync } from "node:fs";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { realChance, realClock } from "../base/io/real.ts";
+import { realClock, realRandom } from "../base/io/real.ts";
 import { docker } from "../cli/test/cluster.ts";
 import { type Outcome, skein } from "../cli/test/session.ts";
 import { FakeEngine } from "../manager/api/test/fake-engine.ts";
@@ -129,7 +129,7 @@ async function startNode(name: string): Promise<Machine> {
 
 /** Prepares the nodes for the path, and returns the command without the flags under test. */
 async function prepare(path: Path): Promise<Setup & { readonly command: readonly string[] }> {
-  const root = createRoot(realClock.now(), realChance);
+  const root = createRoot(realClock.now(), realRandom);
   const ca = await serveCa(root);
   onTestFinished(() => ca.close());
   writeFileSync(`${world.directory}/root.pem`, root.certificate);

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import * as grpc from "@grpc/grpc-js";
 import { expect, test } from "vitest";
 import { asId } from "../base/id.ts";
-import { realChance, realClock } from "../base/io/real.ts";
+import { realClock, realRandom } from "../base/io/real.ts";
 import { createRoot, signNode } from "../manager/ca/io/certificate.ts";
 import { publicKeyOf } from "../manager/ca/io/request.ts";
 import { nodeValidity } from "../manager/ca/renewal.ts";
@@ -19,7 +19,7 @@ import { Member } from "./member.ts";
 import { ownCertificate } from "./own-certificate.ts";
 import { freePort } from "./test/world.ts";
 
-const root = createRoot(realClock.now(), realChance);
+const root = createRoot(realClock.now(), realRandom);
 const clusterId = asId<"cluster">("c1");
 
 async function identityOf(id: string, role: Role, address: string): Promise<Identity> {
@@ -27,7 +27,7 @@ async function identityOf(id: string, role: Role, address: string): Promise<Iden
   const own = await ownCertificate(
     who,
     { rootCa: root, spec: defaultSwarmSpec },
-    { clock: realClock, chance: realChance },
+    { clock: realClock, random: realRandom },
   );
   return {
     ...who,
@@ -59,7 +59,7 @@ test("what the leader says while a certificate for the former role is on its way
           publicKey: publicKeyOf(call.request.request),
           validity: nodeValidity(realClock.now(), 0),
         };
-        const certificate = signNode(root, subject, realChance);
+        const certificate = signNode(root, subject, realRandom);
         reply(null, { ...who, certificate, rootCertificate: root.certificate, managers: [] });
       },
     },
@@ -72,7 +72,7 @@ test("what the leader says while a certificate for the former role is on its way
   const member = new Member(await identityOf("w1", "worker", address), {
     stateDir,
     clock: realClock,
-    chance: realChance,
+    random: realRandom,
     log: createLogger({ level: "error", now: realClock.now, print: () => undefined }),
     startWorker: ({ onWantedRole }) => {
       say = onWantedRole;

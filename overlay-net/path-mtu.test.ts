@@ -28,8 +28,8 @@ test("a path that has not changed costs one packet, a narrow one three", () => {
 
 test("neither silence nor the loss of a third of all packets is taken for a narrow path", () => {
   expect(found(() => false, 1_500).mtu).toBeUndefined();
-  const chances = fc.sample(fc.noBias(fc.nat(2)), { seed: 1, numRuns: 20_000 });
-  const results = Array.from({ length: 1_000 }, () => found(() => chances.pop() !== 0, 1_500).mtu);
+  const randoms = fc.sample(fc.noBias(fc.nat(2)), { seed: 1, numRuns: 20_000 });
+  const results = Array.from({ length: 1_000 }, () => found(() => randoms.pop() !== 0, 1_500).mtu);
   expect(new Set(results)).toEqual(new Set([1_500]));
 });
 

@@ -49,11 +49,11 @@ describe("who is silent", () => {
 
   test("nobody where a tenth of all packets is lost each way", () => {
     let state = 1;
-    const chance = (): number => {
+    const random = (): number => {
       state = (state * 48_271) % 2_147_483_647; // Park and Miller's generator.
       return state / 2_147_483_647;
     };
-    const isThrough = (): boolean => chance() >= 0.1 && chance() >= 0.1;
+    const isThrough = (): boolean => random() >= 0.1 && random() >= 0.1;
     expect(run(watching(2, 3, 4, 5), [0, 4 * hourMs], isThrough).changes).toEqual([]);
   });
 

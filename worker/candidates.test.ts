@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { Candidates } from "./candidates.ts";
 
-const chanceOf = (fraction: number) => ({ fraction: () => fraction });
+const randomOf = (fraction: number) => ({ fraction: () => fraction });
 
 /** The addresses of all managers that are dialled at that time. */
 function dialled(candidates: Candidates, now: number): string[] {
@@ -14,7 +14,7 @@ function dialled(candidates: Candidates, now: number): string[] {
 }
 
 function searching(known: readonly string[], fraction = 0): Candidates {
-  const candidates = new Candidates(known, chanceOf(fraction));
+  const candidates = new Candidates(known, randomOf(fraction));
   candidates.begin(0);
   return candidates;
 }
@@ -42,7 +42,7 @@ describe("whom to dial", () => {
       [0.25, 50],
       [0.75, 150],
     ] as const) {
-      const candidates = new Candidates(["a", "b"], chanceOf(fraction));
+      const candidates = new Candidates(["a", "b"], randomOf(fraction));
       candidates.begin(0, 200);
       expect(candidates.next(0)).toEqual({ wakeAt: from });
       expect(dialled(candidates, from)).toHaveLength(1);
@@ -72,7 +72,7 @@ describe("whom to dial", () => {
       [6_000, 3_000, 12_000],
       [15_000, 4_000, 30_000],
     ] as const) {
-      const candidates = new Candidates(["a", "b"], chanceOf(0));
+      const candidates = new Candidates(["a", "b"], randomOf(0));
       candidates.begin(0, spreadMs);
       expect(candidates.next(0).dial).toEqual({ address: "a", patienceMs });
       expect([aloneMs - 1, aloneMs].map((now) => dialled(candidates, now))).toEqual([[], ["b"]]);
@@ -94,7 +94,7 @@ describe("whom to dial", () => {
   });
 
   test("a leader that has just answered is asked first, and alone for a while", () => {
-    const candidates = new Candidates(["a", "b"], chanceOf(0));
+    const candidates = new Candidates(["a", "b"], randomOf(0));
     candidates.certain("b");
     candidates.begin(0);
     expect([0, 1_499, 1_500, 2_000].map((now) => dialled(candidates, now))).toEqual([["b"], [], ["a"], []]);
@@ -250,14 +250,14 @@ describe("a leader whose host vanished", () => {
         ["old", "follower", "next"],
         ["next", "old", "follower"],
       ]) {
-        const found = search(new Candidates(order, chanceOf(fraction)), world(electedAt), 0);
+        const found = search(new Candidates(order, randomOf(fraction)), world(electedAt), 0);
         expect(found - electedAt).toBeLessThanOrEqual(600);
       }
     }
   });
 
   test.each(fractions)("and so it is with the session's own end before, chance %d", (fraction) => {
-    const candidates = new Candidates(["old", "follower", "next"], chanceOf(fraction));
+    const candidates = new Candidates(["old", "follower", "next"], randomOf(fraction));
     const alone: Host = () => ({ afterMs: 20, says: "welcome" });
     candidates.found(search(candidates, { old: alone, follower: alone, next: alone }, 0));
     for (const address of ["old", "follower", "next"]) candidates.dropped(address, 100_000);
@@ -268,6 +268,6 @@ describe("a leader whose host vanished", () => {
   test("among six that are dead, the one that lives is found by its turn", () => {
     const names = ["d1", "d2", "d3", "d4", "d5", "d6"];
     const hosts: Record<string, Host> = { live: () => ({ afterMs: 20, says: "welcome" }) };
-    expect(search(new Candidates([...names, "live"], chanceOf(0)), hosts, 0)).toBe(6 * 200 + 20);
+    expect(search(new Candidates([...names, "live"], randomOf(0)), hosts, 0)).toBe(6 * 200 + 20);
   });
 });

@@ -32,7 +32,7 @@ interface Standing {
  * monotonic clock.
  */
 export class Candidates {
-  readonly #chance: Pick<Random, "fraction">;
+  readonly #random: Pick<Random, "fraction">;
   readonly #standings = new Map<string, Standing>();
   #known: readonly string[];
   #hint: string | undefined;
@@ -44,11 +44,11 @@ export class Candidates {
   #aloneMs: number = staggerMs.other;
   #patienceMs: number = patienceMs.first;
 
-  constructor(known: readonly string[], chance: Pick<Random, "fraction">) {
-    this.#chance = chance;
+  constructor(known: readonly string[], random: Pick<Random, "fraction">) {
+    this.#random = random;
     this.#known = known;
     // Workers that start together should not all ask the same manager first.
-    const first = Math.floor(chance.fraction() * known.length);
+    const first = Math.floor(random.fraction() * known.length);
     for (const address of [...known.slice(first), ...known.slice(0, first)]) this.#standing(address);
   }
 
@@ -62,12 +62,12 @@ export class Candidates {
    * `spreadMs` has passed.
    */
   begin(now: number, spreadMs = 0): void {
-    const readyAt = now + this.#chance.fraction() * spreadMs;
+    const readyAt = now + this.#random.fraction() * spreadMs;
     this.#aloneMs = Math.min(Math.max(staggerMs.other, spreadMs / 2), staggerMs.many);
     this.#patienceMs = Math.max(patienceMs.first, spreadMs * 2);
     const goesOn = this.#foundAt !== undefined && now - this.#foundAt < lastedMs;
     for (const standing of this.#standings.values()) {
-      standing.turn = this.#chance.fraction();
+      standing.turn = this.#random.fraction();
       if (goesOn) standing.readyAt = Math.max(standing.readyAt, readyAt);
       else Object.assign(standing, { failures: 0, silences: 0, readyAt });
     }
@@ -144,7 +144,7 @@ export class Candidates {
     // At first retries are frequent, because a new leader takes a node that comes too late for dead. Later they are
     // rarer, to spare the managers.
     const most = now - this.#since < urgentMs ? retryMs.urgent : retryMs.most;
-    const pause = Math.min(retryMs.first * 2 ** standing.failures, most) * (0.5 + this.#chance.fraction());
+    const pause = Math.min(retryMs.first * 2 ** standing.failures, most) * (0.5 + this.#random.fraction());
     Object.assign(standing, { busy: false, endedAt: now, readyAt: now + pause, failures: standing.failures + 1 });
   }
 

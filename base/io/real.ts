@@ -3,7 +3,7 @@ import type { Clock, Random } from "../clock.ts";
 
 export const realClock: Clock = { now: () => Date.now(), monotonic: () => performance.now() };
 
-export const realChance: Random = { bytes: takeBytes, fraction: () => Math.random() };
+export const realRandom: Random = { bytes: takeBytes, fraction: () => Math.random() };
 
 /**
  * Random bytes are fetched in bulk, because fetching 25 costs as much as fetching thousands, and a turn may create ten thousand tasks with

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { realChance } from "../../base/io/real.ts";
+import { realRandom } from "../../base/io/real.ts";
 import { createRoot } from "../../manager/ca/io/certificate.ts";
 import { Remote } from "../access/test/remote.ts";
 import { skein } from "../test/session.ts";
@@ -31,7 +31,7 @@ test("without ca.pem, the error names the file and where it comes from", async (
 });
 
 test("a server of another CA is not trusted", async () => {
-  writeFileSync(join(folder, "ca.pem"), createRoot(Date.now(), realChance).certificate);
+  writeFileSync(join(folder, "ca.pem"), createRoot(Date.now(), realRandom).certificate);
   expect(await failureOf(remote.host, { DOCKER_TLS_VERIFY: "1" })).toContain(
     "another CA than that in ca.pem has signed",
   );
@@ -52,7 +52,7 @@ test("a command makes one connection for all its requests", async () => {
 
 test("TLS on one side alone is named", async () => {
   expect(await failureOf(remote.host, {})).toContain("set DOCKER_TLS_VERIFY=1");
-  writeFileSync(join(folder, "ca.pem"), createRoot(Date.now(), realChance).certificate);
+  writeFileSync(join(folder, "ca.pem"), createRoot(Date.now(), realRandom).certificate);
   const server = await remote.endpoint.api.listen({ host: "localhost", port: 0 });
   const { port } = server.address() as { readonly port: number }; // It listens on TCP.
   expect(await failureOf(`tcp://localhost:${port}`, { DOCKER_TLS_VERIFY: "1" })).toContain("it speaks no TLS");

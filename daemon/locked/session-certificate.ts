@@ -21,7 +21,7 @@ export interface SessionCertificateOptions {
   /** The manager's own certificate, which an external CA may require. */
   readonly credentials: () => Credentials;
   readonly clock: Clock;
-  readonly chance: Random;
+  readonly random: Random;
   readonly log: Logger;
 }
 

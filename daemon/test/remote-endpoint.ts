@@ -6,7 +6,7 @@ import { type RequestOptions, request as secureRequest } from "node:https";
 import type { AddressInfo } from "node:net";
 import { SkeinError } from "../../base/error.ts";
 import { asId } from "../../base/id.ts";
-import { realChance, realClock } from "../../base/io/real.ts";
+import { realClock, realRandom } from "../../base/io/real.ts";
 import { FakeEndpoint } from "../../manager/api/test/fake-endpoint.ts";
 import { sample } from "../../manager/api/test/fake-manager.ts";
 import { FakeNode } from "../../manager/api/test/fake-node.ts";
@@ -41,7 +41,7 @@ export interface ClientFiles {
 export class RemoteEndpoint {
   readonly base: FakeEndpoint;
   readonly node = new RemoteNode();
-  readonly root = createRoot(realClock.now(), realChance);
+  readonly root = createRoot(realClock.now(), realRandom);
   readonly logged: string[] = [];
   readonly servers: Server[] = [];
   readonly clock = { ...realClock };
@@ -73,7 +73,7 @@ export class RemoteEndpoint {
       return server;
     };
     const host = { kind: "tcp", address, port: wanted } as const;
-    await serveRemotely({ hosts: [host], tls, api: { listen }, node, clock, chance: realChance, log });
+    await serveRemotely({ hosts: [host], tls, api: { listen }, node, clock, random: realRandom, log });
     return await port;
   }
 
@@ -122,7 +122,7 @@ export class RemoteEndpoint {
     const key = newKey();
     const identity = { nodeId: asId<"node">("n1"), clusterId: asId<"cluster">("c1"), role: "worker" } as const;
     const subject = { ...identity, publicKey: publicHalf(key), validity: nodeValidity(realClock.now(), 0) };
-    return { certificate: signNode(this.root, subject, realChance), key, root: this.root.certificate };
+    return { certificate: signNode(this.root, subject, realRandom), key, root: this.root.certificate };
   }
 }
 

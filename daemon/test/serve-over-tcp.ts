@@ -1,5 +1,5 @@
 import type { AddressInfo } from "node:net";
-import { realChance, realClock } from "../../base/io/real.ts";
+import { realClock, realRandom } from "../../base/io/real.ts";
 import { type Api, createApi } from "../../manager/api/api.ts";
 import { createLogger } from "../log.ts";
 import { serveRemotely } from "../remote-api.ts";
@@ -22,6 +22,6 @@ export async function serveOverTcp(world: World, { node, engineSocket }: Machine
     return server;
   };
   const hosts = [{ kind: "tcp", address: "127.0.0.1", port: 0 }] as const;
-  await serveRemotely({ hosts, tls, api: { listen }, node, clock: realClock, chance: realChance, log });
+  await serveRemotely({ hosts, tls, api: { listen }, node, clock: realClock, random: realRandom, log });
   return { port: await port, close: () => api.close() };
 }

@@ -1,5 +1,5 @@
 import { asId } from "../../base/id.ts";
-import { realChance, realClock } from "../../base/io/real.ts";
+import { realClock, realRandom } from "../../base/io/real.ts";
 import { createRoot } from "../../manager/ca/io/certificate.ts";
 import { defaultSwarmSpec } from "../../model/parse/swarm-spec.ts";
 import type { Identity } from "../identity.ts";
@@ -8,11 +8,11 @@ import { ownCertificate } from "../own-certificate.ts";
 /** The identity of a worker whose managers do not answer. */
 export async function workerIdentity(): Promise<Identity> {
   const who = { nodeId: asId<"node">("w1"), clusterId: asId<"cluster">("c1"), role: "worker" } as const;
-  const root = createRoot(realClock.now(), realChance);
+  const root = createRoot(realClock.now(), realRandom);
   const own = await ownCertificate(
     who,
     { rootCa: root, spec: defaultSwarmSpec },
-    { clock: realClock, chance: realChance },
+    { clock: realClock, random: realRandom },
   );
   const address = "127.0.0.1:1";
   const names = { advertiseAddress: address, listenAddress: address, dataPathAddress: "", managers: [address] };

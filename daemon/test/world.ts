@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { request } from "node:http";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
-import { realChance, realClock } from "../../base/io/real.ts";
+import { realClock, realRandom } from "../../base/io/real.ts";
 import { wait } from "../../base/io/wait.ts";
 import { type Api, createApi } from "../../manager/api/api.ts";
 import type { NodeDescription } from "../../model/node.ts";
@@ -84,7 +84,7 @@ export class World {
       engineSocket,
       log,
       clock: realClock,
-      chance: realChance,
+      random: realRandom,
       onFatal,
       describe: async () => this.#customize(name, await describe(engine)),
     };

@@ -2,7 +2,7 @@ import type { Server } from "node:http";
 import { connect } from "node:net";
 import type { Clock, Random } from "../../base/clock.ts";
 import { type ErrorCode, SkeinError } from "../../base/error.ts";
-import { realChance } from "../../base/io/real.ts";
+import { realRandom } from "../../base/io/real.ts";
 import { wait } from "../../base/io/wait.ts";
 import { withTimeout } from "../../base/io/with-timeout.ts";
 import { times } from "../../base/limit.ts";
@@ -63,7 +63,7 @@ export interface ApiOptions {
   readonly version: string;
   readonly log: ApiLog;
   readonly clock: Clock;
-  readonly chance?: Random;
+  readonly random?: Random;
 }
 
 /** A complete Docker endpoint. Skein answers what belongs to swarm mode, and this node's engine everything else. */
@@ -84,8 +84,8 @@ export interface Api {
 }
 
 export function createApi(options: ApiOptions): Api {
-  const { node, log, clock, chance = realChance } = options;
-  const clusterRoutes = clusterRoutesWith({ clock, chance });
+  const { node, log, clock, random = realRandom } = options;
+  const clusterRoutes = clusterRoutesWith({ clock, random });
   const localRoutes = withClusterStats(localRoutesWith({ clock, log }), clock);
   const ofCluster = createMatcher<ClusterRoute>([...clusterRoutes, refusalsRoute]);
   const ofHere = createMatcher<LocalRoute>(localRoutes);
@@ -141,18 +141,18 @@ export function localRoutesWith({ clock, log }: Pick<ApiOptions, "clock" | "log"
 }
 
 /** All routes whose answers come from the swarm's managers. */
-export function clusterRoutesWith({ clock, chance }: Required<Pick<ApiOptions, "clock" | "chance">>): ClusterRoute[] {
+export function clusterRoutesWith({ clock, random }: Required<Pick<ApiOptions, "clock" | "random">>): ClusterRoute[] {
   return [
     ...clusterSwarmRoutes(),
     ...clusterUnlockRoutes(),
     ...clusterBackupRoutes(),
     ...nodeRoutes(),
-    ...serviceRoutes(chance),
+    ...serviceRoutes(random),
     ...serviceActionRoutes(),
     ...serviceHistoryRoutes(),
     ...auditRoutes(),
     ...rebalanceRoutes(),
-    ...doctorRoutes(clock, chance),
+    ...doctorRoutes(clock, random),
     ...explainRoutes(),
     ...outageRoutes(),
     ...clusterVolumeRoutes(),

@@ -6,11 +6,11 @@ const surnames =
   "ampere bell bohr curie darwin euler faraday galileo hopper kepler lamport liskov newton noether pascal turing";
 
 /** A name for a service whose user gave none: adjective_surname. */
-export function randomName(chance: Random): string {
+export function randomName(random: Random): string {
   const pick = (words: string): string => {
     const choices = words.split(" ");
-    return choices[Math.floor(chance.fraction() * choices.length)] ?? "";
+    return choices[Math.floor(random.fraction() * choices.length)] ?? "";
   };
-  const suffix = Math.floor(chance.fraction() * 1_000);
+  const suffix = Math.floor(random.fraction() * 1_000);
   return `${pick(adjectives)}_${pick(surnames)}${suffix}`;
 }

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { realChance, realClock } from "../../base/io/real.ts";
+import { realClock, realRandom } from "../../base/io/real.ts";
 import type { AccessRole } from "../../model/access.ts";
 import { clusterRoutesWith, localRoutesWith } from "./api.ts";
 import { dockerRoutes } from "./test/docker-routes.ts";
@@ -88,7 +88,7 @@ test("the table has every route of Skein's and of Docker's, and no others", () =
   const log = { warn: () => undefined, error: () => undefined };
   const ours = [
     ...localRoutesWith({ clock: realClock, log }),
-    ...clusterRoutesWith({ clock: realClock, chance: realChance }),
+    ...clusterRoutesWith({ clock: realClock, random: realRandom }),
   ].map(({ method, path }) => `${method} ${path.replace(/:\w+/g, "{}").replace("*", "{}/json")}`);
   const docker = dockerRoutes.map((route) => route.replace(/\{\w+\}/g, "{}"));
   expect(table.map(({ route }) => route).sort()).toEqual([...new Set([...ours, ...docker])].sort());

@@ -21,10 +21,10 @@ import type { ManagerPort, ReadPort } from "./port.ts";
 import { randomName } from "./random-name.ts";
 import { findService, servicesOf } from "./rows.ts";
 
-export function serviceRoutes(chance: Random): readonly ClusterRoute[] {
+export function serviceRoutes(random: Random): readonly ClusterRoute[] {
   return [
     readRoute("/services", listServices),
-    { method: "POST", path: "/services/create", handle: (manager, call) => createService(manager, call, chance) },
+    { method: "POST", path: "/services/create", handle: (manager, call) => createService(manager, call, random) },
     readRoute("/services/:id", getService),
     { method: "POST", path: "/services/:id/update", handle: updateService },
     { method: "DELETE", path: "/services/:id", handle: removeService },
@@ -53,9 +53,9 @@ function matches(service: Service, filters: Filters): boolean {
   );
 }
 
-async function createService(manager: ManagerPort, call: Call, chance: Random): Promise<Answer> {
+async function createService(manager: ManagerPort, call: Call, random: Random): Promise<Answer> {
   const parsed = specOf(call);
-  const spec = parsed.Name === "" ? { ...parsed, Name: randomName(chance) } : parsed;
+  const spec = parsed.Name === "" ? { ...parsed, Name: randomName(random) } : parsed;
   validateServiceSpec(spec);
   const registryAuth = registryAuthOf(call);
   const auth = registryAuth === undefined ? {} : { registryAuth };

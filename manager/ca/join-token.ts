@@ -15,8 +15,8 @@ export const secretBytes = 16;
 const form = /^SWMTKN-1-([0-9a-z]{50})-([0-9a-z]{25})$/;
 
 /** Creates a token for the cluster with this root (PEM) from 16 random bytes, in Swarm's format. */
-export function joinTokenFor(root: string, chance: Uint8Array): string {
-  return `SWMTKN-1-${base36(rootDigest(root), digestLength)}-${base36(toHex(chance.subarray(0, secretBytes)), secretLength)}`;
+export function joinTokenFor(root: string, random: Uint8Array): string {
+  return `SWMTKN-1-${base36(rootDigest(root), digestLength)}-${base36(toHex(random.subarray(0, secretBytes)), secretLength)}`;
 }
 
 /** Throws SkeinError UNKNOWN (status 500, like Docker) if the text is not a token. */

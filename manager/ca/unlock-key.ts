@@ -3,8 +3,8 @@ import { SkeinError } from "../../base/error.ts";
 export const unlockKeyBytes = 32;
 
 /** A key for managers that are locked after a restart, in Swarm's form. */
-export function unlockKeyFrom(chance: Uint8Array): string {
-  return `SWMKEY-1-${Buffer.from(chance).toString("base64").replace(/=+$/, "")}`;
+export function unlockKeyFrom(random: Uint8Array): string {
+  return `SWMKEY-1-${Buffer.from(random).toString("base64").replace(/=+$/, "")}`;
 }
 
 /** The bytes of an unlock key. Throws BAD_REQUEST if the text is none, in Docker's words. */

@@ -51,7 +51,7 @@ export interface LeaderOptions {
   /** How long the swarm had no leader before; infinite if unknown. */
   readonly leaderlessMs: number;
   readonly clock: Clock;
-  readonly chance: Random;
+  readonly random: Random;
   /** This manager's own certificate and key. */
   readonly credentials: SignerOptions["credentials"];
   readonly log: LoopOptions["log"];
@@ -91,13 +91,13 @@ export class Leader implements ManagerPort {
 
   constructor(options: LeaderOptions) {
     this.#options = options;
-    const { store, raft, leaderlessMs, clock, chance, log } = options;
+    const { store, raft, leaderlessMs, clock, random, log } = options;
     const loop = new Loop({
       store,
       raft,
       leaderlessMs,
       clock,
-      chance,
+      random,
       log,
       load: loadMeter(),
       onExpired: (node) => this.sessions.expire(node),
@@ -130,7 +130,7 @@ export class Leader implements ManagerPort {
     };
     const asking = {
       sessionOf: (node: NodeId) => this.sessions.get(node),
-      mint: () => idFrom(chance.bytes(25)),
+      mint: () => idFrom(random.bytes(25)),
     };
     this.relay = new LogRelay({
       ...asking,
@@ -269,11 +269,11 @@ export class Leader implements ManagerPort {
   }
 
   #tokenFor(root: string): string {
-    return joinTokenFor(root, this.#options.chance.bytes(secretBytes));
+    return joinTokenFor(root, this.#options.random.bytes(secretBytes));
   }
 
   mintUnlockKey(): string {
-    return unlockKeyFrom(this.#options.chance.bytes(unlockKeyBytes));
+    return unlockKeyFrom(this.#options.random.bytes(unlockKeyBytes));
   }
 
   logs(request: LogsRequest, signal: AbortSignal): AsyncIterable<LogRecord> {

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
-import { realChance, realClock } from "../../base/io/real.ts";
+import { realClock, realRandom } from "../../base/io/real.ts";
 import { limits, times } from "../../base/limit.ts";
 import type { Command } from "../../model/command.ts";
 import { defaultSwarmSpec } from "../../model/parse/swarm-spec.ts";
@@ -360,7 +360,7 @@ function loopOf(options: Partial<LoopOptions>): Loop {
     store: quorum.store,
     raft: quorum.port,
     clock: realClock,
-    chance: realChance,
+    random: realRandom,
     log: () => undefined,
     leaderlessMs: 0,
     load: () => 0,

@@ -27,7 +27,7 @@ export interface LoopOptions {
   readonly store: Store;
   readonly raft: Pick<RaftNode, "propose" | "readIndex" | "status">;
   readonly clock: Clock;
-  readonly chance: Random;
+  readonly random: Random;
   readonly log: (message: string, fields: Record<string, unknown>, level?: "warn" | "error") => void;
   /** How long there was no leader before this one; infinite if that is not known. */
   readonly leaderlessMs: number;
@@ -313,7 +313,7 @@ export class Loop {
     );
   }
 
-  readonly #mint = <Kind extends string>(): Id<Kind> => idFrom<Kind>(this.#options.chance.bytes(25));
+  readonly #mint = <Kind extends string>(): Id<Kind> => idFrom<Kind>(this.#options.random.bytes(25));
 }
 
 const pulseMs = 250;

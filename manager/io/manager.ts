@@ -50,7 +50,7 @@ export interface ManagerOptions {
   readonly bootstrap: boolean;
   readonly trust: Trust;
   readonly clock: Clock;
-  readonly chance: Random;
+  readonly random: Random;
   readonly log: Log;
   /** Handles a client's request that a follower has forwarded. Must not forward it again. */
   readonly handle: (request: HandedRequest, signal: AbortSignal) => Promise<HandedResponse>;
@@ -114,11 +114,11 @@ export class Manager {
       });
       return server;
     };
-    const { trust, chance } = options;
+    const { trust, random } = options;
     const relays = new ApiRelayHandler({
       view: () => store.state,
       clock,
-      chance,
+      random,
       credentials: () => trust.credentials,
     });
     const listener = await ManagerListener.open(options.listenAddress, trust, serverFor, (socket) =>
@@ -313,7 +313,7 @@ export class Manager {
   }
 
   #startLeading(leaderlessMs: number): void {
-    const { nodeId: self, clock, chance, log, onFatal } = this.#options;
+    const { nodeId: self, clock, random, log, onFatal } = this.#options;
     const say = (message: string, fields: Record<string, unknown>, level: "info" | "warn" | "error" = "info"): void =>
       log(level, message, fields);
     say("this manager leads the swarm", { term: this.raft.status().term });
@@ -324,7 +324,7 @@ export class Manager {
       raft,
       leaderlessMs,
       clock,
-      chance,
+      random,
       credentials: () => this.#options.trust.credentials,
       log: say,
       onFatal,

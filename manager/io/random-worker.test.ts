@@ -1,7 +1,7 @@
 import { EventEmitter } from "node:events";
 import { afterEach, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
-import { realChance } from "../../base/io/real.ts";
+import { realRandom } from "../../base/io/real.ts";
 import { defaultSwarmSpec } from "../../model/parse/swarm-spec.ts";
 import { taskStates } from "../../model/task.ts";
 import { Random } from "../../raft/test/random.ts";
@@ -65,7 +65,7 @@ class TestLeader {
     } as never,
     leaderlessMs: 0,
     clock: { now: () => this.now, monotonic: () => this.now },
-    chance: realChance,
+    chance: realRandom,
     log: (message, _, level) => {
       if (level === "error") this.mistakes.push(message);
     },

@@ -116,10 +116,10 @@ function rootOf({ store, options }: Manager): string {
 }
 
 function authorityPort(manager: Manager): Parameters<typeof issue>[0] {
-  const { clock, chance, trust } = manager.options;
+  const { clock, random, trust } = manager.options;
   const signer = async (cluster: Cluster): Promise<Signer> => {
     const { signerOf } = await import("../ca/io/signer.ts");
-    return signerOf(cluster, { clock, chance, credentials: () => trust.credentials });
+    return signerOf(cluster, { clock, random, credentials: () => trust.credentials });
   };
   const leaderless = () => (manager.hasLeader ? undefined : { view: manager.store.state, clock, signer });
   return { self: manager.self, leading: () => manager.leading(), leaderless, clock };

@@ -1,7 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import { expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
-import { realChance, realClock } from "../../base/io/real.ts";
+import { realClock, realRandom } from "../../base/io/real.ts";
 import type { Cluster } from "../../model/cluster.ts";
 import type { Node } from "../../model/node.ts";
 import { defaultSwarmSpec } from "../../model/parse/swarm-spec.ts";
@@ -18,8 +18,8 @@ import { signAgain } from "./sign-again.ts";
 /* A manager whose certificate is of a former root, while nobody leads. */
 
 const now = Math.floor(realClock.now() / 1_000) * 1_000;
-const [former, current] = [createRoot(now - 50 * dayMs, realChance), createRoot(now, realChance)];
-const successor = new Issuer(former).signRoot(current.certificate, realChance);
+const [former, current] = [createRoot(now - 50 * dayMs, realRandom), createRoot(now, realRandom)];
+const successor = new Issuer(former).signRoot(current.certificate, realRandom);
 const key = newKey();
 const own = keyDigest(publicHalf(key));
 const who = { nodeId: asId<"node">("m3"), clusterId: asId<"cluster">("c1"), role: "manager" } as const;
@@ -49,8 +49,8 @@ async function answerTo({ by = former, validity = valid, role = "manager", keys 
     certificate: { issuedAt: now - 30 * dayMs, keys },
   } as unknown as Node;
   const view = { ...createState(), cluster: () => cluster, node: () => node, nodes: () => [node].values() };
-  const signer = async () => signerOf(cluster, { clock: realClock, chance: realChance, credentials: () => ({}) });
-  const expiredCertificate = signNode(by, { ...who, publicKey: publicHalf(key), validity }, realChance);
+  const signer = async () => signerOf(cluster, { clock: realClock, random: realRandom, credentials: () => ({}) });
+  const expiredCertificate = signNode(by, { ...who, publicKey: publicHalf(key), validity }, realRandom);
   return await signAgain({ view, clock: realClock, signer }, { request: createRequest(key), expiredCertificate });
 }
 

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { asId } from "../../base/id.ts";
-import { realChance } from "../../base/io/real.ts";
+import { realRandom } from "../../base/io/real.ts";
 import { Tunnel } from "../../base/io/tunnel.ts";
 import type { Assignments } from "../../model/assignment.ts";
 import type { Shelf } from "../../model/shelf.ts";
@@ -29,7 +29,7 @@ async function connect(more: Partial<SessionOptions>) {
   const session = new Session({
     managers: [link.address],
     dataPathAddress: "127.0.0.1",
-    chance: realChance,
+    random: realRandom,
     log: (level, text, details) => level === "warn" && warnings.push(`${text}: ${details?.["reason"]}`),
     signal: stop.signal,
     credentials: () => trust.channel(),

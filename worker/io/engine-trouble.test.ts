@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { realChance } from "../../base/io/real.ts";
+import { realRandom } from "../../base/io/real.ts";
 import { limits, times } from "../../base/limit.ts";
 import { EngineError } from "../engine/engine.ts";
 import { MemoryEngine } from "../engine/memory.ts";
@@ -94,7 +94,7 @@ test("an engine that is away fails no task; what happened meanwhile is found", a
 test("what the engine does not manage to do is said once, and tried again until it does", async () => {
   const remove = vi.spyOn(engine, "remove").mockRejectedValue(new EngineError("refused", "device or resource busy"));
   world.leader.assign(aTask("t1"));
-  await world.start([world.leader.address], { ...realChance, fraction: () => 0 });
+  await world.start([world.leader.address], { ...realRandom, fraction: () => 0 });
   await world.untilState("t1", "running");
   world.leader.assign();
   await until("many tries", () => remove.mock.calls.length > 5);
@@ -105,7 +105,7 @@ test("what the engine does not manage to do is said once, and tried again until 
 
 test("a container that the engine cannot kill is told of, so that nobody waits for its end", async () => {
   world.leader.assign(aTask("t1"));
-  await world.start([world.leader.address], { ...realChance, fraction: () => 0 });
+  await world.start([world.leader.address], { ...realRandom, fraction: () => 0 });
   await world.untilState("t1", "running");
   const refusal = new EngineError("refused", "tried to kill container, but did not receive an exit event");
   const signal = vi.spyOn(engine, "signal").mockRejectedValue(refusal);
@@ -121,7 +121,7 @@ test("a container that the engine cannot kill is told of, so that nobody waits f
 
 test("an engine that is away keeps its tasks' secret: whether they can be ended shows when it is back", async () => {
   world.leader.assign(aTask("t1"));
-  await world.start([world.leader.address], { ...realChance, fraction: () => 0 });
+  await world.start([world.leader.address], { ...realRandom, fraction: () => 0 });
   await world.untilState("t1", "running");
   const signal = vi.spyOn(engine, "signal");
   engine.hangs = true;

@@ -21,7 +21,7 @@ export interface ExecutorOptions {
   readonly actions: Actions;
   readonly dataPath: DataPath;
   readonly clock: Clock;
-  readonly chance: Random;
+  readonly random: Random;
   readonly log: Log;
   readonly signal: AbortSignal;
   /** Where the kernel describes processes: "/proc". */
@@ -238,7 +238,7 @@ export class Executor {
       if (deed.do === "signal" && isThere) this.#resisted(record, now);
       record.failed(
         now,
-        Math.min(retryMs.first * 2 ** record.failures, retryMs.most) * (0.5 + this.#options.chance.fraction()),
+        Math.min(retryMs.first * 2 ** record.failures, retryMs.most) * (0.5 + this.#options.random.fraction()),
       );
       // Logged once, because no state of the task shows the problem, and somebody may have to help.
       if (record.failures === failuresToSay)

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import type { Random } from "../../base/clock.ts";
 import { asId } from "../../base/id.ts";
 import { endDueWaits } from "../../base/io/coalesced-wait.ts";
-import { realChance } from "../../base/io/real.ts";
+import { realRandom } from "../../base/io/real.ts";
 import { MemoryEngine } from "../engine/memory.ts";
 import { label } from "../naming.ts";
 import { aTask, taskWith } from "../sample.ts";
@@ -105,7 +105,7 @@ test("who led a moment ago is asked first, wherever it stands among the managers
   for (const follower of followers) follower.redirect = { to: world.leader.address };
   world.leader.assign(aTask("t1"));
   const managers = [...followers, world.leader].map(({ address }) => address);
-  const firstOfAll: Random = { ...realChance, fraction: () => 0 };
+  const firstOfAll: Random = { ...realRandom, fraction: () => 0 };
   await world.start(managers, firstOfAll, world.leader.address);
   await world.untilState("t1", "running");
   expect(followers.map(({ refusals }) => refusals)).toEqual([0, 0]);
@@ -129,7 +129,7 @@ test("a new leader hears of every task, and no container moves", async () => {
 test("a session that breaks off is looked for again within the time that the leader has named", async () => {
   const next = await world.another();
   world.leader.spreadMs = 600;
-  const worker = await world.start([world.leader.address], { ...realChance, fraction: () => 0.5 });
+  const worker = await world.start([world.leader.address], { ...realRandom, fraction: () => 0.5 });
   await until("a session", () => worker.leader() === world.leader.address);
   world.leader.send({ managers: { managers: [{ nodeId: "", address: next.address }] } });
   await until("the other is known", () => worker.managers().includes(next.address));
@@ -186,7 +186,7 @@ describe("a host that vanished", () => {
   test("delays nobody on the way to the leader", async () => {
     // If each attempt had to time out before the next one, this would take far longer than `until` waits.
     const dead = await Promise.all(Array.from({ length: 20 }, () => wireTo()));
-    const inOrder = { ...realChance, fraction: () => 0 };
+    const inOrder = { ...realRandom, fraction: () => 0 };
     const worker = await world.start([...dead.map(({ address }) => address), world.leader.address], inOrder);
     await until("a session", () => worker.leader() === world.leader.address);
   });

@@ -22,7 +22,7 @@ export interface SessionOptions {
   /** Address of the manager that led a moment ago, if that is known. It is asked first. */
   readonly leader?: string | undefined;
   readonly dataPathAddress: string;
-  readonly chance: Random;
+  readonly random: Random;
   readonly log: Log;
   readonly signal: AbortSignal;
   /** Called for every connection, because certificates are renewed while the process runs. */
@@ -99,7 +99,7 @@ export class Session {
 
   constructor(options: SessionOptions) {
     this.#options = options;
-    this.#candidates = new Candidates(options.managers, options.chance);
+    this.#candidates = new Candidates(options.managers, options.random);
     if (options.leader !== undefined) this.#candidates.certain(options.leader);
   }
 

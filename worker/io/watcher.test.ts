@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { asId, type TaskId } from "../../base/id.ts";
-import { realChance } from "../../base/io/real.ts";
+import { realRandom } from "../../base/io/real.ts";
 import { MemoryEngine } from "../engine/memory.ts";
 import { containerLabels } from "../naming.ts";
 import { aTask } from "../sample.ts";
@@ -32,7 +32,7 @@ beforeEach(async () => {
     onLost: (reason: string) => told.push(`lost: ${reason}`),
   };
   const clock = { monotonic: () => performance.now() + sleptMs };
-  const others = { clock, chance: { ...realChance, fraction: () => 0.5 }, log: () => undefined };
+  const others = { clock, random: { ...realRandom, fraction: () => 0.5 }, log: () => undefined };
   const watcher = new Watcher({ nodeId: asId("node1"), engine, watched, ...others, signal: stop.signal });
   ended = watcher.run();
   await pass(0);

@@ -36,7 +36,7 @@ export interface WatcherOptions {
   readonly engine: Engine;
   readonly watched: Watched;
   readonly clock: Pick<Clock, "monotonic">;
-  readonly chance: Random;
+  readonly random: Random;
   readonly log: Log;
   readonly signal: AbortSignal;
 }
@@ -75,7 +75,7 @@ export class Watcher {
 
   /** Watches until the signal. If the engine goes away, waits until it is back. */
   async run(): Promise<void> {
-    const { signal, chance } = this.#options;
+    const { signal, random } = this.#options;
     while (!signal.aborted) {
       const episode = new AbortController();
       try {
@@ -86,7 +86,7 @@ export class Watcher {
       } finally {
         episode.abort();
       }
-      const pause = Math.min(retryMs.first * 2 ** this.#failures, retryMs.most) * (0.5 + chance.fraction());
+      const pause = Math.min(retryMs.first * 2 ** this.#failures, retryMs.most) * (0.5 + random.fraction());
       this.#failures += 1;
       await wait(pause, signal).catch(() => undefined); // Rejects only when the worker stops, which ends the loop.
     }

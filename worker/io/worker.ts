@@ -54,7 +54,7 @@ export interface WorkerOptions {
   readonly openPorts?: OpenPorts;
   readonly readSandbox?: ReadSandbox;
   readonly clock: Clock;
-  readonly chance: Random;
+  readonly random: Random;
   readonly log: Log;
   /** Where to look for the leader at first, besides the managers that this node remembers from earlier leaders. */
   managers(): readonly string[];
@@ -147,9 +147,9 @@ class Running implements Worker {
   constructor(options: WorkerOptions, disk: Disk, remembered: Remembered) {
     this.#options = options;
     this.#disk = disk;
-    const { engine, dataplane, clock, chance, log, nodeId } = options;
+    const { engine, dataplane, clock, random, log, nodeId } = options;
     const { signal } = this.#abort;
-    const common = { engine, dataplane, clock, chance, log, nodeId, signal };
+    const common = { engine, dataplane, clock, random, log, nodeId, signal };
     this.#dataPath = new DataPath({
       ...common,
       onChange: (version) => {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import * as grpc from "@grpc/grpc-js";
 import type { Clock, Random } from "../../base/clock.ts";
 import { asId } from "../../base/id.ts";
-import { realChance, realClock } from "../../base/io/real.ts";
+import { realClock, realRandom } from "../../base/io/real.ts";
 import type { Dataplane } from "../dataplane.ts";
 import { descriptionOf } from "../engine/description.ts";
 import type { Engine } from "../engine/engine.ts";
@@ -71,7 +71,7 @@ export class World {
   /** Starts the worker, or starts it again after its stop. */
   async start(
     managers: readonly string[] = [this.leader.address],
-    chance: Random = realChance,
+    random: Random = realRandom,
     leader?: string,
   ): Promise<Worker> {
     const worker = await createWorker({
@@ -85,7 +85,7 @@ export class World {
       folders: { secrets: this.secretsDir, configs: this.stateDir },
       ...(this.processes !== undefined && { processes: this.processes }),
       clock: this.clock,
-      chance,
+      random,
       log: (level, text, details) => {
         if (level === "warn") this.warnings.push(`${text}: ${details?.["reason"]}`);
       },

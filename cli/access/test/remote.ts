@@ -3,7 +3,7 @@ import type { IncomingMessage } from "node:http";
 import { TLSSocket } from "node:tls";
 import { SkeinError } from "../../../base/error.ts";
 import { asId } from "../../../base/id.ts";
-import { realChance } from "../../../base/io/real.ts";
+import { realRandom } from "../../../base/io/real.ts";
 import { FakeEndpoint } from "../../../manager/api/test/fake-endpoint.ts";
 import { sample } from "../../../manager/api/test/fake-manager.ts";
 import { createRoot, signNode } from "../../../manager/ca/io/certificate.ts";
@@ -12,7 +12,7 @@ import type { Caller } from "../../../model/access.ts";
 import type { Command } from "../../../model/command.ts";
 
 const now = Date.now();
-const root = createRoot(now, realChance);
+const root = createRoot(now, realRandom);
 
 /** The API on a local socket and, with TLS, for clients that grants let in. */
 export class Remote {
@@ -39,7 +39,7 @@ export class Remote {
     const key = newKey();
     const subject = { role: "manager", nodeId: asId<"node">("localhost"), clusterId: asId<"cluster">("c") } as const;
     const validity = { notBefore: now - 60_000, notAfter: now + 3_600_000 };
-    const cert = signNode(root, { ...subject, publicKey: publicHalf(key), validity }, realChance);
+    const cert = signNode(root, { ...subject, publicKey: publicHalf(key), validity }, realRandom);
     const server = await endpoint.api.listen(
       { host: "localhost", port: 0, certificate: async () => ({ key, cert }) },
       (request) => callerOf(endpoint, request),

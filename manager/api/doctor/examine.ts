@@ -25,7 +25,7 @@ export interface ExamineOptions {
   readonly manager: Pick<ManagerPort, "view" | "questionsOf">;
   readonly egress: Destination | undefined;
   readonly clock: Clock;
-  readonly chance: Random;
+  readonly random: Random;
   readonly signal: AbortSignal;
 }
 
@@ -46,7 +46,7 @@ export async function examine(nodes: readonly Node[], options: ExamineOptions): 
   const run = new Run(options);
   const groups = groupsOf(
     nodes.filter((node) => run.admit(node)),
-    options.chance,
+    options.random,
   );
   const waiting = groups.values();
   const work = async (): Promise<void> => {
@@ -59,9 +59,9 @@ export async function examine(nodes: readonly Node[], options: ExamineOptions): 
 }
 
 /** Drawn at random, so that each run tests other pairs. */
-function groupsOf(nodes: readonly Node[], chance: Random): readonly (readonly Node[])[] {
+function groupsOf(nodes: readonly Node[], random: Random): readonly (readonly Node[])[] {
   const count = Math.ceil(nodes.length / doctorGroupMax);
-  const drawn = nodes.map((node) => ({ node, lot: chance.fraction() })).sort((left, right) => left.lot - right.lot);
+  const drawn = nodes.map((node) => ({ node, lot: random.fraction() })).sort((left, right) => left.lot - right.lot);
   return [
     ...Map.groupBy(
       drawn.map(({ node }) => node),

@@ -17,7 +17,7 @@ const body = shape<{ Nodes?: readonly string[]; Egress?: string }>(
 );
 
 /** `POST /skein/v1/doctor`: has the nodes test their network, and tells what is wrong. */
-export function doctorRoutes(clock: Clock, chance: Random): readonly ClusterRoute[] {
+export function doctorRoutes(clock: Clock, random: Random): readonly ClusterRoute[] {
   // Runs take turns, because a node is prepared for one at a time.
   let last: Promise<unknown> = Promise.resolve();
   const handle = async (manager: ManagerPort, call: Call): Promise<Answer> => {
@@ -25,7 +25,7 @@ export function doctorRoutes(clock: Clock, chance: Random): readonly ClusterRout
     const egress = Egress === undefined ? undefined : destinationOf(Egress);
     const nodes = chosenNodes(manager.view(), Nodes);
     const { examine } = await import("./examine.ts");
-    const report = last.then(() => examine(nodes, { manager, egress, clock, chance, signal: call.signal }));
+    const report = last.then(() => examine(nodes, { manager, egress, clock, random, signal: call.signal }));
     last = report.catch(() => undefined); // Its own caller is told.
     return json(200, await report);
   };

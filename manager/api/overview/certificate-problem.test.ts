@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { realChance } from "../../../base/io/real.ts";
+import { realRandom } from "../../../base/io/real.ts";
 import { createRoot } from "../../ca/io/certificate.ts";
 import { dayMs, rootValidity } from "../../ca/renewal.ts";
 import { VisibleView } from "../../rights/visible-view.ts";
@@ -8,7 +8,7 @@ import { problemsOf } from "./problem.ts";
 
 test("the root certificate is a problem in its last month", () => {
   const manager = new FakeManager();
-  manager.put("cluster", { ...sample.cluster(), rootCa: createRoot(sample.at, realChance) });
+  manager.put("cluster", { ...sample.cluster(), rootCa: createRoot(sample.at, realRandom) });
   const levels = (days) =>
     problemsOf(manager.view(), rootValidity(sample.at).notAfter + days * dayMs).map(({ level }) => level);
   expect([-31, -29, 1].map(levels)).toEqual([[], ["warning"], ["error"]]);

@@ -51,7 +51,7 @@ export class FakeEndpoint {
       version: "0.1.0",
       log: { warn: note, error: note },
       clock: { now: () => sample.at, monotonic: () => 0 },
-      chance: { bytes: (count) => new Uint8Array(count), fraction: () => 0.5 },
+      random: { bytes: (count) => new Uint8Array(count), fraction: () => 0.5 },
     });
   }
 

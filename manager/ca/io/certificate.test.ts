@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
-import { realChance } from "../../../base/io/real.ts";
+import { realRandom } from "../../../base/io/real.ts";
 import { nodeValidity } from "../renewal.ts";
 import { createRoot, signNode, tlsOf } from "./certificate.ts";
 import { decode, encode, itemsOf, sequence } from "./der.ts";
@@ -14,7 +14,7 @@ import { createRequest, publicKeyOf, toPem } from "./request.ts";
 import { validityOf } from "./validity.ts";
 
 const now = Math.floor(Date.now() / 1000) * 1000;
-const root = createRoot(now, realChance);
+const root = createRoot(now, realRandom);
 const key = newKey();
 const node = {
   nodeId: asId<"node">("n".repeat(25)),
@@ -24,7 +24,7 @@ const node = {
 const leaf = signNode(
   root,
   { ...node, publicKey: publicKeyOf(createRequest(key)), validity: nodeValidity(now, 0) },
-  realChance,
+  realRandom,
 );
 
 let directory: string;
@@ -98,7 +98,7 @@ describe("a node certificate", () => {
     expect(parsed.publicKey.export({ type: "spki", format: "pem" })).toBe(
       createPublicKey(key).export({ type: "spki", format: "pem" }),
     );
-    const other = new X509Certificate(createRoot(now, realChance).certificate);
+    const other = new X509Certificate(createRoot(now, realRandom).certificate);
     expect(parsed.verify(new X509Certificate(root.certificate).publicKey)).toBe(true);
     expect(parsed.verify(other.publicKey)).toBe(false);
   });

@@ -16,13 +16,13 @@ export interface Root {
 }
 
 /** Creates a self-signed root certificate: ECDSA P-256, CN swarm-ca, valid for 20 years. */
-export function createRoot(now: Instant, chance: Random): Root {
+export function createRoot(now: Instant, random: Random): Root {
   const key = newKey();
   const signer = createPrivateKey(key);
   const publicKey = publicHalf(signer);
   const name = nameOf([[oids.commonName, "swarm-ca"]], printable);
   const body = { issuer: name, subject: name, publicKey, validity: rootValidity(now) };
-  return { certificate: issue({ ...body, extensions: rootExtensions(publicKey) }, signer, chance), key };
+  return { certificate: issue({ ...body, extensions: rootExtensions(publicKey) }, signer, random), key };
 }
 
 export function rootExtensions(publicKey: Buffer): readonly Asn1[] {
@@ -61,7 +61,7 @@ export class Issuer {
   }
 
   /** Returns a certificate (PEM). Its subject contains the node's id, role and cluster, and its DNS names are those that clients expect. */
-  sign({ role, nodeId, clusterId, publicKey, validity }: NodeSubject, chance: Random): string {
+  sign({ role, nodeId, clusterId, publicKey, validity }: NodeSubject, random: Random): string {
     const unit = unitOf(role);
     const subject = nameOf([
       [oids.organization, clusterId],
@@ -69,17 +69,17 @@ export class Issuer {
       [oids.commonName, nodeId],
     ]);
     const names = { names: [commonServerName, nodeId, unit], addresses: [] };
-    return this.#issue({ subject, publicKey, validity }, [nodeUsage, alternativeNames(names)], chance);
+    return this.#issue({ subject, publicKey, validity }, [nodeUsage, alternativeNames(names)], random);
   }
 
   /** Returns a certificate (PEM) with these names and addresses, which no node accepts as another node's. */
-  signServer({ publicKey, validity, ...names }: ServerSubject, chance: Random): string {
+  signServer({ publicKey, validity, ...names }: ServerSubject, random: Random): string {
     const subject = nameOf([[oids.commonName, serverCommonName]]);
-    return this.#issue({ subject, publicKey, validity }, [serverUsage, alternativeNames(names)], chance);
+    return this.#issue({ subject, publicKey, validity }, [serverUsage, alternativeNames(names)], random);
   }
 
   /** Returns another root's certificate (PEM), signed with this root, so that whoever trusts this root trusts the other as well. */
-  signRoot(certificate: string, chance: Random): string {
+  signRoot(certificate: string, random: Random): string {
     const [parsed, own] = [certificate, this.root.certificate].map((pem) => new X509Certificate(pem));
     if (parsed === undefined || own === undefined) throw new Error("two certificates are given");
     const validity = {
@@ -90,16 +90,16 @@ export class Issuer {
     const kept = [oids.keyUsage, oids.basicConstraints, oids.subjectKeyIdentifier];
     const extensions = kept.flatMap((identifier) => extensionOf(certificate, identifier) ?? []);
     const body = { issuer: this.#name, subject: subjectOf(certificate), publicKey, validity };
-    return issue({ ...body, extensions: [...extensions, ...this.#authority] }, this.#key, chance);
+    return issue({ ...body, extensions: [...extensions, ...this.#authority] }, this.#key, random);
   }
 
   #issue(
     subject: { readonly subject: Asn1; readonly publicKey: Buffer; readonly validity: Validity },
     extensions: readonly Asn1[],
-    chance: Random,
+    random: Random,
   ): string {
     const body = { ...subject, issuer: this.#name, extensions: [...leafExtensions, ...this.#authority, ...extensions] };
-    return issue(body, this.#key, chance);
+    return issue(body, this.#key, random);
   }
 }
 
@@ -128,7 +128,7 @@ function alternativeNames({ names, addresses }: Pick<ServerSubject, "names" | "a
 export function createNoticeCertificate(
   message: string,
   { validity, ...names }: Omit<ServerSubject, "publicKey">,
-  chance: Random,
+  random: Random,
 ): { readonly cert: string; readonly key: string } {
   const [key, signer] = [newKey(), createPrivateKey(newKey())];
   const issuer = nameOf([
@@ -141,12 +141,12 @@ export function createNoticeCertificate(
     { issuer, subject, publicKey: publicHalf(key), validity, extensions },
     { issuer, subject: issuer, publicKey: publicHalf(signer), validity, extensions: leafExtensions },
   ];
-  return { cert: chain.map((body) => issue(body, signer, chance).trimEnd()).join("\n"), key };
+  return { cert: chain.map((body) => issue(body, signer, random).trimEnd()).join("\n"), key };
 }
 
 /** Signs a single certificate. */
-export function signNode(root: Root, node: NodeSubject, chance: Random): string {
-  return new Issuer(root).sign(node, chance);
+export function signNode(root: Root, node: NodeSubject, random: Random): string {
+  return new Issuer(root).sign(node, random);
 }
 
 /** What Docker's clients show of a node that trusts these roots (PEM) and has a certificate of the first one. */

@@ -5,7 +5,7 @@ import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { realChance, realClock } from "../../../base/io/real.ts";
+import { realClock, realRandom } from "../../../base/io/real.ts";
 import type { CaConfig, RootCa } from "../../../model/cluster.ts";
 import { defaultSwarmSpec } from "../../../model/parse/swarm-spec.ts";
 import { createRoot, Issuer } from "./certificate.ts";
@@ -14,8 +14,8 @@ import { prepareCa } from "./prepare-root.ts";
 import { type ExternalCaServer, serveCa } from "./test/cfssl.ts";
 
 const now = realClock.now();
-const [current, wanted] = [createRoot(now, realChance), createRoot(now, realChance)];
-const options = { chance: realChance, clock: realClock, credentials: () => ({}) };
+const [current, wanted] = [createRoot(now, realRandom), createRoot(now, realRandom)];
+const options = { random: realRandom, clock: realClock, credentials: () => ({}) };
 const { CAConfig } = defaultSwarmSpec;
 
 let folder: string;
@@ -49,7 +49,7 @@ function fromOpenssl(...more: string[]): string {
 const leaf = (): string => {
   const validity = { notBefore: now - 1_000, notAfter: now + 900 * 86_400_000 };
   const server = { names: ["x"], addresses: [], publicKey: publicHalf(newKey()), validity };
-  return new Issuer(current).signServer(server, realChance);
+  return new Issuer(current).signServer(server, realRandom);
 };
 
 test.each<[string, () => Partial<CaConfig>, string]>([
@@ -63,7 +63,7 @@ test.each<[string, () => Partial<CaConfig>, string]>([
   ["a certificate that ends soon", () => ({ SigningCACert: fromOpenssl("-days", "30") }), "expires too soon"],
   [
     "an intermediate certificate",
-    () => ({ SigningCACert: new Issuer(current).signRoot(wanted.certificate, realChance) }),
+    () => ({ SigningCACert: new Issuer(current).signRoot(wanted.certificate, realRandom) }),
     "so it is no root",
   ],
   ["another's key", () => ({ SigningCACert: wanted.certificate, SigningCAKey: current.key }), "do not belong together"],
@@ -95,7 +95,7 @@ test("the same root again is no change, and only its key counts", async () => {
 });
 
 test("an external CA cannot follow another directly", async () => {
-  const other = await serveCa(createRoot(now, realChance));
+  const other = await serveCa(createRoot(now, realRandom));
   const ExternalCAs = [{ Protocol: "cfssl", URL: external.url, CACert: wanted.certificate }] as const;
   const asked = prepare({ SigningCACert: wanted.certificate, ExternalCAs }, { ...current, key: "" });
   await expect(asked).rejects.toThrow("docker swarm ca --rotate");

@@ -32,7 +32,7 @@ export async function prepareCa(
     if (!isSame) await requireSigner(nextRoot ?? rootCa, config, options);
     return { config };
   }
-  const root = brought ?? createRoot(options.clock.now(), options.chance);
+  const root = brought ?? createRoot(options.clock.now(), options.random);
   await requireSigner(root, config, options);
   if (isSamePem(root.certificate, rootCa.certificate)) {
     return { config, root: { kind: "stay", root: { ...rootCa, key: root.key } } };
@@ -51,7 +51,7 @@ export async function firstRoot(
   const { SigningCACert, SigningCAKey = "", ...rest } = wanted;
   const external = rest.ExternalCAs?.[0];
   if (SigningCACert === undefined && external === undefined) {
-    return { config: rest, root: createRoot(options.clock.now(), options.chance) };
+    return { config: rest, root: createRoot(options.clock.now(), options.random) };
   }
   const certificate =
     SigningCACert ?? external?.CACert ?? (external && (await ExternalSigner.rootOf(external, options).catch(refuse)));
@@ -126,7 +126,7 @@ async function requireSigner(root: RootCa, { ExternalCAs }: CaConfig, options: S
 
 /** Signs the next root with the current one, so that whoever trusts only this accepts certificates of the next. */
 async function crossSign(current: RootCa, next: RootCa, config: CaConfig, options: SignerOptions): Promise<string> {
-  if (current.key !== "") return new Issuer(current).signRoot(next.certificate, options.chance);
+  if (current.key !== "") return new Issuer(current).signRoot(next.certificate, options.random);
   if (next.key === "") {
     const remedy = "change to a root of the managers first, with `docker swarm ca --rotate`, and then to the other CA";
     throw invalid(`one external CA cannot follow another directly, because neither shows its key: ${remedy}`);

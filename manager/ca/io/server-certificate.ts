@@ -28,6 +28,6 @@ export async function signServerCertificate(
   const signer = signerOf(cluster, options);
   const leaf = await signer.signServer({ ...subject, request: createRequest(key), validity: wanted });
   const validity = validityOf(leaf); // An external CA may have chosen another validity.
-  const due = renewAt(validity, options.chance.fraction());
+  const due = renewAt(validity, options.random.fraction());
   return { cert: `${leaf.trim()}\n${apiChain(cluster)}`, key, renewAt: due, notAfter: validity.notAfter };
 }

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
-import { realChance } from "../../../base/io/real.ts";
+import { realRandom } from "../../../base/io/real.ts";
 import { dayMs } from "../renewal.ts";
 import { createRoot, Issuer, type Root, signNode } from "./certificate.ts";
 import { newKey, publicHalf } from "./key.ts";
@@ -9,13 +9,13 @@ import { keyDigest, shownCertificate } from "./shown-certificate.ts";
 /* What proves who a node is when TLS does not accept its certificate any more. */
 
 const now = 1_800_000_000_000;
-const [former, current, foreign, givenUp] = Array.from({ length: 4 }, () => createRoot(now, realChance)) as [
+const [former, current, foreign, givenUp] = Array.from({ length: 4 }, () => createRoot(now, realRandom)) as [
   Root,
   Root,
   Root,
   Root,
 ];
-const successor = new Issuer(former).signRoot(current.certificate, realChance);
+const successor = new Issuer(former).signRoot(current.certificate, realRandom);
 const cluster = { rootCa: current, formerRoots: [{ certificate: former.certificate, successor }] };
 const key = newKey();
 const node = { nodeId: asId<"node">("n1"), clusterId: asId<"cluster">("c1"), role: "worker" } as const;
@@ -23,7 +23,7 @@ const node = { nodeId: asId<"node">("n1"), clusterId: asId<"cluster">("c1"), rol
 /** An expired certificate, signed at that time. */
 function certificateBy(root: Root, signedAt = now - 200 * dayMs): string {
   const validity = { notBefore: signedAt - 3_600_000, notAfter: signedAt + 90 * dayMs };
-  return signNode(root, { ...node, publicKey: publicHalf(key), validity }, realChance);
+  return signNode(root, { ...node, publicKey: publicHalf(key), validity }, realRandom);
 }
 const shown = (pem: string, by = key) => shownCertificate(pem, publicHalf(by), cluster);
 const record = (keys: readonly string[]) => ({ issuedAt: now - 200 * dayMs, keys });
@@ -34,7 +34,7 @@ test("an expired certificate of this swarm's root, or of a former one, tells who
 });
 
 test("so does one of a root that was given up before all nodes had moved to it", () => {
-  const chain = new Issuer(former).signRoot(givenUp.certificate, realChance);
+  const chain = new Issuer(former).signRoot(givenUp.certificate, realRandom);
   expect(shown(certificateBy(givenUp) + chain).identity).toEqual(node);
   expect(() => shown(certificateBy(givenUp))).toThrow("no root certificate of this swarm has signed it");
 });
@@ -57,7 +57,7 @@ test.each([
 test("a node cannot sign for another", () => {
   const other = { ...node, nodeId: asId<"node">("n2"), publicKey: publicHalf(key) };
   const validity = { notBefore: now - dayMs, notAfter: now };
-  const forged = signNode({ certificate: certificateBy(current), key }, { ...other, validity }, realChance);
+  const forged = signNode({ certificate: certificateBy(current), key }, { ...other, validity }, realRandom);
   expect(() => shown(forged + certificateBy(current))).toThrow("no root certificate of this swarm has signed it");
 });
 

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
-import { realChance, realClock } from "../../../base/io/real.ts";
+import { realClock, realRandom } from "../../../base/io/real.ts";
 import type { Cluster, RootCa } from "../../../model/cluster.ts";
 import { defaultSwarmSpec } from "../../../model/parse/swarm-spec.ts";
 import { apiChain } from "../api-chain.ts";
@@ -17,12 +17,12 @@ import { type Signer, signerOf } from "./signer.ts";
 import { type ExternalCaServer, serveCa } from "./test/cfssl.ts";
 
 const now = realClock.now();
-const roots = [createRoot(now, realChance), createRoot(now, realChance), createRoot(now, realChance)] as const;
+const roots = [createRoot(now, realRandom), createRoot(now, realRandom), createRoot(now, realRandom)] as const;
 const [first, second, third] = roots;
 const key = newKey();
 const request = createRequest(key);
 const validity = nodeValidity(now, 0);
-const options = { chance: realChance, clock: realClock, credentials: () => ({ certificate: "", key: "" }) };
+const options = { random: realRandom, clock: realClock, credentials: () => ({ certificate: "", key: "" }) };
 const node = { nodeId: asId<"node">("n1"), clusterId: asId<"cluster">("c1"), role: "worker" } as const;
 const server = { names: ["manager-1", "localhost"], addresses: ["192.0.2.7", "2001:db8::7"], request, validity };
 
@@ -50,7 +50,7 @@ function verify(leaf: string, chain: string, root: RootCa, ...more: string[]): s
   return execFileSync("openssl", [...words, file("leaf.pem", leaf)], { stdio: "pipe" }).toString();
 }
 
-const successor = (root: RootCa, next: RootCa): string => new Issuer(root).signRoot(next.certificate, realChance);
+const successor = (root: RootCa, next: RootCa): string => new Issuer(root).signRoot(next.certificate, realRandom);
 const clusterOf = (row: Partial<Cluster>) => ({ rootCa: first, spec: defaultSwarmSpec, ...row });
 
 test("a server's certificate holds for its names and addresses, and is no node's", async () => {
@@ -87,7 +87,7 @@ test.each(["rsa:2048", "ec -pkeyopt ec_paramgen_curve:P-384", "ec -pkeyopt ec_pa
     const words = `req -x509 -nodes -days 900 -subj /O=Example/CN=root -addext keyUsage=keyCertSign -keyout ${keyPath} -out ${path} -newkey ${kind}`;
     execFileSync("openssl", words.split(" "), { stdio: "pipe" });
     const own = { certificate: readFileSync(path, "utf8"), key: readFileSync(keyPath, "utf8") };
-    const leaf = new Issuer(own).signServer({ ...server, publicKey: publicHalf(key) }, realChance);
+    const leaf = new Issuer(own).signServer({ ...server, publicKey: publicHalf(key) }, realRandom);
     expect(verify(leaf, "", own)).toContain("OK");
     expect(verify(leaf, successor(first, own), first)).toContain("OK");
   },

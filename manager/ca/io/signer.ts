@@ -25,7 +25,7 @@ export interface Signer {
 }
 
 export interface SignerOptions {
-  readonly chance: Random;
+  readonly random: Random;
   readonly clock: Clock;
   /** This manager's own certificate and key (PEM), which an external CA may want to see. A new swarm has none yet. */
   readonly credentials: () => { readonly certificate?: string; readonly key?: string };
@@ -36,7 +36,7 @@ export function signerOf(cluster: Pick<Cluster, "rootCa" | "nextRoot" | "spec">,
   const root = signingRoot(cluster);
   const services = externalCasOf(cluster.spec.CAConfig.ExternalCAs, root.certificate);
   if (services.length > 0) return new ExternalSigner(services, root.certificate, options);
-  if (root.key !== "") return new LocalSigner(new Issuer(root), options.chance);
+  if (root.key !== "") return new LocalSigner(new Issuer(root), options.random);
   const remedy =
     "name one with `docker swarm update --external-ca`, or replace the root with `docker swarm ca --rotate`";
   throw new SkeinError("UNAVAILABLE", {
@@ -47,18 +47,18 @@ export function signerOf(cluster: Pick<Cluster, "rootCa" | "nextRoot" | "spec">,
 /** Signs with the root's own key. */
 class LocalSigner implements Signer {
   readonly #issuer: Issuer;
-  readonly #chance: Random;
+  readonly #random: Random;
 
-  constructor(issuer: Issuer, chance: Random) {
+  constructor(issuer: Issuer, random: Random) {
     this.#issuer = issuer;
-    this.#chance = chance;
+    this.#random = random;
   }
 
   async sign({ request, ...node }: NodeRequest): Promise<string> {
-    return this.#issuer.sign({ ...node, publicKey: publicKeyOf(request) }, this.#chance);
+    return this.#issuer.sign({ ...node, publicKey: publicKeyOf(request) }, this.#random);
   }
 
   async signServer({ request, ...server }: ServerRequest): Promise<string> {
-    return this.#issuer.signServer({ ...server, publicKey: publicKeyOf(request) }, this.#chance);
+    return this.#issuer.signServer({ ...server, publicKey: publicKeyOf(request) }, this.#random);
   }
 }

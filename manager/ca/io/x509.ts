@@ -35,10 +35,10 @@ export interface Body {
 }
 
 /** Signs a certificate (PEM). */
-export function issue(body: Body, signer: KeyObject, chance: Random): string {
+export function issue(body: Body, signer: KeyObject, random: Random): string {
   const { hash, algorithm } = algorithmOf(signer);
   // 127 random bits: unique without a counter, and a positive number.
-  const serial = Buffer.from(chance.bytes(16));
+  const serial = Buffer.from(random.bytes(16));
   serial[0] = (serial[0] ?? 0) & 0x7f;
   const content = sequence(
     tagged(0, [integer(Buffer.of(2))]), // Version 3.

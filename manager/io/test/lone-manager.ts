@@ -4,7 +4,7 @@ import { join } from "node:path";
 import tls from "node:tls";
 import * as grpc from "@grpc/grpc-js";
 import { asId } from "../../../base/id.ts";
-import { realChance, realClock } from "../../../base/io/real.ts";
+import { realClock, realRandom } from "../../../base/io/real.ts";
 import { defaultSwarmSpec } from "../../../model/parse/swarm-spec.ts";
 import { authority, dispatcher, managers } from "../../../proto/rpc.ts";
 import { raftService } from "../../../raft/io/wire.ts";
@@ -18,8 +18,8 @@ import { type Credentials, Trust } from "../trust.ts";
 /* The only manager of a swarm, and every kind of caller. */
 
 const clusterId = asId<"cluster">("c1");
-export const root = createRoot(realClock.now(), realChance);
-const foreign = createRoot(realClock.now(), realChance);
+export const root = createRoot(realClock.now(), realRandom);
+const foreign = createRoot(realClock.now(), realRandom);
 const validity = nodeValidity(realClock.now(), 0);
 const longAgo = nodeValidity(realClock.now() - 3_600_000, 0);
 
@@ -35,7 +35,7 @@ export function credentialsOf(
 ): Credentials {
   const key = newKey();
   const node = { nodeId: asId<"node">(nodeId), role, clusterId: cluster, publicKey: publicHalf(key), validity: valid };
-  return { certificate: signNode(by, node, realChance), key, root: root.certificate };
+  return { certificate: signNode(by, node, realRandom), key, root: root.certificate };
 }
 
 /** A channel for one caller. It accepts the server's root, whichever root has signed the caller's own certificate. */
@@ -82,7 +82,7 @@ export async function startManager(log: ManagerOptions["log"] = () => undefined)
     bootstrap: true,
     trust: new Trust(credentialsOf("m1", "manager")),
     clock: realClock,
-    chance: realChance,
+    random: realRandom,
     log,
     handle: () => Promise.reject(new Error("nothing is forwarded here")),
     onFatal: (error) => fatal.push(error),

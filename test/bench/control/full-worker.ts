@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { realChance, realClock } from "../../../base/io/real.ts";
+import { realClock, realRandom } from "../../../base/io/real.ts";
 import type { EnrolRequest } from "../../../daemon/enrol.ts";
 import { createLogger } from "../../../daemon/log.ts";
 import { SwarmNode } from "../../../daemon/node.ts";
@@ -26,7 +26,7 @@ export async function joinFullWorker(
       socket: "",
       log,
       clock: realClock,
-      chance: realChance,
+      random: realRandom,
       onFatal,
     },
     describe: () => describe(engine),

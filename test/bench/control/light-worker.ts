@@ -1,6 +1,6 @@
 import { present } from "../../../base/assert.ts";
 import { never } from "../../../base/clock.ts";
-import { realChance, realClock } from "../../../base/io/real.ts";
+import { realClock, realRandom } from "../../../base/io/real.ts";
 import { type EnrolRequest, enrol } from "../../../daemon/enrol.ts";
 import { Trust } from "../../../manager/io/trust.ts";
 import { type AssignmentItem, type Assignments, keyOf, type TaskItem } from "../../../model/assignment.ts";
@@ -39,7 +39,7 @@ export class LightWorker {
       managers: certified.managers,
       leader: certified.managers[0],
       dataPathAddress: request.dataPathAddress,
-      chance: realChance,
+      random: realRandom,
       log: () => undefined,
       signal: this.#ended.signal,
       credentials: () => trust.channel(),

@@ -1,6 +1,6 @@
 import { appendFileSync } from "node:fs";
 import { join } from "node:path";
-import { realChance, realClock } from "../../../base/io/real.ts";
+import { realClock, realRandom } from "../../../base/io/real.ts";
 import { createLogger } from "../../../daemon/log.ts";
 import { SwarmNode } from "../../../daemon/node.ts";
 import { containerKeeper, describe, workerStarter } from "../../../daemon/start-worker.ts";
@@ -53,7 +53,7 @@ async function start(): Promise<void> {
     engineSocket,
     log,
     clock: realClock,
-    chance: realChance,
+    random: realRandom,
     onFatal: die,
     describe: () => describe(engine),
   };

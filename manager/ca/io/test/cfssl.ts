@@ -4,7 +4,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { json } from "node:stream/consumers";
 import { asId } from "../../../../base/id.ts";
-import { realChance, realClock } from "../../../../base/io/real.ts";
+import { realClock, realRandom } from "../../../../base/io/real.ts";
 import { nodeValidity, rootValidity } from "../../renewal.ts";
 import { Issuer, type Root, rootExtensions } from "../certificate.ts";
 import { oids, printable } from "../der.ts";
@@ -72,15 +72,15 @@ export async function serveCa(root: Root): Promise<ExternalCaServer> {
 function signed(issuer: Issuer, { certificate_request, hosts, subject, profile }: Question): string {
   const publicKey = publicKeyOf(certificate_request);
   const validity = nodeValidity(realClock.now(), 0);
-  if (profile === "CA") return issuer.signRoot(madeRoot(subject.CN, publicKey), realChance);
+  if (profile === "CA") return issuer.signRoot(madeRoot(subject.CN, publicKey), realRandom);
   const [unit] = subject.names ?? [];
   if (unit === undefined) {
     const isAddress = (host: string): boolean => /^[\d.]+$|:/.test(host);
     const names = hosts.filter((host) => !isAddress(host));
-    return issuer.signServer({ names, addresses: hosts.filter(isAddress), publicKey, validity }, realChance);
+    return issuer.signServer({ names, addresses: hosts.filter(isAddress), publicKey, validity }, realRandom);
   }
   const role = unit.OU === "swarm-manager" ? "manager" : "worker";
-  return issuer.sign({ nodeId: asId(subject.CN), clusterId: asId(unit.O), role, publicKey, validity }, realChance);
+  return issuer.sign({ nodeId: asId(subject.CN), clusterId: asId(unit.O), role, publicKey, validity }, realRandom);
 }
 
 /** cfssl makes the certificate anew from the request: only key and name are the given root's. */
@@ -88,5 +88,5 @@ function madeRoot(name: string, publicKey: Buffer): string {
   const subject = nameOf([[oids.commonName, name]], printable);
   const extensions = rootExtensions(publicKey);
   const body = { issuer: subject, subject, publicKey, validity: rootValidity(realClock.now()), extensions };
-  return issue(body, createPrivateKey(newKey()), realChance); // The signature is replaced.
+  return issue(body, createPrivateKey(newKey()), realRandom); // The signature is replaced.
 }
