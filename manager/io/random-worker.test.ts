@@ -65,7 +65,7 @@ class TestLeader {
     } as never,
     leaderlessMs: 0,
     clock: { now: () => this.now, monotonic: () => this.now },
-    chance: realRandom,
+    random: realRandom,
     log: (message, _, level) => {
       if (level === "error") this.mistakes.push(message);
     },

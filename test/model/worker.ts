@@ -135,7 +135,7 @@ function nextOf(state: TaskState, desired: DesiredState, fate: Random | undefine
 /** An image is missing, or a container does not start, gets unhealthy, or ends. */
 function wrong(state: TaskState, fate: Random): TaskState {
   if (compareStates(state, "starting") < 0) return "rejected";
-  return state === "running" && fate.random(0.3) ? "complete" : "failed";
+  return state === "running" && fate.chance(0.3) ? "complete" : "failed";
 }
 
 function isAlive(state: TaskState): boolean {

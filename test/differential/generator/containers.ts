@@ -16,15 +16,15 @@ export function createContainer(scenario: Scenario, node: Role, isRunning: boole
   if (network === undefined || scenario.containers.length >= containersMax) return undefined;
   const name = scenario.dnsName(scenario.newName("box"));
   scenario.dnsName(`${name}.${network.name}`);
-  const isAutoRemoved = scenario.random(0.15);
+  const isAutoRemoved = scenario.chance(0.15);
   scenario.containers.push({ name, node, isRunning, isAutoRemoved, networks: [network.name] });
   const line = command(
     `docker ${isRunning ? "run --detach" : "create"} --name ${name} --network ${network.name}`,
     isAutoRemoved && "--rm",
-    scenario.random(0.4) && `--network-alias ${aliasOf(scenario)}`,
-    scenario.random(0.3) && `--hostname ${scenario.dnsName(scenario.newName("host"))}`,
-    network.subnet !== undefined && scenario.random(0.5) && `--ip ${scenario.newAddress(network.subnet)}`,
-    scenario.random(0.4) && publishFlag(scenario),
+    scenario.chance(0.4) && `--network-alias ${aliasOf(scenario)}`,
+    scenario.chance(0.3) && `--hostname ${scenario.dnsName(scenario.newName("host"))}`,
+    network.subnet !== undefined && scenario.chance(0.5) && `--ip ${scenario.newAddress(network.subnet)}`,
+    scenario.chance(0.4) && publishFlag(scenario),
     `busybox sh -c "$SERVER" ${name}`,
   );
   return { node, line };
@@ -36,7 +36,7 @@ function onContainer(
   lineOf: (container: ContainerModel, scenario: Scenario) => string | undefined,
 ): Operation {
   return (scenario) => {
-    const isAny = state === "any" || scenario.random(0.1);
+    const isAny = state === "any" || scenario.chance(0.1);
     const container = scenario.pick(
       scenario.containers.filter(({ isRunning }) => isAny || isRunning === (state === "running")),
     );
@@ -96,7 +96,7 @@ const update = onContainer(
 
 /** Without --force, both sides must reject the removal of a running container. */
 const remove = onContainer("any", (container, scenario) => {
-  if (scenario.random(0.5)) return removeContainer(scenario, container).line;
+  if (scenario.chance(0.5)) return removeContainer(scenario, container).line;
   if (!container.isRunning) forget(scenario, container);
   return `docker rm ${container.name}`;
 });
@@ -107,7 +107,7 @@ const connect = onContainer("any", (container, scenario) => {
   );
   if (network === undefined) return undefined;
   container.networks = [...container.networks, network.name];
-  const alias = scenario.random(0.5) && `--alias ${aliasOf(scenario)}`;
+  const alias = scenario.chance(0.5) && `--alias ${aliasOf(scenario)}`;
   return command("docker network connect", alias, network.name, container.name);
 });
 
@@ -123,7 +123,7 @@ const runOnce: Operation = (scenario) => {
   const network = scenario.pick(scenario.networks)?.name;
   if (network === undefined) return undefined;
   const name = scenario.dnsName(scenario.newName("box"));
-  const target = scenario.random(0.2) ? `${scenario.prefix}missing` : network;
+  const target = scenario.chance(0.2) ? `${scenario.prefix}missing` : network;
   const line = `docker run --rm --name ${name} --network ${target} busybox sh -c 'exit ${scenario.oneOf(0, 3)}'`;
   return { node: scenario.role(), line };
 };
@@ -140,7 +140,7 @@ const query: Operation = (scenario) => {
 };
 
 export const containerOperations: readonly (readonly [weight: number, Operation])[] = [
-  [6, (scenario) => createContainer(scenario, scenario.role(), scenario.random(0.7))],
+  [6, (scenario) => createContainer(scenario, scenario.role(), scenario.chance(0.7))],
   [5, stop],
   [7, start],
   [2, restart],

@@ -1,15 +1,15 @@
 import { command, type Operation, type Scenario, type Step } from "./scenario.ts";
 
-export function createNetwork(scenario: Scenario, isAttachable = scenario.random(0.8)): Step {
+export function createNetwork(scenario: Scenario, isAttachable = scenario.chance(0.8)): Step {
   const name = scenario.newName("net");
-  const subnet = scenario.random(0.4) ? scenario.newSubnet() : undefined;
+  const subnet = scenario.chance(0.4) ? scenario.newSubnet() : undefined;
   scenario.networks.push({ name, isAttachable, ...(subnet !== undefined && { subnet }) });
   const line = command(
     "docker network create --driver overlay",
     isAttachable && "--attachable",
     subnet !== undefined && `--subnet ${subnet}.0/24`,
-    subnet !== undefined && scenario.random(0.3) && `--gateway ${subnet}.254`,
-    scenario.random(0.3) && "--label tier=back",
+    subnet !== undefined && scenario.chance(0.3) && `--gateway ${subnet}.254`,
+    scenario.chance(0.3) && "--label tier=back",
     name,
   );
   return { node: "manager", line };

@@ -86,7 +86,7 @@ export class Scenario {
     this.prefix = `s${seed}-`;
   }
 
-  random(probability: number): boolean {
+  chance(probability: number): boolean {
     return this.#random.chance(probability);
   }
 
@@ -100,7 +100,7 @@ export class Scenario {
 
   /** Returns each item with the given probability. */
   sample<Item>(items: readonly Item[], probability: number): Item[] {
-    return items.filter(() => this.random(probability));
+    return items.filter(() => this.chance(probability));
   }
 
   role(): Role {

@@ -40,7 +40,7 @@ export function generateSequence(seed: number): Sequence {
     steps.push({ ...step, dnsNames: [...dnsNames], ports: [...ports], scaledServices: [...scaledServices] });
   };
   add(createNetwork(scenario, true));
-  if (scenario.random(0.6)) add(createNetwork(scenario, true));
+  if (scenario.chance(0.6)) add(createNetwork(scenario, true));
   add(createContainer(scenario, scenario.role(), true));
   while (steps.length < stepsBeforeRemoval) add(scenario.pick(operations)?.(scenario));
   add(removeStack(scenario));

@@ -37,7 +37,7 @@ function addService(scenario: Scenario, kind: ServiceModel["kind"], replicas = 1
 }
 
 function networkOption(scenario: Scenario, network: string): string {
-  if (!scenario.random(0.4)) return network;
+  if (!scenario.chance(0.4)) return network;
   return `name=${network},alias=${scenario.dnsName(`${scenario.prefix}${scenario.oneOf("pool", "db")}`)}`;
 }
 
@@ -46,7 +46,7 @@ function networkFlags(scenario: Scenario, { networks }: ServiceModel): string[] 
 }
 
 function hostnameFlag(scenario: Scenario, { name, kind }: ServiceModel): string {
-  if (kind === "global" || scenario.random(0.4)) return `--hostname ${scenario.dnsName(scenario.newName("host"))}`;
+  if (kind === "global" || scenario.chance(0.4)) return `--hostname ${scenario.dnsName(scenario.newName("host"))}`;
   for (const slot of [1, 2]) scenario.dnsName(`${name}-${slot}`);
   return "--hostname '{{.Service.Name}}-{{.Task.Slot}}'";
 }
@@ -56,20 +56,20 @@ const onManager = (line: string): Step => ({ node: "manager", line });
 
 const createService: Operation = (scenario) => {
   if (scenario.services.length >= servicesMax) return undefined;
-  const service = addService(scenario, scenario.random(0.25) ? "global" : "replicated", scenario.oneOf(1, 1, 2));
+  const service = addService(scenario, scenario.chance(0.25) ? "global" : "replicated", scenario.oneOf(1, 1, 2));
   const { name, kind, node, replicas, networks } = service;
-  if (replicas === 1 && scenario.random(0.5)) service.port = scenario.newPort();
-  service.isStartFirst = service.port === undefined && scenario.random(0.4);
+  if (replicas === 1 && scenario.chance(0.5)) service.port = scenario.newPort();
+  service.isStartFirst = service.port === undefined && scenario.chance(0.4);
   if (networks[0] !== undefined) scenario.dnsName(`${name}.${networks[0]}`);
   return onManager(
     command(
       `${create} ${fastUpdates} --name ${name}`,
-      scenario.random(0.5) && "--detach",
+      scenario.chance(0.5) && "--detach",
       kind === "global" ? "--mode global" : `--replicas ${replicas} --constraint node.role==${node}`,
       ...networkFlags(scenario, service),
       service.port !== undefined && `--publish ${hostPort(service.port)}`,
       service.isStartFirst && "--update-order start-first",
-      scenario.random(0.5) && hostnameFlag(scenario, service),
+      scenario.chance(0.5) && hostnameFlag(scenario, service),
       ...scenario.sample(containerFlags, 0.15),
       `--env VERSION=0 busybox sh -c "$SERVER" ${name}`,
     ),
@@ -83,7 +83,7 @@ const createJob: Operation = (scenario) => {
   return onManager(
     command(
       `${create} --name ${service.name}`,
-      scenario.random(0.5) && "--detach",
+      scenario.chance(0.5) && "--detach",
       scenario.oneOf("--mode global-job", replicated, `${replicated} --replicas 2 --max-concurrent 1`),
       ...networkFlags(scenario, service),
       `--env VERSION=0 busybox sh -c 'echo "done $VERSION"' ${service.name}`,
@@ -163,7 +163,7 @@ function remember(service: ServiceModel): void {
 
 /** Without --detach, the docker CLI waits for convergence. A service without replicas has no progress to report. */
 function detachFlag(scenario: Scenario, { replicas }: ServiceModel): string {
-  return replicas === 0 || scenario.random(0.5) ? "--detach" : "--quiet";
+  return replicas === 0 || scenario.chance(0.5) ? "--detach" : "--quiet";
 }
 
 const updateService: Operation = (scenario) => {

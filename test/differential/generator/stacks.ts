@@ -21,7 +21,7 @@ function composeFile(scenario: Scenario, stack: StackModel): string {
   };
   return JSON.stringify({
     version: "3.8",
-    services: { web, ...(scenario.random(0.6) && { agent }), ...(scenario.random(0.4) && { migrate }) },
+    services: { web, ...(scenario.chance(0.6) && { agent }), ...(scenario.chance(0.4) && { migrate }) },
     networks: {
       default: subnet === undefined ? {} : { ipam: { config: [{ subnet: `${subnet}.0/24` }] } },
       ...(sharedNetwork !== undefined && { shared: { external: true, name: sharedNetwork } }),
@@ -36,9 +36,9 @@ function newStack(scenario: Scenario): StackModel {
   }
   return {
     name,
-    subnet: scenario.random(0.4) ? scenario.newSubnet() : undefined,
+    subnet: scenario.chance(0.4) ? scenario.newSubnet() : undefined,
     port: scenario.newPort(),
-    sharedNetwork: scenario.random(0.7) ? scenario.pick(scenario.networks)?.name : undefined,
+    sharedNetwork: scenario.chance(0.7) ? scenario.pick(scenario.networks)?.name : undefined,
     node: scenario.role(),
     version: 0,
   };
@@ -48,11 +48,11 @@ function newStack(scenario: Scenario): StackModel {
 const deployStack: Operation = (scenario) => {
   scenario.stack ??= newStack(scenario);
   const { stack } = scenario;
-  if (scenario.random(0.7)) stack.version += 1;
+  if (scenario.chance(0.7)) stack.version += 1;
   const line = command(
     `printf %s '${composeFile(scenario, stack)}' |`,
     "docker stack deploy --detach --resolve-image never --compose-file -",
-    scenario.random(0.6) && "--prune",
+    scenario.chance(0.6) && "--prune",
     stack.name,
   );
   return { node: "manager", line };
