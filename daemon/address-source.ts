@@ -1,7 +1,7 @@
 import { createSocket } from "node:dgram";
 import { existsSync, readFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
-import { canonicalAddress, type IpFamily, ipv6Groups, isMachineAddress } from "../model/ip-address.ts";
+import { canonicalAddress, type IpFamily, ipv6Groups, isMachineAddress } from "../base/ip/address.ts";
 
 export interface InterfaceAddress {
   readonly name: string;

@@ -1,5 +1,5 @@
 import { networkInterfaces } from "node:os";
-import { bareAddress, formatSubnet, parseInterface } from "../overlay-net/ipv4.ts";
+import { bareAddress, formatSubnet, parseInterface } from "../base/ip/ipv4.ts";
 import { linkNames } from "../overlay-net/link-name.ts";
 
 /** Interfaces of container engines and of Skein. Tasks need no access to the networks behind them. */

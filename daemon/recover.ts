@@ -1,11 +1,11 @@
 import { present } from "../base/assert.ts";
 import { SkeinError } from "../base/error.ts";
+import { familyOf } from "../base/ip/address.ts";
 import type { InitRequest } from "../manager/api/port.ts";
 import { validityOf } from "../manager/ca/io/validity.ts";
 import type { Manager } from "../manager/io/manager.ts";
 import type { Cluster } from "../model/cluster.ts";
 import { hostOf } from "../model/host-port.ts";
-import { familyOf } from "../model/ip-address.ts";
 import { type Addresses, isOwnAddress } from "./address.ts";
 import { isAny } from "./hosts.ts";
 import { type Identity, type RaftIdentity, writeIdentity } from "./identity.ts";

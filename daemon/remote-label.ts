@@ -1,5 +1,5 @@
+import { familyOf } from "../base/ip/address.ts";
 import { hostOf } from "../model/host-port.ts";
-import { familyOf } from "../model/ip-address.ts";
 import type { Labels } from "../model/meta.ts";
 import { apiLabel } from "../model/node.ts";
 import { isAny, isLoopback, urlOf } from "./hosts.ts";

@@ -1,4 +1,4 @@
-import { familyOf, type IpFamily } from "./ip-address.ts";
+import { familyOf, type IpFamily } from "../base/ip/address.ts";
 import type { NetworkSpec } from "./network.ts";
 
 /** One subnet of a network, such as "10.0.1.0/24", with its gateway, which has no prefix length. */

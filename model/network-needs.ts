@@ -1,7 +1,7 @@
 import { asId, type NodeId } from "../base/id.ts";
+import { familyOf } from "../base/ip/address.ts";
 import { hasSeveralSubnets, ipv6MtuMin } from "./addressing.ts";
 import { isEncrypted, isMeshEncrypted, needsEncryption, whyCannotEncrypt } from "./encryption.ts";
-import { familyOf } from "./ip-address.ts";
 import { lacksLocalNetworks, needsLocalNetworks } from "./local-network.ts";
 import type { Network } from "./network.ts";
 import type { Node } from "./node.ts";

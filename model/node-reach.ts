@@ -1,5 +1,5 @@
+import { isIpv4 } from "../base/ip/address.ts";
 import { networksOfMachine } from "./description.ts";
-import { isIpv4 } from "./ip-address.ts";
 import type { Node } from "./node.ts";
 
 /**

@@ -1,5 +1,5 @@
+import { isIpv4Block, isIpv6Block } from "../base/ip/address.ts";
 import { limits } from "../base/limit.ts";
-import { isIpv4Block, isIpv6Block } from "./ip-address.ts";
 import type { Labels } from "./meta.ts";
 
 /** Label on a service: the addresses of the nodes that answer on its published ports. Without it, all nodes do. */

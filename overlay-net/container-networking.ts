@@ -1,4 +1,5 @@
 import { SkeinError } from "../base/error.ts";
+import { bareAddress, contains, parseAddress, parseSubnet } from "../base/ip/ipv4.ts";
 import { ipv4PoolsOf, moreSubnetsOf } from "../model/addressing.ts";
 import type { Assignments, NetworkItem, SelfItem, TaskItem } from "../model/assignment.ts";
 import { attachmentLabel, defaultRouteOption } from "../model/attachment-label.ts";
@@ -6,7 +7,6 @@ import type { ContainerNetworking, EngineAttachment, EngineNetwork } from "../mo
 import { vniOf } from "../model/encryption.ts";
 import type { NetworkAttachment } from "../model/task.ts";
 import { ipv6In } from "./dual-stack.ts";
-import { bareAddress, contains, parseAddress, parseSubnet } from "./ipv4.ts";
 import { sliceGateway, sliceSubnet } from "./slice.ts";
 
 /** The name of Skein's Docker network driver, and of its IPAM driver. */

@@ -1,4 +1,6 @@
 import type { NetworkId, TaskId } from "../base/id.ts";
+import { familyOf } from "../base/ip/address.ts";
+import { bareAddress } from "../base/ip/ipv4.ts";
 import type { Addressing } from "../model/addressing.ts";
 import type {
   AssignmentItem,
@@ -12,10 +14,8 @@ import type {
   TaskItem,
 } from "../model/assignment.ts";
 import { isEncrypted, vniOf } from "../model/encryption.ts";
-import { familyOf } from "../model/ip-address.ts";
 import { mtuOption } from "./container-networking.ts";
 import { ipv6In, mtuForIpv6 } from "./dual-stack.ts";
-import { bareAddress } from "./ipv4.ts";
 import { type OwnRecord, ownRecordOf } from "./own-record.ts";
 import { type ReportInvalid, validItems } from "./valid-items.ts";
 import { overlayMtu, tunnelAddress, type VxlanSender } from "./wireguard.ts";

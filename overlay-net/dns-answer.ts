@@ -1,4 +1,4 @@
-import { familyOf } from "../model/ip-address.ts";
+import { familyOf } from "../base/ip/address.ts";
 import { headerBytes, isQuery, type Question, recordTypes } from "./dns-message.ts";
 import { addressesOf, pointerOf, type Zone } from "./dns-zone.ts";
 import { addressBytes } from "./netlink/address.ts";

@@ -1,4 +1,4 @@
-import { macOf } from "./ipv4.ts";
+import { macOf } from "../base/ip/ipv4.ts";
 import { gatewayGroup, gatewayMac, linkNames } from "./link-name.ts";
 import type { KernelChange } from "./netlink/change.ts";
 

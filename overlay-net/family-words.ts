@@ -1,4 +1,4 @@
-import { familyOf } from "../model/ip-address.ts";
+import { familyOf } from "../base/ip/address.ts";
 import { type Script, script, word } from "./script.ts";
 
 /** The words of nft that differ between IPv4 and IPv6. */

@@ -1,4 +1,4 @@
-import type { IpFamily } from "../model/ip-address.ts";
+import type { IpFamily } from "../base/ip/address.ts";
 import { gatewayGroup, linkNames } from "./link-name.ts";
 
 /*

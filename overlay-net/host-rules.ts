@@ -1,9 +1,9 @@
+import { familyOf, type IpFamily, isIpv4 } from "../base/ip/address.ts";
+import { contains, parseAddress, parseSubnet } from "../base/ip/ipv4.ts";
 import type { PeerItem, PortItem } from "../model/assignment.ts";
 import { isMeshEncrypted } from "../model/encryption.ts";
-import { familyOf, type IpFamily, isIpv4 } from "../model/ip-address.ts";
 import type { Desired } from "./desired.ts";
 import { anyAddress, familyWords } from "./family-words.ts";
-import { contains, parseAddress, parseSubnet } from "./ipv4.ts";
 import { legacyHop } from "./legacy-reply-path.ts";
 import { gatewayGroup, linkNames, meshMac } from "./link-name.ts";
 import { mssClamp } from "./mss-clamp.ts";

@@ -1,6 +1,6 @@
-import type { IpFamily } from "../model/ip-address.ts";
+import type { IpFamily } from "../base/ip/address.ts";
+import { formatAddress, parseSubnet } from "../base/ip/ipv4.ts";
 import { nextHop6 } from "./dual-stack.ts";
-import { formatAddress, parseSubnet } from "./ipv4.ts";
 import { linkNames } from "./link-name.ts";
 import type { KernelChange, MarkRule } from "./netlink/change.ts";
 import type { RuleRow } from "./netlink/observed.ts";

@@ -1,8 +1,8 @@
 import { invalid } from "../base/error.ts";
+import { contains, formatAddress, parseAddress, parseSubnet, sizeOf } from "../base/ip/ipv4.ts";
 import { configsOf, ipv4PoolsOf, type Pool } from "../model/addressing.ts";
 import type { Network } from "../model/network.ts";
 import { ipv4Of, ipv6In } from "./dual-stack.ts";
-import { contains, formatAddress, parseAddress, parseSubnet, sizeOf } from "./ipv4.ts";
 import { type AllocatedAddress, allocateAddress } from "./subnet.ts";
 
 /** The next free IPv4 address, from the first subnet that has one. */

@@ -1,5 +1,5 @@
+import { macOf } from "../base/ip/ipv4.ts";
 import type { DesiredNetwork, RemoteEndpoint } from "./desired.ts";
-import { macOf } from "./ipv4.ts";
 import { bridgeMac, linkNames } from "./link-name.ts";
 import type { KernelChange } from "./netlink/change.ts";
 import type { Link } from "./netlink/observed.ts";

@@ -1,9 +1,9 @@
 import type { NetworkId, ServiceId } from "../base/id.ts";
+import type { IpFamily } from "../base/ip/address.ts";
+import { bareAddress } from "../base/ip/ipv4.ts";
 import type { TaskItem } from "../model/assignment.ts";
-import type { IpFamily } from "../model/ip-address.ts";
 import type { DesiredNetwork } from "./desired.ts";
 import { ipv6In } from "./dual-stack.ts";
-import { bareAddress } from "./ipv4.ts";
 
 /*
  * A task's DNS record travels through the leader, and arrives some time after the container's start. Applications that resolve `tasks.NAME`

@@ -1,6 +1,6 @@
 import type { MonotonicTime } from "../base/clock.ts";
+import { formatAddress, parseAddress, parseSubnet } from "../base/ip/ipv4.ts";
 import type { Desired, DesiredNetwork } from "./desired.ts";
-import { formatAddress, parseAddress, parseSubnet } from "./ipv4.ts";
 import { sliceGateway } from "./slice.ts";
 import { tunnelAddress } from "./wireguard.ts";
 

@@ -1,8 +1,8 @@
+import { familyOf } from "../base/ip/address.ts";
+import { contains6, parseAddress6, parseInterface6 } from "../base/ip/ipv6.ts";
 import type { PortItem } from "../model/assignment.ts";
-import { familyOf } from "../model/ip-address.ts";
 import type { Desired } from "./desired.ts";
 import { isOnMesh6 } from "./dual-stack.ts";
-import { contains6, parseAddress6, parseInterface6 } from "./ipv6.ts";
 
 /** A published port on one IPv6 address of this node, where skeind accepts clients and connects to a task over IPv4 for them. */
 export interface RelayedPort extends Pick<PortItem, "protocol" | "publishedPort" | "backends" | "isSticky"> {

@@ -1,4 +1,4 @@
-import type { IpFamily } from "../model/ip-address.ts";
+import type { IpFamily } from "../base/ip/address.ts";
 import { linkNames } from "./link-name.ts";
 import type { KernelChange, MarkRule } from "./netlink/change.ts";
 import type { RouteRow, RuleRow } from "./netlink/observed.ts";

@@ -1,4 +1,4 @@
-import { isIpAddress, isIpv4 } from "../model/ip-address.ts";
+import { isIpAddress, isIpv4 } from "../base/ip/address.ts";
 
 /** What a resolv.conf says about asking nameservers. */
 export interface ResolvConf {

@@ -1,7 +1,7 @@
-import { familyOf } from "../model/ip-address.ts";
+import { familyOf } from "../base/ip/address.ts";
+import { parseAddress } from "../base/ip/ipv4.ts";
+import { parseAddress6 } from "../base/ip/ipv6.ts";
 import { anyAddress, familyWords } from "./family-words.ts";
-import { parseAddress } from "./ipv4.ts";
-import { parseAddress6 } from "./ipv6.ts";
 import { joined, type Script, script, word } from "./script.ts";
 import { assignShares } from "./share.ts";
 

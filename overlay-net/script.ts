@@ -1,5 +1,5 @@
 import { invalid } from "../base/error.ts";
-import { isIpv4, isIpv4Block, isIpv6, isIpv6Block, isMachineAddress } from "../model/ip-address.ts";
+import { isIpv4, isIpv4Block, isIpv6, isIpv6Block, isMachineAddress } from "../base/ip/address.ts";
 
 /**
  * Text for nft, `ip -batch` and `bridge -batch`. It consists only of literals in this program and of values that a function of `word` has

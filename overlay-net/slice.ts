@@ -1,5 +1,5 @@
 import { invalid, SkeinError } from "../base/error.ts";
-import { formatAddress, overlaps, parseSubnet } from "./ipv4.ts";
+import { formatAddress, overlaps, parseSubnet } from "../base/ip/ipv4.ts";
 
 /** All slice numbers are below this, because a slice has thirteen bits in a connection mark. */
 const slicesEnd = 8_192;

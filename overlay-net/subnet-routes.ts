@@ -1,4 +1,4 @@
-import { bareAddress, contains, formatSubnet, parseAddress, parseInterface, sizeOf } from "./ipv4.ts";
+import { bareAddress, contains, formatSubnet, parseAddress, parseInterface, sizeOf } from "../base/ip/ipv4.ts";
 import { linkNames } from "./link-name.ts";
 import type { KernelChange } from "./netlink/change.ts";
 import { replaceTable } from "./rule-text.ts";

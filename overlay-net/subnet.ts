@@ -10,7 +10,7 @@ import {
   parseSubnet,
   type Subnet,
   sizeOf,
-} from "./ipv4.ts";
+} from "../base/ip/ipv4.ts";
 
 /** The smallest subnet that has room for a gateway, a virtual IP and a task. */
 const prefixMax = 29;

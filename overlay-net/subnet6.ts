@@ -1,7 +1,4 @@
 import { invalid, SkeinError } from "../base/error.ts";
-import type { Ipv6Pool } from "../model/addressing.ts";
-import type { NetworkSpec } from "../model/network.ts";
-import { meshSubnet6 } from "./dual-stack.ts";
 import {
   contains6,
   formatAddress6,
@@ -11,7 +8,10 @@ import {
   parseSubnet6,
   type Subnet6,
   sizeOf6,
-} from "./ipv6.ts";
+} from "../base/ip/ipv6.ts";
+import type { Ipv6Pool } from "../model/addressing.ts";
+import type { NetworkSpec } from "../model/network.ts";
+import { meshSubnet6 } from "./dual-stack.ts";
 
 export interface Ipv6Request {
   readonly clusterId: string;

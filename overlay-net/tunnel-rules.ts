@@ -1,4 +1,4 @@
-import { familyOf } from "../model/ip-address.ts";
+import { familyOf } from "../base/ip/address.ts";
 import type { Desired } from "./desired.ts";
 import { defineTable, elements, replaceTable } from "./rule-text.ts";
 import { joined, type Script, script, word } from "./script.ts";

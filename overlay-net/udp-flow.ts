@@ -1,7 +1,7 @@
+import { contains, parseAddress, parseSubnet } from "../base/ip/ipv4.ts";
 import type { Desired } from "./desired.ts";
 import { isOnMesh6 } from "./dual-stack.ts";
 import { meshSubnets } from "./host-rules.ts";
-import { contains, parseAddress, parseSubnet } from "./ipv4.ts";
 import type { VirtualService } from "./vip-rules.ts";
 
 /**

@@ -1,11 +1,11 @@
 import { invalid, messageOf } from "../base/error.ts";
+import { familyOf, type IpFamily } from "../base/ip/address.ts";
+import { parseSubnet } from "../base/ip/ipv4.ts";
 import { type AssignmentItem, type Assignments, keyOf, type NamedTask } from "../model/assignment.ts";
 import { isWireguardKey, vniOf } from "../model/encryption.ts";
-import { familyOf, type IpFamily } from "../model/ip-address.ts";
 import { mtuOption } from "./container-networking.ts";
 import { ipv6In } from "./dual-stack.ts";
 import { familyWords } from "./family-words.ts";
-import { parseSubnet } from "./ipv4.ts";
 import { word } from "./script.ts";
 import { checkSlice } from "./slice.ts";
 

@@ -1,4 +1,4 @@
-import { familyOf, type IpFamily } from "../model/ip-address.ts";
+import { familyOf, type IpFamily } from "../base/ip/address.ts";
 import { anyAddress, familyWords } from "./family-words.ts";
 import { defineTable, deleteTable, stickyShares } from "./rule-text.ts";
 import { joined, type Script, script, word } from "./script.ts";

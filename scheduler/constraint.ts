@@ -1,8 +1,8 @@
 import { SkeinError } from "../base/error.ts";
+import { bitsOfRange, isInRange } from "../base/ip/range.ts";
 import type { Labels } from "../model/meta.ts";
 import type { Node } from "../model/node.ts";
 import type { TaskSpec } from "../model/service-spec.ts";
-import { bitsOfRange, isInRange } from "./ip-range.ts";
 import { whyAside } from "./stand-in.ts";
 
 /** One `key == value` or `key != value`. */

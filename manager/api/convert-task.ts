@@ -1,10 +1,10 @@
 import type { Instant } from "../../base/clock.ts";
 import { waitText } from "../../base/duration.ts";
 import type { NetworkId } from "../../base/id.ts";
+import { isIpAddress } from "../../base/ip/address.ts";
 import { poolsOf } from "../../model/addressing.ts";
 import type * as answer from "../../model/answer.ts";
 import { vniOf } from "../../model/encryption.ts";
-import { isIpAddress } from "../../model/ip-address.ts";
 import type { Network } from "../../model/network.ts";
 import { onLostOf } from "../../model/service-label.ts";
 import type { TaskSpec } from "../../model/service-spec.ts";

@@ -1,13 +1,13 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import { present } from "../../base/assert.ts";
 import { asId } from "../../base/id.ts";
+import { bareAddress } from "../../base/ip/ipv4.ts";
 import type { TaskReport } from "../../model/assignment.ts";
 import { parseReport } from "../../model/parse/node-message.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
 import type { Task } from "../../model/task.ts";
 import { type Desired, desiredOf } from "../../overlay-net/desired.ts";
 import { addressesOf, pointerOf, zoneOf } from "../../overlay-net/dns-zone.ts";
-import { bareAddress } from "../../overlay-net/ipv4.ts";
 import { Script } from "../plan/scenario/script.ts";
 import { joining, nodeStatus } from "../plan/scenario/world.ts";
 import { Assigner } from "./assigner.ts";

@@ -1,4 +1,5 @@
 import type { NetworkId } from "../../base/id.ts";
+import { bareAddress } from "../../base/ip/ipv4.ts";
 import { moreSubnetsOf } from "../../model/addressing.ts";
 import type { EndpointItem, NamedTask, NetworkItem, PeerItem, PortItem, ServiceItem } from "../../model/assignment.ts";
 import { containerDnsNames, isAwaitingPorts } from "../../model/dns-names.ts";
@@ -10,7 +11,6 @@ import type { Service } from "../../model/service.ts";
 import { settingsOf } from "../../model/service-settings.ts";
 import { isAssigned, isTerminal, isWanted, type Task } from "../../model/task.ts";
 import type { View } from "../../model/view.ts";
-import { bareAddress } from "../../overlay-net/ipv4.ts";
 import { networksOf } from "../store/index.ts";
 import { peerEncryption } from "./peer-encryption.ts";
 import { directIpv6, hasIpv6 } from "./port-ipv6.ts";

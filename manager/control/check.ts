@@ -1,12 +1,12 @@
 import { present } from "../../base/assert.ts";
 import { SkeinError } from "../../base/error.ts";
+import { parseSubnet } from "../../base/ip/ipv4.ts";
 import { ipv4PoolsOf } from "../../model/addressing.ts";
 import type { Cluster } from "../../model/cluster.ts";
 import type { CommandResult } from "../../model/command.ts";
 import { networksOfMachine } from "../../model/description.ts";
 import type { Network } from "../../model/network.ts";
 import type { Rows, TableName } from "../../model/view.ts";
-import { parseSubnet } from "../../overlay-net/ipv4.ts";
 import type { Draft } from "../store/draft.ts";
 
 /** The row with that id. Throws NOT_FOUND if there is none, or if its removal was requested. */

@@ -1,11 +1,11 @@
 import { invalid } from "../../base/error.ts";
+import { isIpv6 } from "../../base/ip/address.ts";
+import { contains, overlaps, parseSubnet, sizeOf } from "../../base/ip/ipv4.ts";
+import { contains6, parseAddress6, parseSubnet6 } from "../../base/ip/ipv6.ts";
 import { type Addressing, asksForIpv6, configsOf, hasSeveralSubnets, type Pool } from "../../model/addressing.ts";
 import { hostnameOf, networksOfMachine } from "../../model/description.ts";
-import { isIpv6 } from "../../model/ip-address.ts";
 import type { Network, NetworkSpec } from "../../model/network.ts";
 import type { Node } from "../../model/node.ts";
-import { contains, overlaps, parseSubnet, sizeOf } from "../../overlay-net/ipv4.ts";
-import { contains6, parseAddress6, parseSubnet6 } from "../../overlay-net/ipv6.ts";
 import { blocksInUse } from "../../overlay-net/slice.ts";
 import { allocateSubnet, gatewayOf } from "../../overlay-net/subnet.ts";
 import { allocateIpv6Pool } from "../../overlay-net/subnet6.ts";

@@ -1,14 +1,14 @@
 import type { Instant } from "../../base/clock.ts";
 import { nanosPerMs } from "../../base/clock.ts";
+import { familyOf } from "../../base/ip/address.ts";
+import { overlaps, parseSubnet } from "../../base/ip/ipv4.ts";
 import { limits } from "../../base/limit.ts";
 import type { Cluster } from "../../model/cluster.ts";
 import type { Command, CommandResult, JoinCommand } from "../../model/command.ts";
-import { familyOf } from "../../model/ip-address.ts";
 import { newMeta } from "../../model/meta.ts";
 import { isDownOrLocked, type Node } from "../../model/node.ts";
 import { orphanedByRemoval } from "../../model/orphaned-task.ts";
 import { compareStates } from "../../model/task.ts";
-import { overlaps, parseSubnet } from "../../overlay-net/ipv4.ts";
 import { allocateSlice, blockOf, blocksInUse, foreignBlocks } from "../../overlay-net/slice.ts";
 import type { Draft } from "../store/draft.ts";
 import { EntrySize } from "../store/entry-size.ts";

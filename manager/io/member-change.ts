@@ -1,7 +1,7 @@
 import type * as grpc from "@grpc/grpc-js";
 import { messageOf, SkeinError } from "../../base/error.ts";
 import type { NodeId } from "../../base/id.ts";
-import { isIpAddress } from "../../model/ip-address.ts";
+import { isIpAddress } from "../../base/ip/address.ts";
 import type { skein } from "../../proto/gen/skein.js";
 import { NotLeadingError } from "../../proto/grpc-error.ts";
 import { managers } from "../../proto/rpc.ts";

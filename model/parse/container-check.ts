@@ -1,7 +1,7 @@
 import { invalid, SkeinError } from "../../base/error.ts";
+import { isIpAddress } from "../../base/ip/address.ts";
 import { pathInContainer } from "../container-file.ts";
 import { validateContainerLabels } from "../container-label.ts";
-import { isIpAddress } from "../ip-address.ts";
 import type { ContainerSpec, FileTarget, Healthcheck } from "../service-spec.ts";
 import { isImageReference } from "./image-reference.ts";
 import { validateKernelSettings } from "./kernel-check.ts";

@@ -1,7 +1,7 @@
 import { invalid, SkeinError } from "../../base/error.ts";
+import { isIpv4, isIpv6, isIpv6Block } from "../../base/ip/address.ts";
 import { limits } from "../../base/limit.ts";
 import { asksForIpv6, configsOf, ipv6MtuMin } from "../addressing.ts";
-import { isIpv4, isIpv6, isIpv6Block } from "../ip-address.ts";
 import { localDrivers } from "../local-network.ts";
 import type { NetworkSpec } from "../network.ts";
 import { validateName } from "./name.ts";

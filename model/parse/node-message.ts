@@ -1,9 +1,9 @@
 import { messageOf, SkeinError } from "../../base/error.ts";
+import { isIpv4, isIpv4Block, isMachineAddress } from "../../base/ip/address.ts";
 import { limits } from "../../base/limit.ts";
 import { printable } from "../../base/printable.ts";
 import type { TaskReport } from "../assignment.ts";
 import { isWireguardKey, type NodeEncryption } from "../encryption.ts";
-import { isIpv4, isIpv4Block, isMachineAddress } from "../ip-address.ts";
 import type { Labels } from "../meta.ts";
 import type { NodeDescription } from "../node.ts";
 import { meshReaches } from "../node-reach.ts";

@@ -1,5 +1,5 @@
 import { existsSync, readFileSync } from "node:fs";
-import type { IpFamily } from "../../model/ip-address.ts";
+import type { IpFamily } from "../../base/ip/address.ts";
 import { forwardingChange, forwardingRemoval } from "../forward-rules.ts";
 import { CommandError, run } from "./command.ts";
 

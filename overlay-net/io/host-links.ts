@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
-import { isIpv4, isMachineAddress } from "../../model/ip-address.ts";
+import { isIpv4, isMachineAddress } from "../../base/ip/address.ts";
 
 /** The names of all interfaces in the host's namespace. */
 export function hostLinks(): readonly string[] {

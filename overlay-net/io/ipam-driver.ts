@@ -1,7 +1,7 @@
 import { SkeinError } from "../../base/error.ts";
-import { familyOf } from "../../model/ip-address.ts";
-import { parseInterface } from "../ipv4.ts";
-import { parseInterface6 } from "../ipv6.ts";
+import { familyOf } from "../../base/ip/address.ts";
+import { parseInterface } from "../../base/ip/ipv4.ts";
+import { parseInterface6 } from "../../base/ip/ipv6.ts";
 import type { PluginMethod } from "./plugin-server.ts";
 
 const addressSpace = "skein";

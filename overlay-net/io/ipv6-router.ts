@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { formatAddress6 } from "../../base/ip/ipv6.ts";
 import type { Desired } from "../desired.ts";
 import { hostRules6, hostTable6 } from "../host-rules6.ts";
-import { formatAddress6 } from "../ipv6.ts";
 import { linkNames } from "../link-name.ts";
 import { observedMesh } from "../mesh-links.ts";
 import { directPorts, meshRemoval6, meshSetup6, ownAddress6, routesIpv6 } from "../mesh6.ts";

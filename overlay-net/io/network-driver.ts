@@ -1,12 +1,12 @@
 import { SkeinError } from "../../base/error.ts";
 import { asId } from "../../base/id.ts";
+import { familyOf, isIpv4 } from "../../base/ip/address.ts";
+import { bareAddress, contains, formatSubnet, macOf, parseAddress, parseInterface } from "../../base/ip/ipv4.ts";
 import type { Pool } from "../../model/addressing.ts";
 import { connectedOption, defaultRouteOption, reconnectedOption } from "../../model/attachment-label.ts";
 import type { EngineNetwork } from "../../model/dataplane.ts";
 import { asksEncryption } from "../../model/encryption.ts";
-import { familyOf, isIpv4 } from "../../model/ip-address.ts";
 import { endpointOption, mtuOption, networkOption } from "../container-networking.ts";
-import { bareAddress, contains, formatSubnet, macOf, parseAddress, parseInterface } from "../ipv4.ts";
 import { linkNames } from "../link-name.ts";
 import { isMtu, word } from "../script.ts";
 import type { AttachmentStore, EndpointRecord, NetworkRecord, OverlayRecord } from "./attachment-store.ts";

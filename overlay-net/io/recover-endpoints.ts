@@ -1,4 +1,4 @@
-import { bareAddress } from "../ipv4.ts";
+import { bareAddress } from "../../base/ip/ipv4.ts";
 import { linkNames } from "../link-name.ts";
 import type { AttachmentStore } from "./attachment-store.ts";
 import { engineContainer, engineNetworks } from "./engine-networks.ts";

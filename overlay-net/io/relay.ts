@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
 import { crc32 } from "node:zlib";
 import { present } from "../../base/assert.ts";
-import { parseAddress } from "../ipv4.ts";
+import { parseAddress } from "../../base/ip/ipv4.ts";
 import type { RelayedPort } from "../relayed-ports.ts";
 import { ownerOf } from "../share.ts";
 import { allOf } from "./parallel.ts";

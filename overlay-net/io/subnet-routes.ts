@@ -1,5 +1,5 @@
+import { macOf } from "../../base/ip/ipv4.ts";
 import type { Desired } from "../desired.ts";
-import { macOf } from "../ipv4.ts";
 import { linkNames } from "../link-name.ts";
 import { containerRoutes, routedFromContainers } from "../subnet-routes.ts";
 import type { AttachmentStore, OverlayRecord } from "./attachment-store.ts";

@@ -1,4 +1,4 @@
-import type { IpFamily } from "../../model/ip-address.ts";
+import type { IpFamily } from "../../base/ip/address.ts";
 import type { UdpFlow } from "../udp-flow.ts";
 import type { NetworkStack } from "./kernel/network-stack.ts";
 

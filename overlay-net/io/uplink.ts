@@ -1,7 +1,7 @@
+import type { IpFamily } from "../../base/ip/address.ts";
+import { bareAddress } from "../../base/ip/ipv4.ts";
 import type { SelfItem } from "../../model/assignment.ts";
-import type { IpFamily } from "../../model/ip-address.ts";
 import { isOnMesh6 } from "../dual-stack.ts";
-import { bareAddress } from "../ipv4.ts";
 import { linkNames } from "../link-name.ts";
 import {
   type AddressMapping,

@@ -1,4 +1,4 @@
-import { familyOf } from "../../model/ip-address.ts";
+import { familyOf } from "../../base/ip/address.ts";
 import type { NetworkStack } from "./kernel/network-stack.ts";
 
 const localTable = 255;

@@ -1,6 +1,6 @@
-import { familyOf, type IpFamily, ipv6Text } from "../../model/ip-address.ts";
-import { formatAddress, parseAddress, parseInterface } from "../ipv4.ts";
-import { parseAddress6, parseInterface6 } from "../ipv6.ts";
+import { familyOf, type IpFamily, ipv6Text } from "../../base/ip/address.ts";
+import { formatAddress, parseAddress, parseInterface } from "../../base/ip/ipv4.ts";
+import { parseAddress6, parseInterface6 } from "../../base/ip/ipv6.ts";
 import { viewOf } from "./wire.ts";
 
 /** AF_INET and AF_INET6. */

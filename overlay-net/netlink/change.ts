@@ -1,5 +1,5 @@
-import { familyOf, type IpFamily } from "../../model/ip-address.ts";
-import { bareAddress } from "../ipv4.ts";
+import { familyOf, type IpFamily } from "../../base/ip/address.ts";
+import { bareAddress } from "../../base/ip/ipv4.ts";
 import { addressBytes, kernelFamily, macBytes, prefixOf } from "./address.ts";
 import {
   type Attribute,

@@ -1,4 +1,4 @@
-import { familyOf, type IpFamily } from "../../model/ip-address.ts";
+import { familyOf, type IpFamily } from "../../base/ip/address.ts";
 import type { UdpFlow } from "../udp-flow.ts";
 import { addressIn, kernelFamily } from "./address.ts";
 import { attributesIn, messageOf, viewOf } from "./wire.ts";

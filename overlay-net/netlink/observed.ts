@@ -1,4 +1,4 @@
-import type { IpFamily } from "../../model/ip-address.ts";
+import type { IpFamily } from "../../base/ip/address.ts";
 import { addressIn, kernelFamily } from "./address.ts";
 import { attributesIn, messageOf, number32In, text, textIn, viewOf } from "./wire.ts";
 

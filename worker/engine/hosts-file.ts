@@ -1,4 +1,4 @@
-import { isIpAddress } from "../../model/ip-address.ts";
+import { isIpAddress } from "../../base/ip/address.ts";
 import type { ContainerPlan } from "./plan.ts";
 
 const usual = [

@@ -1,8 +1,8 @@
 import type { Clock, Random } from "../../../base/clock.ts";
 import { SkeinError } from "../../../base/error.ts";
+import { isIpAddress } from "../../../base/ip/address.ts";
 import type { Destination } from "../../../model/doctor.ts";
 import { splitHostPort } from "../../../model/host-port.ts";
-import { isIpAddress } from "../../../model/ip-address.ts";
 import type { Node } from "../../../model/node.ts";
 import { list, readDocument, shape, text } from "../../../model/parse/schema.ts";
 import type { View } from "../../../model/view.ts";

@@ -1,9 +1,9 @@
+import { overlaps, parseSubnet } from "../../../base/ip/ipv4.ts";
 import { ipv4PoolsOf } from "../../../model/addressing.ts";
 import { vniOf } from "../../../model/encryption.ts";
 import type { Network } from "../../../model/network.ts";
 import type { Service } from "../../../model/service.ts";
 import { isAssigned, isTerminal, isWanted, type Task } from "../../../model/task.ts";
-import { overlaps, parseSubnet } from "../../../overlay-net/ipv4.ts";
 import type { Draft } from "../../store/draft.ts";
 import { networksOf } from "../../store/index.ts";
 

@@ -2,9 +2,9 @@ import { lookup } from "node:dns/promises";
 import { networkInterfaces } from "node:os";
 import { present } from "../../../base/assert.ts";
 import { abortable } from "../../../base/io/abortable.ts";
+import { type IpFamily, isIpAddress, isIpv4, isIpv6 } from "../../../base/ip/address.ts";
 import type { Destination, ProbeResult } from "../../../model/doctor.ts";
 import { joinHostPort } from "../../../model/host-port.ts";
-import { type IpFamily, isIpAddress, isIpv4, isIpv6 } from "../../../model/ip-address.ts";
 import { attempt, connectTo, countAddresses } from "./probes.ts";
 
 const lookupMs = 10_000;

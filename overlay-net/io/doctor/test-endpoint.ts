@@ -1,8 +1,8 @@
 import { createServer } from "node:net";
+import { bareAddress } from "../../../base/ip/ipv4.ts";
 import type { SelfItem } from "../../../model/assignment.ts";
 import type { Destination } from "../../../model/doctor.ts";
 import { gatewayEndpointLinks } from "../../endpoint-links.ts";
-import { bareAddress } from "../../ipv4.ts";
 import { gatewayMac, linkNames } from "../../link-name.ts";
 import { sliceGateway, sliceSubnet } from "../../slice.ts";
 import { boundSocket, inside, openNamespace } from "../kernel/foreign.ts";

@@ -1,5 +1,5 @@
 import { getSystemErrorName } from "node:util";
-import type { IpFamily } from "../../../model/ip-address.ts";
+import type { IpFamily } from "../../../base/ip/address.ts";
 import { kernelFamily } from "../../netlink/address.ts";
 import { encodeChange, type KernelChange, linksOf } from "../../netlink/change.ts";
 import {

@@ -1,5 +1,5 @@
-import { familyOf } from "../../../model/ip-address.ts";
-import { parseAddress } from "../../ipv4.ts";
+import { familyOf } from "../../../base/ip/address.ts";
+import { parseAddress } from "../../../base/ip/ipv4.ts";
 import { addressBytes, kernelFamily } from "../../netlink/address.ts";
 import { bigEndian16, concatenated, text, word32 } from "../../netlink/wire.ts";
 import { c, checked, closeSocket } from "./foreign.ts";

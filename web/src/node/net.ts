@@ -1,4 +1,4 @@
-import { isIpAddress, isIpv4 } from "../../../model/ip-address.ts";
+import { isIpAddress, isIpv4 } from "../../../base/ip/address.ts";
 
 export const isIPv4 = isIpv4;
 

@@ -1,4 +1,4 @@
-import { limits } from "../base/limit.ts";
+import { limits } from "../limit.ts";
 
 /**
  * An address, or a block in CIDR notation, as the bits that its addresses begin with, their family in front: "4:" and 32

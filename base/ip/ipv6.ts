@@ -1,5 +1,5 @@
-import { invalid } from "../base/error.ts";
-import { ipv6Groups, ipv6Text, isIpv6, isIpv6Block } from "../model/ip-address.ts";
+import { invalid } from "../error.ts";
+import { ipv6Groups, ipv6Text, isIpv6, isIpv6Block } from "./address.ts";
 
 /** An IPv6 subnet. Addresses are unsigned 128-bit numbers, so that plain arithmetic works on them. */
 export interface Subnet6 {

@@ -1,4 +1,4 @@
-import { limits } from "../base/limit.ts";
+import { limits } from "../limit.ts";
 
 const byte = "(?:25[0-5]|2[0-4]\\d|1\\d\\d|[1-9]?\\d)";
 const ipv4 = new RegExp(`^${byte}\\.${byte}\\.${byte}\\.${byte}$`);

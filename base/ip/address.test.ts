@@ -1,6 +1,6 @@
 import { isIP } from "node:net";
 import { expect, test } from "vitest";
-import { isIpAddress, isMachineAddress } from "./ip-address.ts";
+import { isIpAddress, isMachineAddress } from "./address.ts";
 
 test.each([
   ...["10.0.1.3", "0.0.0.0", "255.255.255.255", "::", "::1", "fe80::1", "1:2:3:4:5:6:7:8", "1:2:3:4:5:6:7::"],
