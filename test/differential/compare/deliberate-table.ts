@@ -6,7 +6,7 @@ const section = /(?<=<!-- Generated from test\/differential\/compare\/deliberate
 export function withDeliberateTable(page: string): string {
   if (!section.test(page))
     throw new Error("docs/reference/swarm-differences.md lacks the comment that marks the generated table");
-  const header = ["what", "Swarm", "Skein", "why"];
+  const header = ["Subject", "Swarm", "Skein", "Reason"];
   const rows = deliberateDifferences.map(({ subject, swarm, skein, reason }) => [subject, swarm, skein, reason]);
   const widths = header.map((title, column) => Math.max(title.length, ...rows.map((row) => row[column]?.length ?? 0)));
   const lines = [header, widths.map((width) => "-".repeat(width)), ...rows].map(

@@ -71,7 +71,7 @@ export const deliberateDifferences: readonly DeliberateDifference[] = [
   },
   {
     subject: "Tasks of a job's earlier runs",
-    swarm: "of a global job: removed; of a replicated job: desired state `complete`",
+    swarm: "global job: removed; replicated job: desired state `complete`",
     skein: "kept with their logs, desired state `shutdown`",
     reason: "They are task history, and the history limit applies.",
     matches: (difference, step) => {
@@ -99,7 +99,7 @@ export const deliberateDifferences: readonly DeliberateDifference[] = [
     subject: "DNS query for a name that exists on several of the client's networks",
     swarm: "answered from the first network in alphabetical order",
     skein: "answered from the network of `eth0` first",
-    reason: "Containers announce themselves with their address on that network. `NAME.NETWORK` selects a network.",
+    reason: "Containers advertise their address on that network. `NAME.NETWORK` selects a network.",
     matches: ({ path, skein, swarm }) => {
       const [[own, ...more], [other]] = [networksOf(skein), networksOf(swarm)];
       const isUnqualified = /^dns /.test(path) && !/\.s\d+-net\d+$/.test(path);
@@ -110,14 +110,15 @@ export const deliberateDifferences: readonly DeliberateDifference[] = [
     subject: "`StopTimeout` and `MemoryReservation` of a task's container",
     swarm: "absent",
     skein: "`--stop-grace-period` and `--reserve-memory`",
-    reason: "The engine applies them at its own shutdown, and under memory pressure.",
+    reason: "Docker Engine uses them when it shuts down and under memory pressure.",
     matches: onlySkein(/^task-container .*: (Config\.StopTimeout|HostConfig\.MemoryReservation)$/),
   },
   {
     subject: "DNS query for a `--hostname` that tasks on several nodes share",
     swarm: "all of these tasks",
     skein: "the tasks on the client's node, if it has any",
-    reason: "The engine's resolver answers first for its own containers. Service names and aliases return all tasks.",
+    reason:
+      "Docker Engine's embedded DNS server resolves local containers first. Service names and aliases return all tasks.",
     matches: ({ path, skein, swarm = "" }) =>
       /^dns .*: (agent-host|s\d+-host\d+)$/.test(path) &&
       /^address\(\S+\.manager on \S+\), address\(\S+\.worker on \S+\)$/.test(swarm) &&
@@ -148,14 +149,14 @@ export const deliberateDifferences: readonly DeliberateDifference[] = [
     subject: "`NetworkID` of a stopped container that was disconnected from its first network",
     swarm: "set for the remaining networks",
     skein: "empty for the next network until the container starts",
-    reason: "Skein connects that network again to give it the default route.",
+    reason: "Skein reconnects that network so that it provides the default route.",
     matches: onlySwarm(/^container .*: NetworkSettings\.Networks\.[^.]+\.NetworkID$/),
   },
   {
     subject: "A task with published ports and no network",
     swarm: "on `bridge`",
     skein: "on `skein_gateway`",
-    reason: "Published ports lead to the task's mesh address.",
+    reason: "The routing mesh forwards published ports to the task's mesh address.",
     matches: anyOf(
       onlySkein(/^task-container .*: NetworkSettings\.Networks\.skein_gateway\./),
       onlySwarm(/^task-container .*: NetworkSettings\.(Networks\.bridge\.|\w+$)/),
