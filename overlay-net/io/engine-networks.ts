@@ -1,6 +1,6 @@
 import { type IncomingHttpHeaders, request } from "node:http";
+import { spokenMinor } from "../../base/docker/api-version.ts";
 import { managedLabel } from "../../model/attachment-label.ts";
-import { spokenMinor } from "../../model/engine-version.ts";
 import { driverName, networkOption } from "../container-networking.ts";
 
 /** A network as the Engine API shows it. `Containers` has the running ones by id. */

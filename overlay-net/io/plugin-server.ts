@@ -1,9 +1,9 @@
 import { mkdirSync, renameSync, rmSync } from "node:fs";
 import { type IncomingMessage, request, Server, type ServerResponse } from "node:http";
 import type { Socket } from "node:net";
+import { brokenCall } from "../../base/docker/broken-call.ts";
 import { messageOf, SkeinError } from "../../base/error.ts";
 import { removeStaleSocket } from "../../base/io/stale-socket.ts";
-import { brokenCall } from "../../model/broken-call.ts";
 import { callIn, contentType, replyTo } from "../plugin-call.ts";
 
 /** Handles one call of the Docker plugin protocol. The engine shows the message of a thrown error. */

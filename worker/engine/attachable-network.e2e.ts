@@ -1,8 +1,8 @@
 import { afterAll, expect, test } from "vitest";
 import { present } from "../../base/assert.ts";
+import { DockerHttp } from "../../base/io/docker-client.ts";
 import type { EngineNetwork } from "../../model/dataplane.ts";
 import { DockerEngine } from "./docker.ts";
-import { DockerHttp } from "./docker-http.ts";
 import type { CreateAnswer, NetworkAnswer } from "./docker-shapes.ts";
 
 const socketPath = present(process.env["SKEIN_ENGINE_SOCKET"], "SKEIN_ENGINE_SOCKET: the socket of a Docker Engine");

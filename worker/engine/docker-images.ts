@@ -1,5 +1,5 @@
+import type { DockerHttp } from "../../base/io/docker-client.ts";
 import { repositoryOf } from "../../model/registry-auth.ts";
-import type { DockerHttp } from "./docker-http.ts";
 import { EngineError, type PullRequest } from "./engine.ts";
 import { pullQuery } from "./image-reference.ts";
 import { jsonLines } from "./json-lines.ts";

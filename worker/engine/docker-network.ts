@@ -1,8 +1,8 @@
 import { messageOf } from "../../base/error.ts";
+import type { DockerHttp } from "../../base/io/docker-client.ts";
 import { poolsOf } from "../../model/addressing.ts";
 import type { EngineNetwork } from "../../model/dataplane.ts";
 import { localDrivers } from "../../model/local-network.ts";
-import type { DockerHttp } from "./docker-http.ts";
 import type { NetworkAnswer } from "./docker-shapes.ts";
 import { EngineError, isEngineError } from "./engine.ts";
 import { explained, withConfig } from "./local-network.ts";

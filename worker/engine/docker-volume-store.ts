@@ -1,11 +1,11 @@
 import { createHash } from "node:crypto";
 import { lstat, opendir, stat } from "node:fs/promises";
 import { join } from "node:path";
+import type { DockerHttp } from "../../base/io/docker-client.ts";
 import { stackLabel } from "../../model/affinity.ts";
 import type { Labels } from "../../model/meta.ts";
 import { isAnonymousName, type ReportedVolume, type VolumeContent } from "../../model/volume.ts";
 import { isLocalVolume } from "../../model/volume-affinity.ts";
-import type { DockerHttp } from "./docker-http.ts";
 import type { EventAnswer, VolumeAnswer } from "./docker-shapes.ts";
 import { EngineError } from "./engine.ts";
 import { jsonLines } from "./json-lines.ts";

@@ -1,8 +1,8 @@
+import { awayError, DockerHttp, type SilenceMax } from "../../base/io/docker-client.ts";
 import type { EngineAttachment, EngineNetwork } from "../../model/dataplane.ts";
 import type { ContainerStatus } from "../container.ts";
 import { droppedReason, unsupportedReason } from "./api-needs.ts";
 import { createBody, endpointSettings } from "./create-body.ts";
-import { awayError, DockerHttp, type SilenceMax } from "./docker-http.ts";
 import { findRegistryDigest, type ImageInspection, pullImage } from "./docker-images.ts";
 import { ensureDockerNetwork, hasDockerNetwork, removeDockerNetwork } from "./docker-network.ts";
 import {

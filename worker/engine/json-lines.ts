@@ -1,5 +1,5 @@
+import { awayError } from "../../base/io/docker-client.ts";
 import { limits } from "../../base/limit.ts";
-import { awayError } from "./docker-http.ts";
 import { EngineError } from "./engine.ts";
 
 /**

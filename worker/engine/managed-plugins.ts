@@ -1,4 +1,4 @@
-import type { DockerHttp } from "./docker-http.ts";
+import type { DockerHttp } from "../../base/io/docker-client.ts";
 import { type EngineInfo, isEngineError } from "./engine.ts";
 
 /** An item of `GET /plugins`. A type is such as "docker.volumedriver/1.0". */

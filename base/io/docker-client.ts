@@ -1,8 +1,8 @@
 import { Agent, type ClientRequest, type IncomingHttpHeaders, type IncomingMessage, request } from "node:http";
-import { messageOf } from "../../base/error.ts";
-import { brokenCall } from "../../model/broken-call.ts";
-import { engineMinorMin, spokenMinor } from "../../model/engine-version.ts";
-import { EngineError, type EngineFailure } from "./engine.ts";
+import { EngineError, type EngineFailure } from "../../worker/engine/engine.ts";
+import { engineMinorMin, spokenMinor } from "../docker/api-version.ts";
+import { brokenCall } from "../docker/broken-call.ts";
+import { messageOf } from "../error.ts";
 
 /** How long an engine may be silent before it counts as away. */
 export interface SilenceMax {

@@ -3,11 +3,11 @@ import { createServer, type Server, type ServerResponse } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
-import { brokenCall } from "../../model/broken-call.ts";
 import type { EngineNetwork } from "../../model/dataplane.ts";
 import type { ContainerSpec } from "../../model/service-spec.ts";
-import { taskWith } from "../sample.ts";
-import { DockerEngine } from "./docker.ts";
+import { DockerEngine } from "../../worker/engine/docker.ts";
+import { taskWith } from "../../worker/sample.ts";
+import { brokenCall } from "../docker/broken-call.ts";
 
 /* A fake engine on a unix socket. It offers the API version `offered`, and records the requests. */
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { spokenMinor } from "./engine-version.ts";
+import { spokenMinor } from "./api-version.ts";
 
 test.each([
   ["1.40", 40],
