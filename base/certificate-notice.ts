@@ -1,2 +1,5 @@
-/** The organization of an issuer whose common name is the reason why a node has no trusted certificate for its API. */
+/**
+ * Marks a placeholder API certificate. An issuer with this organization has a common name that explains why the node
+ * has no trusted certificate.
+ */
 export const noticeOrganization = "skein-notice";

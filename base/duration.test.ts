@@ -5,7 +5,7 @@ import { bytesOf } from "./size.ts";
 
 const units = { h: 3_600e9, m: 60e9, s: 1e9, ms: 1e6, us: 1e3, µs: 1e3, ns: 1 } as const;
 
-test("a duration is the sum of its parts", () => {
+test("parses a duration as the sum of its components", () => {
   const part = fc.tuple(fc.nat(999), fc.constantFrom(...(["h", "m", "s", "ms", "us", "µs", "ns"] as const)));
   const parts = fc.array(part, { minLength: 1, maxLength: 8 });
   fc.assert(
@@ -18,12 +18,12 @@ test("a duration is the sum of its parts", () => {
 });
 
 test.each(["", "-", "5", "1.5.5s", "1s ", " 1s", "1s\n", "1 s", ".s", "1e3s", "1x", `${"1".repeat(64)}s`])(
-  "%j is no duration",
+  "rejects %j as a duration",
   (text) => {
     expect(nanosOf(text)).toBeUndefined();
   },
 );
 
-test.each(["", "64q", "1.m", "m", "-1m", `${"1".repeat(64)}b`])("%j is no size", (text) => {
+test.each(["", "64q", "1.m", "m", "-1m", `${"1".repeat(64)}b`])("rejects %j as a size", (text) => {
   expect(bytesOf(text)).toBeUndefined();
 });

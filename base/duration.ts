@@ -1,7 +1,7 @@
 import { nanosPerMs } from "./clock.ts";
 import { limits } from "./limit.ts";
 
-/** Nanoseconds of each unit that a duration can be written in. */
+/** Nanoseconds per duration unit. */
 export const nanosPerUnit: Readonly<Record<string, number>> = {
   ns: 1,
   us: 1e3,
@@ -13,8 +13,8 @@ export const nanosPerUnit: Readonly<Record<string, number>> = {
 };
 
 /**
- * Parses a duration as Go writes it ("1m30s", "1.5h", "-2s", "0") to nanoseconds; undefined if the text is no duration, or too long a one
- * for Go.
+ * Parses a Go duration ("1m30s", "1.5h", "-2s", "0") to nanoseconds. Returns undefined if the string is invalid or
+ * overflows Go's time.Duration.
  */
 export function nanosOf(text: string): number | undefined {
   if (text.length > limits.quantityLengthMax) return undefined;
@@ -31,7 +31,7 @@ const partPattern = String.raw`(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|ms|s|m|h)`;
 const part = new RegExp(partPattern, "g");
 const whole = new RegExp(`^(?:${partPattern})+$`);
 
-/** Parses a duration to milliseconds; undefined if the text is no duration, or a negative one. */
+/** Parses a duration to milliseconds. Returns undefined if the duration is invalid or negative. */
 export function millisOf(text: string | undefined): number | undefined {
   const nanos = text === undefined ? undefined : nanosOf(text);
   return nanos === undefined || nanos < 0 ? undefined : nanos / nanosPerMs;

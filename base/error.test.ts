@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import { type ErrorCode, failures, invalid, SkeinError } from "./error.ts";
 
-test("the message has every detail filled in", () => {
+test("fills in every placeholder in the message", () => {
   expect(new SkeinError("NOT_FOUND", { kind: "service", name: "web" }).message).toBe("service web not found");
 });
 
-test("docker clients see swarmkit's prefix only where they know it", () => {
+test("adds swarmkit's RPC prefix only to errors where Docker clients expect it", () => {
   expect(invalid("name must be provided").clientText).toBe(
     "rpc error: code = InvalidArgument desc = name must be provided",
   );
@@ -15,7 +15,7 @@ test("docker clients see swarmkit's prefix only where they know it", () => {
   );
 });
 
-test.each(Object.keys(failures) as ErrorCode[])("%s has a status that fits its kind", (code) => {
+test.each(Object.keys(failures) as ErrorCode[])("maps %s to matching HTTP and gRPC statuses", (code) => {
   const { http, grpc } = failures[code];
   const fitting: Record<string, readonly number[]> = {
     InvalidArgument: [400],

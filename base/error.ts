@@ -1,6 +1,8 @@
 /**
- * Every failure that a caller can act on, with its HTTP status and its gRPC status name. `rpc: true` marks failures whose text Docker
- * clients expect with swarmkit's prefix ("rpc error: code = X desc = …"). Codes are public: retire one, never reuse it.
+ * All errors that a caller can handle, with their HTTP status and gRPC status name. `rpc: true` marks errors that
+ * Docker clients expect with swarmkit's prefix ("rpc error: code = X desc = …"). Codes are public, so never reuse a
+ * retired code. Other nodes rebuild an error by matching `text` (see proto/grpc-error.ts), so a text is part of the
+ * wire format.
  */
 export const failures = {
   INVALID: { http: 400, grpc: "InvalidArgument", rpc: true, text: "{reason}" },
@@ -35,7 +37,7 @@ export const failures = {
     http: 503,
     grpc: "Unavailable",
     rpc: false,
-    text: "outcome unknown: leadership was lost while the change was being agreed; look, then retry",
+    text: "outcome unknown: leadership was lost before the change was confirmed; check whether it was applied before you retry",
   },
   NO_LEADER: {
     http: 503,
@@ -88,7 +90,7 @@ export type ErrorCode = keyof typeof failures;
 type Slots<Text extends string> = Text extends `${string}{${infer Name}}${infer Rest}` ? Name | Slots<Rest> : never;
 export type Details<Code extends ErrorCode> = Readonly<Record<Slots<(typeof failures)[Code]["text"]>, string>>;
 
-/** A failure that a caller can act on. Any other thrown error is a bug of Skein. */
+/** An error that a caller can handle. Any other thrown error is a bug in Skein. */
 export class SkeinError<Code extends ErrorCode = ErrorCode> extends Error {
   override readonly name = "SkeinError";
   readonly code: Code;
@@ -99,19 +101,19 @@ export class SkeinError<Code extends ErrorCode = ErrorCode> extends Error {
   get http(): number {
     return failures[this.code].http;
   }
-  /** The text for Docker clients, with swarmkit's prefix where they expect it. */
+  /** The message for Docker clients, with swarmkit's prefix where they expect it. */
   get clientText(): string {
     const failure = failures[this.code];
     return failure.rpc ? `rpc error: code = ${failure.grpc} desc = ${this.message}` : this.message;
   }
 }
 
-/** Makes an INVALID error, for a wrong spec or argument; `reason` names the field and the remedy. */
+/** Creates an INVALID error for an invalid spec or argument. `reason` should name the field and the fix. */
 export function invalid(reason: string): SkeinError<"INVALID"> {
   return new SkeinError("INVALID", { reason });
 }
 
-/** The message of any thrown value. */
+/** Returns the message of any thrown value. */
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }

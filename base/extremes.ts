@@ -1,4 +1,6 @@
-/* Math.min and Math.max for long lists: a large service has more tasks than a JavaScript call can have arguments. */
+/*
+ * Replacements for Math.min and Math.max, because a large service can have more tasks than a call can have arguments.
+ */
 
 export function least(numbers: readonly number[]): number {
   return numbers.reduce((found, one) => Math.min(found, one), Number.POSITIVE_INFINITY);

@@ -1,6 +1,6 @@
 /**
- * A binary heap, whose first value is read in constant time. Values that compare as equal come in no defined order, so `isBefore` should
- * order all values.
+ * A binary heap with constant-time access to the first value. The order of equal values is undefined, so `isBefore`
+ * should be a total order.
  */
 export class Heap<Value> {
   readonly #values: Value[];
@@ -43,7 +43,7 @@ export class Heap<Value> {
     return first;
   }
 
-  /** Moves the first value to its right place, after its sort key has changed. */
+  /** Restores the heap order after the sort key of the first value has changed. */
   settle(): void {
     this.#sink(0);
   }

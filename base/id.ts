@@ -1,4 +1,4 @@
-/** The id of one object of kind `Kind`. The compiler refuses a task id where a node id is expected. */
+/** The ID of an object of kind `Kind`. The brand makes it a compile error to pass a task ID as a node ID. */
 export type Id<Kind extends string> = string & { readonly __kind: Kind };
 
 export type ClusterId = Id<"cluster">;
@@ -11,17 +11,17 @@ export type ConfigId = Id<"config">;
 export type GrantId = Id<"grant">;
 export type AlertId = Id<"alert">;
 
-/** Brands a string that is known to be an id of that kind, for example one that was read from a row, a label or a route parameter. */
+/** Brands a string that is known to be an ID of this kind, such as a value from a row, a label or a route parameter. */
 export function asId<Kind extends string>(text: string): Id<Kind> {
-  return text as Id<Kind>; // The only place where a string becomes an id.
+  return text as Id<Kind>; // This is the only cast from a string to an ID.
 }
 
 export const idLength = 25;
 const alphabet = "0123456789abcdefghijklmnopqrstuvwxyz";
 
 /**
- * Makes an id of 25 characters [0-9a-z], like Swarm's, from 25 random bytes. The remainder favours some characters slightly, which is
- * harmless: nothing relies on ids being hard to guess.
+ * Creates a Swarm-style ID of 25 characters [0-9a-z] from 25 random bytes. The modulo bias is harmless, because IDs do
+ * not need to be hard to guess.
  */
 export function idFrom<Kind extends string>(random: Uint8Array): Id<Kind> {
   let text = "";

@@ -1,198 +1,261 @@
-/** All limits in one place. Whoever reaches one gets an error that names it; nothing grows without bound. */
+/**
+ * All resource limits, so that nothing grows without bound. Exceeding a limit produces an error that names the limit.
+ */
 export const limits = {
-  /** Commands and reports waiting for the leader's next turn. */
+  /** Maximum number of commands and reports queued for the leader's next planning cycle. */
   inboxMax: 10_000,
-  /** Inputs (commands, reports, events) that one turn takes. */
+  /** Maximum number of inputs (commands, reports, events) per planning cycle. */
   turnInputsMax: 2_000,
-  /** Task reports that one turn takes. Each one writes a task row of about six hundred bytes into the turn's Raft entry. */
+  /**
+   * Maximum number of task reports per planning cycle. Each report adds a task row of about 600 bytes to the cycle's
+   * Raft entry.
+   */
   turnReportsMax: 2_000,
-  /** Bytes that a turn puts into one Raft entry. A single change may exceed this. */
+  /** Target size in bytes of the Raft entry of one planning cycle. A single change may exceed this. */
   entryBytesMax: 1_500_000,
-  /** Bytes of the largest Raft entry that is proposed at all. */
+  /** Maximum size in bytes of a proposed Raft entry. */
   proposalBytesMax: 8 * 1024 * 1024,
-  /** Replicas of a service, or completions of a job. Clusters with a million tasks were measured. */
+  /**
+   * Maximum number of replicas per service, or completions per job. Clusters with a million tasks have been
+   * benchmarked.
+   */
   serviceTasksMax: 100_000,
   /**
-   * Bytes of a service's spec as JSON. The service's row holds the spec, the previous spec and the ports, and shares an entry with a task
-   * that holds the spec again: all of that must fit into `proposalBytesMax`.
+   * Maximum JSON size of a service spec. One entry can hold the service row (spec, previous spec and ports) and a task
+   * with another copy of the spec, and must fit into `proposalBytesMax`.
    */
   serviceSpecBytesMax: 1024 * 1024,
-  /** Bytes of the spec of a network, a node or the swarm as JSON, and of a service's registry credentials. */
+  /** Maximum JSON size of a network, node or swarm spec, and of a service's registry credentials. */
   specBytesMax: 64 * 1024,
-  /** Bytes of all secrets and configs of a service. A node holds them in memory, and writes them for each task. */
+  /**
+   * Maximum total size of a service's secrets and configs. A node keeps them in memory and writes them out for each
+   * task.
+   */
   servicePayloadBytesMax: 128 * 1024 * 1024,
-  /** Bytes of the rows of all networks of a service. The entry that creates a task rewrites these rows. */
+  /** Maximum total size of the rows of a service's networks. The entry that creates a task rewrites these rows. */
   serviceNetworkBytesMax: 2 * 1024 * 1024,
-  /** Bytes of a service's ports and network attachments as JSON, multiplied by the number of its tasks. */
+  /** Maximum JSON size of a service's ports and network attachments, multiplied by its task count. */
   serviceEndpointBytesMax: 32 * 1024 * 1024,
-  /** Ended tasks of one service that one turn deletes. */
+  /** Maximum number of finished tasks deleted per service and planning cycle. */
   taskDropsPerTurnMax: 20_000,
-  /** Tasks placed by one turn; the next turn places the rest. */
+  /** Maximum number of tasks placed per planning cycle. The next cycle places the rest. */
   placementsPerTurnMax: 5_000,
   requestBytesMax: 16 * 1024 * 1024,
-  /** Rows of a list response, and characters of their JSON, that one event loop iteration serializes: about five milliseconds of work. */
+  /** Maximum rows and JSON characters of a list response to serialize per event loop iteration (about 5 ms of work). */
   listBatchRowsMax: 1_000,
   listBatchLengthMax: 1024 * 1024,
   secretBytesMax: 512_000,
   configBytesMax: 1_024_000,
-  /** Characters of a duration, a size, or a single word. Go writes durations with at most 25. */
+  /** Maximum length of a duration, a size or an enum value. Go formats durations with at most 25 characters. */
   quantityLengthMax: 64,
-  /** Characters of a text in a request. Linux starts no program with an argument or a variable of more than 131,072. */
+  /**
+   * Maximum length of a string in a request. Linux rejects arguments and environment variables longer than 131,072
+   * bytes.
+   */
   textLengthMax: 1024 * 1024,
-  /** Characters of an IP address or subnet: IPv6 has up to 45, and its prefix length 4. */
+  /** Maximum length of an IP address or subnet: 45 characters for IPv6, plus 4 for the prefix length. */
   addressLengthMax: 49,
-  /** Items of a list, or fields of an object, in a request. */
+  /** Maximum number of array items or object fields in a request. */
   membersMax: 10_000,
-  /** Ports that a service publishes: as many as there are port numbers. */
+  /** Maximum number of published ports per service, which is the size of the port range. */
   portsMax: 65_535,
-  /** Constraints, platforms and generic resources of a service. Each is checked for every node. The limit allows one for every node. */
+  /**
+   * Maximum number of constraints, platforms and generic resources per service. Each is evaluated for every node. The
+   * limit is high enough for one constraint per node.
+   */
   placementRulesMax: 1_000,
   constraintLengthMax: 1_000,
-  /** Placement preferences of a service. Each one divides the nodes into further groups. */
+  /** Maximum number of placement preferences per service. Each preference subdivides the nodes further. */
   preferencesMax: 100,
-  /** Characters of an image reference. Docker's names have up to 255, its tags 128, its digests 135. */
+  /**
+   * Maximum length of an image reference. Docker allows 255 characters for the name, 128 for the tag and 135 for the
+   * digest.
+   */
   imageLengthMax: 1_000,
-  /** Characters of the value of a `skein.` label, such as the addresses of a thousand nodes. */
+  /** Maximum length of a `skein.` label value, which may list the addresses of a thousand nodes. */
   labelLengthMax: 20_000,
-  /** Terms of a service's affinity. Each is checked for every node. */
+  /** Maximum number of affinity terms per service. Each term is evaluated for every node. */
   affinityTermsMax: 100,
-  /** Characters of a cron schedule. Naming every minute, hour, day, month and weekday takes 360. */
+  /** Maximum length of a cron schedule. Listing every minute, hour, day, month and weekday takes 360 characters. */
   scheduleLengthMax: 1_000,
-  /** Values of all filters in one request. Each is compared with every row. */
+  /** Maximum number of filter values per request. Each value is compared with every row. */
   filterValuesMax: 1_000,
-  /** How deep lists and objects are nested in a request. */
+  /** Maximum nesting depth of arrays and objects in a request. */
   jsonDepthMax: 200,
-  /** Networks of a service, or of a container started by hand. Reverse proxies are on the networks of many stacks. */
+  /**
+   * Maximum number of networks per service or standalone container. A reverse proxy may join the networks of many
+   * stacks.
+   */
   networksMax: 1_000,
-  /** Characters of a template. A config can be one large template. */
+  /** Maximum length of a template. An entire config can be one template. */
   templateLengthMax: 1024 * 1024,
-  /** How deep blocks and parentheses are nested in a template; each {{else if}} adds one level. */
+  /** Maximum nesting depth of blocks and parentheses in a template. Each {{else if}} adds one level. */
   templateDepthMax: 500,
-  /** Actions and words within them, summed over all templates of a task's spec. */
+  /** Maximum total number of actions and tokens in the templates of a task spec. */
   templateWordsMax: 50_000,
   /**
-   * Steps of evaluating all templates of a task's spec. An operand, a pass of a range, and every 128 characters that a function handles are
-   * one step each.
+   * Maximum total number of evaluation steps for the templates of a task spec. Each operand, each range iteration and
+   * every 128 characters that a function processes count as one step.
    */
   templateStepsMax: 100_000,
-  /** Width and precision that a template's printf accepts. */
+  /** Maximum width and precision in a template's printf. */
   printfSizeMax: 1_000,
-  /** Characters of the expanded text, summed over all templates of a task's spec. */
+  /** Maximum total length of the expanded templates of a task spec. */
   expandedLengthMax: 4 * 1024 * 1024,
   nameLengthMax: 63,
-  /** Former specs of a service that a rollback can go back to, and the bytes that they may add to the service's row. */
+  /**
+   * Maximum number of previous specs that a service keeps for rollback, and their maximum total size in the service
+   * row.
+   */
   revisionsMax: 10,
   revisionBytesMax: 64 * 1024,
   reportsPerMessageMax: 1_000,
   assignmentsPerMessageMax: 2_000,
   grpcMessageBytesMax: 32 * 1024 * 1024,
-  /** Bytes of one message from a worker. Most of it is a thousand task reports, each with an error of some thousand characters. */
+  /**
+   * Maximum size of a worker message. The largest holds a thousand task reports, each with an error of a few thousand
+   * characters.
+   */
   workerMessageBytesMax: 8 * 1024 * 1024,
-  /** Bytes of one message from a caller without a certificate: a certificate request, a token, a node's description. */
+  /**
+   * Maximum size of a message from a client without a certificate. It holds a certificate request, a token and a node
+   * description.
+   */
   anonymousMessageBytesMax: 128 * 1024,
-  /** Open connections of callers without a certificate. A joining node needs its connection for a second or two. */
+  /**
+   * Maximum number of open connections from clients without a certificate. A joining node needs its connection for a
+   * second or two.
+   */
   anonymousConnectionsMax: 1_000,
-  /** Bytes of a request's headers over the network. Before they are complete, nobody knows who sends them. */
+  /**
+   * Maximum size of the headers of a remote API request. The client is unauthenticated until the headers are complete.
+   */
   remoteHeaderBytesMax: 256 * 1024,
-  /** Open connections of one caller over the network. */
+  /** Maximum number of open connections per remote API client. */
   connectionsPerCallerMax: 1_000,
-  /** Bytes of a node's description as JSON. Most of it are the engine's labels and generic resources. */
+  /** Maximum JSON size of a node description, which consists mostly of engine labels and generic resources. */
   descriptionBytesMax: 64 * 1024,
-  /** Stopped standalone containers that keep their addresses, for each node. */
+  /** Maximum number of stopped standalone containers per node that keep their addresses. */
   stoppedContainersPerNodeMax: 100,
-  /** Containers started by hand on the swarm's networks, for each node, and the bytes of one's description as JSON. */
+  /** Maximum number of standalone containers per node on swarm networks, and maximum JSON size of each attachment. */
   attachmentsPerNodeMax: 2_000,
   attachmentBytesMax: 256 * 1024,
-  /** Characters of a message or an error that a node reports; the rest is cut off. */
+  /** Maximum length of a message or error that a node reports. Longer strings are truncated. */
   reportedTextMax: 4_096,
-  /** Characters of a certificate request. One for a P-256 key has about 300. */
+  /** Maximum length of a certificate signing request. A request for a P-256 key has about 300 characters. */
   certificateRequestLengthMax: 4_096,
-  /** Bytes of a log line; a longer line is split. Docker Engine keeps up to 16 KiB together. */
+  /** Maximum size of a log line. Longer lines are split. Docker Engine splits lines at 16 KiB. */
   logLineBytesMax: 64 * 1024,
-  /** Characters of a line, or bytes of a frame, in a stream from an engine. No event reaches this, however many labels it contains. */
+  /** Maximum size of a line or frame in a Docker Engine stream. Even an event with many labels stays far below this. */
   engineLineMax: 64 * 1024 * 1024,
-  /** Containers that one worker starts at the same time. As many may be stopping. */
+  /**
+   * Maximum number of containers that a worker starts concurrently. The same limit applies separately to stopping
+   * containers.
+   */
   workerParallelMax: 8,
-  /** Past events that clients can ask for; Docker Engine keeps as many. */
+  /** Number of past events that clients can request. Docker Engine keeps the same number. */
   eventsMax: 256,
-  /** Of people and programs that may call the API over the network. */
+  /** Maximum number of access grants for the remote API. */
   grantsMax: 1_000,
-  /** Webhooks that are told what goes wrong. */
+  /** Maximum number of alert webhooks. */
   alertsMax: 20,
-  /** Changes that `skein audit` lists. */
+  /** Maximum number of changes in the audit log. */
   auditedChangesMax: 1_000,
-  /** Refused changes among them, beside the ones that were made; refusals that are alike count as one. */
+  /**
+   * Maximum number of denied requests in the audit log, in addition to successful changes. Similar denials share one
+   * record.
+   */
   auditedRefusalsMax: 200,
-  /** Characters of each text that is kept of such a change. */
+  /** Maximum length of each string in an audit record. */
   auditedTextMax: 300,
-  /** Unlock keys that the swarm remembers, for managers that were away while the key changed so many times. */
+  /** Number of previous unlock keys that the swarm keeps for managers that were offline during key rotations. */
   unlockKeysMax: 100,
-  /** Changes with an idempotency key whose results are kept. */
+  /** Maximum number of stored results of idempotent requests. */
   keyedChangesMax: 5_000,
-  /** Past runs of a scheduled job that are kept in its service's row. */
+  /** Number of past runs of a scheduled job that are kept in the service row. */
   jobRunsMax: 10,
   /**
-   * DNS queries that one container, and all containers of a node, can have open at the same time. Each may take up to four sockets. A mail
-   * server that sends a thousand queries a second, of which every twentieth gets no answer, has about three hundred open.
+   * Maximum number of concurrent DNS queries per container and per node. Each query may use up to four sockets. A mail
+   * server that sends 1,000 queries per second, 5% of which time out, has about 300 in flight.
    */
   nameQuestionsPerTaskMax: 500,
   nameQuestionsMax: 1_000,
-  /** TCP connections for DNS queries, which clients use for long answers: for one container, and for all containers of a node. */
+  /** Maximum number of DNS-over-TCP connections per container and per node. Clients use TCP for large responses. */
   nameConnectionsPerTaskMax: 64,
   nameConnectionsMax: 256,
   /**
-   * Bytes of DNS answers on one TCP connection; then the client has to open another. For a client that reads nothing, the kernel would
-   * buffer four megabytes.
+   * Maximum bytes of DNS responses per TCP connection, after which the client must reconnect. Without this limit, the
+   * kernel would buffer 4 MB for a client that never reads.
    */
   nameConnectionBytesMax: 512 * 1024,
 } as const;
 
-/** Times in milliseconds. Where one differs from Swarm's, the comment says why (see docs/reference/swarm-differences.md). */
+/**
+ * Durations in milliseconds. If a value differs from Swarm's, its comment explains why (see
+ * docs/reference/swarm-differences.md).
+ */
 export const times = {
-  /** Swarm: 5 s. With one second, the replacement of a task whose worker was killed runs in less than five seconds. */
+  /** Swarm uses 5 s. With 1 s, a task on a failed worker is replaced in less than five seconds. */
   heartbeatMs: 1_000,
-  /** The range that a user can set. Workers send at most every 50 ms, and timers overflow after some weeks. */
+  /** The configurable range. Workers send at most every 50 ms, and timers overflow after a few weeks. */
   heartbeatMsMin: 100,
   heartbeatMsMax: 3_600_000,
-  /** The heartbeat period is at least this long for each node, so that a leader gets at most a thousand heartbeats a second. */
+  /**
+   * Minimum heartbeat period per node in the cluster, so that the leader receives at most 1,000 heartbeats per second.
+   */
   heartbeatMsPerNode: 1,
-  /** Workers that lose their leader reconnect over a period of this length for each node. A manager needs about as long to accept one. */
+  /**
+   * After a leader failure, workers spread their reconnects over this much time per node. A manager needs about this
+   * long to accept a worker.
+   */
   spreadMsPerNode: 3,
-  /** Added to the period for each node beyond the first thousand, because a manager can accept no longer queue than those thousand make. */
+  /**
+   * Extra reconnect spread for each node beyond the first thousand, because a manager cannot handle a longer accept
+   * queue.
+   */
   spreadMsPerNodeMore: 9,
-  /** Heartbeats that a node must miss to count as down. */
+  /** Number of missed heartbeats after which a node is marked down. */
   heartbeatGrace: 3,
-  /** The heartbeat period of a node whose skeind restarts, so that a slow machine has time to start it again. */
+  /**
+   * The heartbeat period of a node while its skeind restarts. It is long enough for a slow host to start the daemon
+   * again.
+   */
   restartingHeartbeatMs: 5_000,
-  /** After longer than this without a leader, nodes look for one at growing intervals. */
+  /** If there is no leader for longer than this, nodes start to back off between connection attempts. */
   quickSuccessionMs: 5_000,
-  /** After such a period nodes get this many times the usual grace, which covers one failed attempt to connect and the pause after it. */
+  /**
+   * Multiplies the grace period after a long time without a leader, to cover one failed connection attempt and its
+   * backoff.
+   */
   lateLeaderGraceFactor: 4,
-  /** While nodes keep reconnecting to a new leader, it waits up to this many times as long for the rest. */
+  /** While nodes keep reconnecting, a new leader extends the reconnect grace period by up to this factor. */
   rollCallFactorMax: 10,
   restartDelayMs: 5_000,
-  /** Swarm has no back-off: it waits equally long before every restart. */
+  /** Swarm has no backoff and uses the same delay before every restart. */
   restartDelayMaxMs: 5 * 60_000,
-  /** A task that ran this long is not crash-looping. */
+  /** A task that has run for this long is not considered to be crash-looping. */
   stableAfterMs: 10 * 60_000,
   updateMonitorMs: 5_000,
   stopGraceMs: 10_000,
   requestMs: 20_000,
-  /** How long the result of a change with an idempotency key can be asked for again. */
+  /** How long the result of an idempotent request is kept for retries. */
   keyedChangeMs: 10 * 60_000,
-  /** A stopping task is taken out of every load balancer this long before it gets its stop signal. */
+  /** A stopping task is removed from all load balancers this long before it receives its stop signal. */
   drainMs: 500,
-  /** A container that still runs this long after SIGKILL cannot be killed, and Skein stops waiting for its end. */
+  /**
+   * A container that is still running this long after SIGKILL is considered unkillable, and Skein stops waiting for it
+   * to exit.
+   */
   unkillableMs: 60_000,
-  /** After Skein has moved a service's tasks for balance, it leaves the service alone for this long. */
+  /** Cooldown between two rebalancing moves of the same service. */
   rebalanceRestMs: 60_000,
   rebalanceLookMs: 1_000,
   orphanMs: 24 * 3_600_000,
   /**
-   * A scheduled run that is later than this counts as missed, and the label skein.schedule.misfire decides about it. A change of leader
-   * takes less.
+   * A scheduled run that is later than this is a misfire, and is handled according to the skein.schedule.misfire label.
+   * A leader change takes less time than this.
    */
   misfireMs: 60_000,
-  /** A missed run that is later than this is never made up for. */
+  /** A missed run that is later than this is always skipped. */
   misfireMaxMs: 3_600_000,
 } as const;

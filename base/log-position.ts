@@ -5,7 +5,7 @@
 
 export interface TimedLine {
   readonly stream: "stdout" | "stderr";
-  /** RFC 3339, by the clock of the task's node. */
+  /** RFC 3339, according to the clock of the task's node. */
   readonly timestamp: string;
   readonly text: Uint8Array;
 }
@@ -36,7 +36,10 @@ export function advancePosition(
   return { first: timestamp, ...position, [stream]: { timestamp, bytes } };
 }
 
-/** The time to resume from, in nanoseconds: a second before the last line, to include late lines of the other stream. */
+/**
+ * Returns the time to resume from, in nanoseconds. It is one second before the last line, to include late lines from
+ * the other stream.
+ */
 export function resumeNanos({ first, stdout, stderr }: LogPosition): bigint {
   const last = laterOf(timestampNanos(stdout?.timestamp ?? first), timestampNanos(stderr?.timestamp ?? first));
   return laterOf(timestampNanos(first), last - nanosPerSecond);
@@ -79,7 +82,7 @@ export class ReplayFilter {
     }
   }
 
-  /** The new bytes of the line; undefined if there are none. */
+  /** Returns the bytes of the line that have not been received yet, or undefined if there are none. */
   filter({ stream, timestamp, text }: TimedLine): Uint8Array | undefined {
     const pending = this.#pending.get(stream);
     if (pending === undefined) return text;

@@ -3,5 +3,5 @@ export function omit<Value extends object, Key extends keyof Value>(
   keys: readonly Key[],
 ): Omit<Value, Key> {
   const kept = Object.entries(value).filter(([key]) => !keys.some((dropped) => dropped === key));
-  return Object.fromEntries(kept) as Omit<Value, Key>; // Object.entries gives the fields of Value, without exactly those keys.
+  return Object.fromEntries(kept) as Omit<Value, Key>; // The filtered entries are exactly the fields of Value without those keys.
 }

@@ -4,7 +4,10 @@
  */
 const unprintable = /[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]/gu;
 
-/** Makes a text safe to print as one line: line ends and tabs become blanks, other control characters "\uFFFD". */
+/**
+ * Makes a string safe to print as one line. Line breaks and tabs become spaces, and other control characters become
+ * "\uFFFD".
+ */
 export function printable(text: string): string {
   return text.replace(unprintable, (character) => (/\s/.test(character) ? " " : "\uFFFD"));
 }

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { RisingPause } from "./rising-pause.ts";
 
-test("single news wait shortly, and those of a busy time longer and longer", () => {
+test("doubles the delay while events keep arriving, and resets it after a quiet period", () => {
   const pause = new RisingPause({ firstMs: 100, mostMs: 1_000 });
   const pauses: number[] = [];
   for (let now = 0; now < 5_000; now += (pauses.at(-1) ?? 0) + 10) pauses.push(pause.begin(now));

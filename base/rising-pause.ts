@@ -1,13 +1,14 @@
 import type { MonotonicTime } from "./clock.ts";
 
 export interface PauseLimits {
-  /** After a time without news. */
+  /** The delay after a quiet period. */
   readonly firstMs: number;
   readonly mostMs: number;
 }
 
 /**
- * How long to collect news before they are passed on together: shortly for single ones, and twice as long each time while more keep coming.
+ * Computes how long to batch events before processing them. The delay is short for an isolated event, and doubles while
+ * events keep arriving.
  */
 export class RisingPause {
   readonly #limits: PauseLimits;
@@ -18,7 +19,7 @@ export class RisingPause {
     this.#limits = limits;
   }
 
-  /** To be called with the first news after each pause. Returns how long the next one is. */
+  /** Call this on the first event of each batch. Returns the delay for that batch. */
   begin(now: MonotonicTime): number {
     const { firstMs, mostMs } = this.#limits;
     const isCalm = now - this.#endsAt > mostMs;

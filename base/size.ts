@@ -2,7 +2,10 @@ import { limits } from "./limit.ts";
 
 const powers: Readonly<Record<string, number>> = { "": 0, b: 0, k: 1, m: 2, g: 3, t: 4, p: 5 };
 
-/** Parses a binary size to bytes: "64m" and "64MiB" are 67108864. Undefined if the text is no size, or one from 2^63 on. */
+/**
+ * Parses a binary size to bytes: "64m" and "64MiB" are 67108864. Returns undefined if the size is invalid or at least
+ * 2^63.
+ */
 export function bytesOf(text: string): number | undefined {
   if (text.length > limits.quantityLengthMax) return undefined;
   const [, count, unit] = /^(\d+(?:\.\d+)?) ?([kmgtp]?)(?:i?b)?$/i.exec(text.trim()) ?? [];

@@ -4,13 +4,13 @@ import { directoriesOf, tar } from "./tar.ts";
 
 const content = Buffer.from("hello\n");
 
-test("the order of entries does not change the archive", () => {
+test("produces the same archive regardless of entry order", () => {
   const file = { kind: "file", path: "bin/hello", content } as const;
   const link = { kind: "link", path: "bin/hi", target: "hello" } as const;
   assert.deepEqual(tar([file, link]), tar([link, file]));
 });
 
-test("a file is a header, its content padded to blocks, and two empty blocks", () => {
+test("writes a header, the padded file content and two empty blocks", () => {
   const archive = tar([{ kind: "file", path: "bin/hello", content, mode: 0o755 }]);
   assert.equal(archive.length, 4 * 512);
   assert.equal(archive.toString("latin1", 0, 9), "bin/hello");
@@ -19,14 +19,14 @@ test("a file is a header, its content padded to blocks, and two empty blocks", (
   assert.equal(archive.toString("latin1", 512, 518), "hello\n");
 });
 
-test("the checksum is the sum of the header's bytes with the checksum as spaces", () => {
+test("computes the header checksum with spaces in the checksum field", () => {
   const head = tar([{ kind: "directory", path: "data" }]).subarray(0, 512);
   const written = Number.parseInt(head.toString("latin1", 148, 154), 8);
   const counted = head.reduce((sum, byte, index) => sum + (index >= 148 && index < 156 ? 32 : byte), 0);
   assert.equal(written, counted);
 });
 
-test("directories are those above each path, once", () => {
+test("lists each parent directory once", () => {
   const found = directoriesOf(["a/b/c", "a/d", "e"]).map((entry) => entry.path);
   assert.deepEqual(found, ["a", "a/b"]);
 });

@@ -9,7 +9,7 @@ export type TarEntry =
 const blockSize = 512;
 const pathMax = 100;
 
-/** Creates a POSIX tar archive. The same entries give the same bytes in any order: they are sorted, dated 1970 and owned by root. */
+/** Creates a reproducible POSIX tar archive: entries are sorted, dated 1970 and owned by root. */
 export function tar(entries: readonly TarEntry[]): Buffer {
   const sorted = [...entries].sort((left, right) => (left.path < right.path ? -1 : 1));
   const blocks = sorted.flatMap((entry) => {
@@ -20,7 +20,7 @@ export function tar(entries: readonly TarEntry[]): Buffer {
   return Buffer.concat([...blocks, Buffer.alloc(2 * blockSize)]);
 }
 
-/** Entries for all parent directories of these paths. */
+/** Returns entries for all parent directories of the given paths. */
 export function directoriesOf(paths: readonly string[]): readonly TarEntry[] {
   const found = new Set<string>();
   for (const path of paths) {
@@ -34,14 +34,14 @@ function header(entry: TarEntry, size: number): Buffer {
   const block = Buffer.alloc(blockSize);
   const path = entry.kind === "directory" ? `${entry.path}/` : entry.path;
   const target = entry.kind === "link" ? entry.target : "";
-  assert(Buffer.byteLength(path) < pathMax && Buffer.byteLength(target) < pathMax, `${path} fits a tar header`);
+  assert(Buffer.byteLength(path) < pathMax && Buffer.byteLength(target) < pathMax, `${path} fits in a tar header`);
   block.write(path, 0);
   block.write(octal(modeOf(entry), 7), 100);
   block.write(octal(0, 7), 108); // User and group id: root.
   block.write(octal(0, 7), 116);
   block.write(octal(size, 11), 124);
   block.write(octal(0, 11), 136); // Modification time: 1970-01-01.
-  block.write(" ".repeat(8), 148); // The checksum is computed with blanks in its own field.
+  block.write(" ".repeat(8), 148); // The checksum is computed with spaces in the checksum field.
   block.write({ file: "0", link: "2", directory: "5" }[entry.kind], 156);
   block.write(target, 157);
   block.write("ustar\x0000", 257);

@@ -1,4 +1,4 @@
 import manifest from "../package.json" with { type: "json" };
 
-/** The version of all programs that are built from these sources. */
+/** The version of all binaries built from this repository. */
 export const version: string = manifest.version;

@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { expect, test } from "vitest";
 import { FragmentReceiver, FragmentSender, fragmentBytes } from "./fragments.ts";
 
-/** A sender whose fragments reach a receiver when the test calls `drain`. */
+/** Creates a sender and a receiver. Fragments are delivered when the test calls `drain`. */
 function connected(): { readonly sender: FragmentSender; drain(): readonly Buffer[] } {
   const receiver = new FragmentReceiver(10 * fragmentBytes);
   const received: Buffer[] = [];
@@ -23,7 +23,7 @@ function connected(): { readonly sender: FragmentSender; drain(): readonly Buffe
 
 const texts = (messages: readonly Buffer[]): readonly string[] => messages.map((bytes) => bytes.toString("base64"));
 
-test("messages of any size arrive whole and in order", () => {
+test("delivers messages of any size intact and in order", () => {
   const { sender, drain } = connected();
   const sizes = [0, 1, fragmentBytes - 1, fragmentBytes, fragmentBytes + 1, 10 * fragmentBytes];
   const messages = sizes.map((size) => randomBytes(size));
@@ -32,7 +32,7 @@ test("messages of any size arrive whole and in order", () => {
   expect(sender.isIdle).toBe(true);
 });
 
-test("the main lane overtakes a background message that has begun", () => {
+test("sends a main-lane message ahead of a partly sent background message", () => {
   const { sender, drain } = connected();
   const [reply, report] = [randomBytes(3 * fragmentBytes), randomBytes(2 * fragmentBytes)];
   sender.send(reply, "background");
@@ -43,8 +43,8 @@ test("the main lane overtakes a background message that has begun", () => {
 test("rejects an unknown lane, a tiny fragment and a message above the limit", () => {
   const receiver = new FragmentReceiver(fragmentBytes);
   const bytes = new Uint8Array(fragmentBytes);
-  expect(() => receiver.add({ lane: 2, bytes })).toThrow("lane 2 does not exist");
-  expect(() => receiver.add({})).toThrow("it has only 0 bytes");
+  expect(() => receiver.add({ lane: 2, bytes })).toThrow("unknown lane 2");
+  expect(() => receiver.add({})).toThrow("fragment is too short (0 bytes)");
   receiver.add({ bytes });
   expect(() => receiver.add({ bytes, last: true })).toThrow(`larger than ${fragmentBytes} bytes`);
 });

@@ -3,10 +3,10 @@ import type { skein } from "./gen/skein.js";
 
 type Fragment = skein.v1.Fragment.$Properties;
 
-/** A fragment takes a quarter of a second at 1 Mbit/s, so that several fragments arrive in each heartbeat period. */
+/** A fragment takes 250 ms at 1 Mbit/s, so several fragments arrive in each heartbeat period. */
 export const fragmentBytes = 32 * 1024;
 
-/** Messages of one lane keep their order. A background message is sent only while the main lane is empty. */
+/** Messages within a lane are ordered. A background message is sent only while the main lane is empty. */
 const lanes = { main: 0, background: 1 } as const;
 export type Lane = keyof typeof lanes;
 
@@ -43,7 +43,9 @@ export class FragmentSender {
     if (!this.#isWriting) this.#writeNext();
   }
 
-  /** Writes the rest of the main lane at once, and drops the background lane. To be called before the call ends. */
+  /**
+   * Writes the rest of the main lane immediately and drops the background lane. Call this before ending the gRPC call.
+   */
   flush(): void {
     this.#queues.background.length = 0;
     for (let fragment = this.#take("main"); fragment !== undefined; fragment = this.#take("main")) {
@@ -57,7 +59,7 @@ export class FragmentSender {
     if (fragment === undefined) this.#sink.onIdle?.();
     else {
       this.#sink.write(fragment, (error) => {
-        // After an error the call ends, and the next session sends the current state.
+        // An error terminates the call, and the next session sends the current state.
         if (error == null) this.#writeNext();
       });
     }
@@ -74,10 +76,10 @@ export class FragmentSender {
   }
 }
 
-/** Joins fragments to encoded session messages. */
+/** Reassembles fragments into encoded session messages. */
 export class FragmentReceiver {
   readonly #messageBytesMax: number;
-  readonly #partial = Object.values(lanes).map(() => ({ parts: [] as Uint8Array[], bytes: 0 })); // The cast types the empty list.
+  readonly #partial = Object.values(lanes).map(() => ({ parts: [] as Uint8Array[], bytes: 0 })); // The cast gives the empty array its element type.
 
   constructor(messageBytesMax: number) {
     this.#messageBytesMax = messageBytesMax;
@@ -86,9 +88,10 @@ export class FragmentReceiver {
   /** Returns the message that this fragment completes. Throws SkeinError BAD_REQUEST on an invalid fragment or a message that is too large. */
   add({ lane, bytes, last }: Fragment): Buffer | undefined {
     const partial = this.#partial[lane ?? 0];
-    if (partial === undefined) throw invalidFragment(`lane ${lane} does not exist`);
+    if (partial === undefined) throw invalidFragment(`unknown lane ${lane}`);
     const part = bytes ?? new Uint8Array();
-    if (last !== true && part.length < partBytesMin) throw invalidFragment(`it has only ${part.length} bytes`);
+    if (last !== true && part.length < partBytesMin)
+      throw invalidFragment(`fragment is too short (${part.length} bytes)`);
     partial.bytes += part.length;
     if (partial.bytes > this.#messageBytesMax) {
       throw invalidFragment(`the message is larger than ${this.#messageBytesMax} bytes`);
@@ -104,5 +107,5 @@ export class FragmentReceiver {
 const partBytesMin = 1024;
 
 function invalidFragment(cause: string): SkeinError {
-  return new SkeinError("BAD_REQUEST", { reason: `invalid fragment of a session message: ${cause}` });
+  return new SkeinError("BAD_REQUEST", { reason: `invalid session message fragment: ${cause}` });
 }

@@ -4,8 +4,13 @@ import { limits } from "../base/limit.ts";
 
 const codeKey = "skein-code";
 const leaderKey = "leader-address";
+/** Older nodes recognize OUTCOME_UNKNOWN only by this exact text, so it stays the wire form of that error. */
+const outcomeUnknownWireText =
+  "outcome unknown: leadership was lost while the change was being agreed; look, then retry";
 
-/** Converts an error to a gRPC status. The metadata contain its code, so that the caller can throw the same error. */
+/**
+ * Converts an error to a gRPC status. The metadata carries the error code, so that the client can throw the same error.
+ */
 export function toStatus(error: unknown): grpc.StatusObject {
   if (error instanceof NotLeadingError) return notLeaderStatus(error.leaderAddress);
   const metadata = new grpc.Metadata();
@@ -13,12 +18,13 @@ export function toStatus(error: unknown): grpc.StatusObject {
     return { code: grpc.status.INTERNAL, details: shortened(messageOf(error)), metadata };
   const code: ErrorCode = error.code;
   metadata.set(codeKey, code);
-  return { code: grpcCode(failures[code].grpc), details: shortened(error.message), metadata };
+  const details = code === "OUTCOME_UNKNOWN" ? outcomeUnknownWireText : shortened(error.message);
+  return { code: grpcCode(failures[code].grpc), details, metadata };
 }
 
 /**
- * A status travels in HTTP/2 headers, with up to nine bytes for a character. Headers above 64 KiB are not delivered, and the encoder throws
- * for half a surrogate pair.
+ * A status is sent in HTTP/2 headers, with up to nine bytes per character. Headers above 64 KiB are not delivered, and
+ * the encoder throws on a lone surrogate.
  */
 function shortened(message: string): string {
   const { reportedTextMax: max } = limits;
@@ -30,41 +36,45 @@ export function toServiceError(error: unknown): grpc.ServerErrorResponse {
   return Object.assign(new Error(messageOf(error), { cause: error }), toStatus(error));
 }
 
-/** The status for "this manager does not lead", with the leader's address if known. */
+/** Returns the status for a not-leader error, with the leader's address if it is known. */
 function notLeaderStatus(leaderAddress: string | undefined): grpc.StatusObject {
   const metadata = new grpc.Metadata();
   metadata.set(codeKey, "NO_LEADER");
   if (leaderAddress !== undefined) metadata.set(leaderKey, leaderAddress);
-  return { code: grpc.status.FAILED_PRECONDITION, details: "this manager does not lead the swarm", metadata };
+  return { code: grpc.status.FAILED_PRECONDITION, details: "this manager is not the leader", metadata };
 }
 
-/** Thrown when a manager that does not lead gets a call that only the leader can answer. */
+/** Thrown when a follower receives a call that only the leader can handle. */
 export class NotLeadingError extends Error {
   readonly leaderAddress: string | undefined;
   constructor(leaderAddress: string | undefined) {
-    super("this manager does not lead the swarm");
+    super("this manager is not the leader");
     this.leaderAddress = leaderAddress;
   }
 }
 
-/** If the error is another manager's "I do not lead": the leader's address, as far as that manager knows it. */
+/**
+ * Returns the redirect target if the error is a not-leader response. The address is undefined if the responding manager
+ * has no known leader.
+ */
 export function redirectOf(error: unknown): { readonly leaderAddress: string | undefined } | undefined {
   if (!isServiceError(error) || error.code !== grpc.status.FAILED_PRECONDITION) return undefined;
   if (textOf(error.metadata, codeKey) !== "NO_LEADER") return undefined;
   return { leaderAddress: textOf(error.metadata, leaderKey) };
 }
 
-/** Converts a gRPC error back to the error that the other end has thrown. */
+/** Converts a gRPC error back to the error that the server threw. */
 export function fromServiceError(error: unknown): unknown {
   if (!isServiceError(error)) return error;
   const code = textOf(error.metadata, codeKey);
+  if (code === "OUTCOME_UNKNOWN") return new SkeinError(code, {}, error);
   if (isErrorCode(code)) return rebuilt(code, error.details, error);
   const reason = error.details === "" ? error.message : error.details;
   if (error.code === grpc.status.UNAVAILABLE || error.code === grpc.status.DEADLINE_EXCEEDED) {
     return new SkeinError("UNAVAILABLE", { reason }, error);
   }
   if (error.code === grpc.status.UNIMPLEMENTED) {
-    const older = "the managers run an older version of Skein, which cannot do this: upgrade them";
+    const older = "the managers run an older version of Skein that does not support this operation: upgrade them";
     return new SkeinError("NOT_IMPLEMENTED", { reason: older }, error);
   }
   if (error.code === grpc.status.UNAUTHENTICATED) return new SkeinError("UNAUTHENTICATED", { reason }, error);
@@ -81,13 +91,13 @@ export function isServiceError(error: unknown): error is grpc.ServiceError {
   return error instanceof Error && "code" in error && "details" in error && "metadata" in error;
 }
 
-/** Rebuilds an error from its message, by matching it with the text of its code. */
+/** Rebuilds an error by matching its message against the template for its code. */
 function rebuilt(code: ErrorCode, message: string, cause: unknown): SkeinError {
   const parts = failures[code].text.split(/\{(\w+)\}/);
   const pattern = parts.map((part, index) => (index % 2 === 0 ? escaped(part) : `(?<${part}>.*?)`)).join("");
   const slots = new RegExp(`^${pattern}$`, "s").exec(message);
   if (slots === null) return new SkeinError("UNKNOWN", { reason: message }, cause);
-  // The pattern has one named group for each placeholder of the text.
+  // The pattern has one named group for each placeholder in the template.
   return new SkeinError(code, { ...slots.groups } as Details<ErrorCode>, cause);
 }
 

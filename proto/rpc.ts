@@ -4,7 +4,7 @@ import { skein } from "./gen/skein.js";
 export const v1 = skein.v1;
 export type v1 = typeof skein.v1;
 
-/** What the generated classes have in common. */
+/** The common interface of the generated message classes. */
 interface Codec<Loose, Strict> {
   encode(message: Loose): { finish(): Uint8Array };
   decode(bytes: Uint8Array): Strict;
@@ -12,7 +12,10 @@ interface Codec<Loose, Strict> {
 
 type Kind = "unary" | "clientStream" | "serverStream" | "duplex";
 
-/** A grpc-js method definition, typed by the generated classes. `Out` is what one sends, `In` what one receives. */
+/**
+ * A grpc-js method definition, typed by the generated classes. The `Loose` types are sent, and the `Strict` types are
+ * received.
+ */
 export type Rpc<RequestLoose, RequestStrict, ResponseLoose, ResponseStrict> = MethodDefinition<
   RequestLoose,
   ResponseLoose

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { CoalescedJob } from "./coalesced-job.ts";
 
-test("one run at a time; a request is answered by a run that started after it", async () => {
+test("never overlaps runs, and resolves each request with a run that started after it", async () => {
   let running = 0;
   let started = 0;
   let most = 0;
@@ -13,8 +13,7 @@ test("one run at a time; a request is answered by a run that started after it", 
     running -= 1;
   });
   const requests: Promise<void>[] = [];
-  // Requests a run at every distance from the end of the current one, counted in microtasks. At one of these distances two runs once
-  // started.
+  // Regression test for overlapping runs: request a run at every microtask offset from the end of the current run.
   for (let pause = 0; pause < 200; pause += 1) {
     const before = started;
     requests.push(latest.request().then(() => expect(started).toBeGreaterThan(before)));
@@ -25,7 +24,7 @@ test("one run at a time; a request is answered by a run that started after it", 
   expect(running).toBe(0);
 });
 
-test("requests during a run share one more", async () => {
+test("coalesces all requests during a run into one more run", async () => {
   let started = 0;
   let release: () => void = () => undefined;
   const latest = new CoalescedJob(() => {
@@ -44,7 +43,7 @@ test("requests during a run share one more", async () => {
   expect(started).toBe(2);
 });
 
-test("a failure is told to whoever asked for that run, and the next one runs", async () => {
+test("rejects only the requests of a failed run, and still starts the next run", async () => {
   let started = 0;
   const latest = new CoalescedJob(async () => {
     started += 1;
@@ -57,7 +56,7 @@ test("a failure is told to whoever asked for that run, and the next one runs", a
   expect(started).toBe(2);
 });
 
-test("idle is when the last run that was asked for has ended, even by a failure", async () => {
+test("becomes idle when the last requested run has finished, even if it failed", async () => {
   let ended = 0;
   const latest = new CoalescedJob(async () => {
     await Promise.resolve();

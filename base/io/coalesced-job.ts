@@ -1,6 +1,6 @@
 /**
- * Runs a job once at a time. All requests that arrive during a run are answered by one further run. For jobs that read the newest state
- * when they start.
+ * Runs a job without overlap. All requests that arrive during a run are coalesced into one more run. Suitable for jobs
+ * that read the latest state when they start.
  */
 export class CoalescedJob {
   readonly #job: () => Promise<void>;
@@ -11,12 +11,13 @@ export class CoalescedJob {
     this.#job = job;
   }
 
-  /** Resolves when a run that started after this call has ended; rejects if that run failed. */
+  /** Resolves when a run that started after this call has finished. Rejects if that run failed. */
   request(): Promise<void> {
-    // Checked first: between two runs there is a moment in which no run is active, but the next one is already due.
+    // Check this first, because between two runs there is a moment when no run is active but the next is already
+    // scheduled.
     if (this.#next !== undefined) return this.#next;
     if (this.#running === undefined) return this.#run();
-    // The failure is reported to those who requested the current run. The next run starts regardless.
+    // An error goes to the callers that requested the current run. The next run starts regardless.
     this.#next = this.#running.catch(() => undefined).then(() => this.#run());
     return this.#next;
   }

@@ -5,7 +5,7 @@ import { endDueWaits, waitAbout } from "./coalesced-wait.ts";
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-/** When each of several waits in a row ends, in a process that wakes at these times. */
+/** Returns the finish times of consecutive waits in a process that wakes up at the given times. */
 async function endsOf(ms: number, wakes: readonly number[], untilMs: number): Promise<readonly number[]> {
   const [began, stop, ends] = [performance.now(), new AbortController(), [] as number[]];
   for (const at of wakes) setTimeout(endDueWaits, at);
@@ -24,16 +24,16 @@ async function endsOf(ms: number, wakes: readonly number[], untilMs: number): Pr
   return ends;
 }
 
-test("waits end with a heartbeat, whenever they began", async () => {
+test("finishes each wait on a heartbeat, regardless of when the wait started", async () => {
   const heartbeats = (first: number) => Array.from({ length: 7 }, (_, beat) => first + beat * 1_002);
   expect(await endsOf(2_000, heartbeats(300), 7_000)).toEqual([2_304, 4_308, 6_312]);
   expect(await endsOf(2_000, heartbeats(700), 7_000)).toEqual([1_702, 3_706, 5_710]);
 });
 
-test("without heartbeats they end half a second late", async () => {
+test("finishes a wait half a second late when there are no heartbeats", async () => {
   expect(await endsOf(2_000, [], 6_000)).toEqual([2_500, 5_000]);
 });
 
-test("a signal that has aborted allows no wait", async () => {
+test("rejects immediately when the signal is already aborted", async () => {
   await expect(waitAbout(1, AbortSignal.abort(new Error("stopped")))).rejects.toThrow("stopped");
 });

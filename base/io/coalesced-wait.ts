@@ -1,11 +1,11 @@
-/** Half the usual heartbeat period, so that each wait meets one heartbeat. */
+/** Half the default heartbeat period, so that every wait overlaps a heartbeat. */
 const slackMs = 500;
 
 const waiting = new Set<{ readonly dueAt: number; readonly end: () => void }>();
 
 /**
- * Like `wait`, but up to half a second shorter or longer, so that regular work is done while the process is awake anyway. Waking up, with
- * cold caches, is most of what an idle node does.
+ * Like `wait`, but may finish up to half a second early or late, so that periodic work runs while the process is
+ * already awake. Waking up with cold caches accounts for most of an idle node's CPU time.
  */
 export function waitAbout(ms: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
@@ -24,7 +24,7 @@ export function waitAbout(ms: number, signal: AbortSignal): Promise<void> {
   });
 }
 
-/** Ends the waits of `waitAbout` that are nearly over. To be called by whatever wakes the process regularly. */
+/** Finishes the coalesced waits that are almost due. Call this from a periodic wakeup, such as the heartbeat. */
 export function endDueWaits(): void {
   const until = performance.now() + slackMs;
   for (const { dueAt, end } of waiting) if (dueAt <= until) end();

@@ -3,10 +3,10 @@ import type { Http2Session, Http2Stream } from "node:http2";
 import { TLSSocket } from "node:tls";
 
 /**
- * Lets the receive windows of this process's HTTP/2 connections grow with the measured throughput, as gRPC does in Go and C. The default
- * window of 64 KiB limits a connection with a round-trip time of 100 ms to 5 Mbit/s. A large fixed window would fill the queues of a slow
- * link, and delay heartbeats and keepalives by many seconds. grpc-js exposes no connections, so they are taken from Node's diagnostics
- * channels. Further calls have no effect.
+ * Lets the receive windows of this process's HTTP/2 connections grow with the measured throughput, as gRPC does in Go
+ * and C. The default window of 64 KiB limits a connection with a 100 ms round-trip time to 5 Mbit/s. A large fixed
+ * window would fill the queues of a slow link and delay heartbeats and keepalives by many seconds. grpc-js does not
+ * expose its connections, so they are taken from Node's diagnostics channels. This function is idempotent.
  */
 export function enableWindowScaling(): void {
   for (const channel of ["http2.client.stream.created", "http2.server.stream.created"]) {
@@ -16,9 +16,12 @@ export function enableWindowScaling(): void {
 }
 
 const windowBytes = { first: 65_535, most: 2 * 1024 * 1024 } as const;
-/** A window holds the bytes that the link carries in this time. The queueing delay that a connection causes stays below it. */
+/** The window is sized to the bytes that the link carries in this time, which also bounds the queueing delay. */
 const windowMs = 500;
-/** The default window is enough at a round-trip time below `rttMs`. The next measurement follows after `pauseMs`. */
+/**
+ * The default window is sufficient if the round-trip time is below `rttMs`. The next measurement is taken after
+ * `pauseMs`.
+ */
 const lowLatency = { rttMs: 10, pauseMs: 2_000 } as const;
 
 interface WindowSample {
@@ -27,7 +30,10 @@ interface WindowSample {
   readonly rttMs: number;
 }
 
-/** The receive window after a measurement. A window never shrinks, and at most doubles, because a single sample may be a burst. */
+/**
+ * Returns the next receive window size. A window never shrinks, and at most doubles, because a single sample may be a
+ * burst.
+ */
 function nextWindow(current: number, { bytes, rttMs }: WindowSample): number {
   if (rttMs < lowLatency.rttMs) return current;
   const wanted = Math.floor((bytes / rttMs) * windowMs);
@@ -37,7 +43,7 @@ function nextWindow(current: number, { bytes, rttMs }: WindowSample): number {
 const windows = new WeakMap<Http2Session, ReceiveWindow>();
 
 function watchStream(message: unknown): void {
-  const { stream } = message as { readonly stream: Http2Stream }; // Both channels publish this.
+  const { stream } = message as { readonly stream: Http2Stream }; // Both channels publish messages of this type.
   const { session } = stream;
   if (session === undefined) return;
   const window = windows.get(session) ?? new ReceiveWindow(session);
@@ -68,7 +74,7 @@ class ReceiveWindow {
     if (socket instanceof TLSSocket && !socket.authorized) return;
     this.#bytes = 0;
     this.#session.ping((error, rttMs) => {
-      // A ping fails when the connection closes.
+      // The ping fails if the connection closes.
       if (error === null && this.#isOpen) this.#resize({ bytes: this.#bytes, rttMs });
     });
   }

@@ -2,7 +2,7 @@ import { statfsSync } from "node:fs";
 
 const memoryFileSystems = new Set([0x01021994, 0x858458f6]); // tmpfs, ramfs
 
-/** Whether files in this folder are in memory only. */
+/** Returns true if the directory is on a memory-backed file system. */
 export function isInMemory(folder: string): boolean {
   return memoryFileSystems.has(statfsSync(folder).type);
 }

@@ -1,7 +1,4 @@
-/**
- * Returns a function that measures how busy this process is: each call returns the share of time that the event loop has worked since the
- * call before.
- */
+/** Returns a function that reports the event loop utilization since its previous call. */
 export function loadMeter(): () => number {
   let before = performance.eventLoopUtilization();
   return () => {

@@ -43,9 +43,9 @@ export async function postOutbound(url: string, post: OutboundPost): Promise<htt
     return await abortable(response, signal);
   } catch (error) {
     if (!(error instanceof Error)) throw error;
-    const reason = deadline.aborted ? `it does not answer within ${timeoutMs / 1000} s` : error.message;
+    const reason = deadline.aborted ? `no response within ${timeoutMs / 1000} s` : error.message;
     if (proxy === undefined) throw deadline.aborted ? new Error(reason, { cause: error }) : error;
-    // Node's error has the proxy's URL with its password, so it is not kept as the cause.
+    // Node's error includes the proxy URL and its password, so do not attach it as the cause.
     throw new Error(`request through proxy ${proxy.host} failed: ${reason.replaceAll(proxy.href, proxy.origin)}`);
   }
 }

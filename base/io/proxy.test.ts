@@ -26,7 +26,7 @@ test.each([
   ["[fd00::80]", "fd00::80", true],
   ["[fd00::1]:81", "[fd00::1]:81", true],
   ["[fd00::1]", "fd00::/8", true],
-])("for %s with NO_PROXY=%s, a direct connection is %s", (host, NO_PROXY, isDirect) => {
+])("for %s with NO_PROXY=%s, bypasses the proxy: %s", (host, NO_PROXY, isDirect) => {
   const proxy = selectProxy(new URL(`http://${host}/`), { http_proxy: "http://proxy:1", NO_PROXY });
   expect(proxy === undefined).toBe(isDirect);
 });

@@ -3,8 +3,9 @@ import { BlockList, isIP } from "node:net";
 type Environment = Readonly<Record<string, string | undefined>>;
 
 /**
- * Returns the URL of the proxy for a request, from `http_proxy`, `https_proxy` and `no_proxy` in lower or upper case.
- * Node's own matching knows neither CIDR ranges nor subdomains, and both are common in a `no_proxy` written for Docker.
+ * Returns the proxy URL for a request, based on `http_proxy`, `https_proxy` and `no_proxy` in lower or upper case.
+ * Node's built-in matching supports neither CIDR ranges nor subdomains, and both are common in a `no_proxy` written for
+ * Docker.
  */
 export function selectProxy(target: URL, environment: Environment): URL | undefined {
   const read = (name: string): string => (environment[name] || environment[name.toUpperCase()] || "").trim();
@@ -38,7 +39,7 @@ function matchesExclusion(target: URL, entry: string): boolean {
   return domain !== "" && (host === domain || host.endsWith(`.${domain}`));
 }
 
-/** `range` is an IP address or a CIDR range; any other string contains no address. */
+/** `range` is an IP address or a CIDR range. Any other string matches nothing. */
 function containsAddress(range: string, address: string): boolean {
   const [, network = "", prefix] = /^([^/]+)(?:\/(\d+))?$/.exec(range) ?? [];
   const [family, bitsMax] = isIP(address) === 4 ? (["ipv4", 32] as const) : (["ipv6", 128] as const);

@@ -6,13 +6,13 @@ export const realClock: Clock = { now: () => Date.now(), monotonic: () => perfor
 export const realRandom: Random = { bytes: takeBytes, fraction: () => Math.random() };
 
 /**
- * Random bytes are fetched in bulk, because fetching 25 costs as much as fetching thousands, and a turn may create ten thousand tasks with
- * an id each.
+ * Random bytes are fetched in bulk, because fetching 25 costs as much as fetching thousands, and one planning cycle may
+ * need IDs for ten thousand tasks.
  */
 const poolBytes = 4096;
 let pool = randomBytes(poolBytes);
 
-/** Takes bytes from the pool; no byte is handed out twice. */
+/** Takes bytes from the pool. No byte is returned twice. */
 function takeBytes(count: number): Uint8Array {
   if (count > pool.length) pool = randomBytes(Math.max(count, poolBytes));
   const taken = pool.subarray(0, count);

@@ -3,8 +3,8 @@ import { dirname } from "node:path";
 import { syncDirectory } from "./durable-directory.ts";
 
 /**
- * Replaces a file atomically: after a power loss the file has the old text or the new one, and certainly the new one once this promise has
- * resolved. Only the owner can read the file. Call it once at a time for each path.
+ * Replaces a file atomically, with mode 0600. After a power loss the file has either the old or the new content. The
+ * new content is durable once the promise resolves. Calls for the same path must not overlap.
  */
 export async function replaceFile(path: string, text: string): Promise<void> {
   const temporary = temporaryPathOf(path);
@@ -12,13 +12,16 @@ export async function replaceFile(path: string, text: string): Promise<void> {
     await writeFile(temporary, text, { mode: 0o600, flush: true });
     await rename(temporary, path);
   } catch (error) {
-    await rm(temporary, { force: true }); // The unfinished file may contain a key, and the disk may be full.
+    await rm(temporary, { force: true }); // The partial file may contain a key, and the disk may be full.
     throw error;
   }
   await syncDirectory(dirname(path));
 }
 
-/** The path of the temporary file that the new text is written to. A crash may leave it there until the next replacement. */
+/**
+ * Returns the path of the temporary file for a replacement. A crash may leave this file behind until the next
+ * replacement.
+ */
 export function temporaryPathOf(path: string): string {
   return `${path}.new`;
 }

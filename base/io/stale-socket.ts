@@ -2,15 +2,17 @@ import { lstat, unlink } from "node:fs/promises";
 import { connect } from "node:net";
 import { SkeinError } from "../error.ts";
 
-/** Removes a socket file that a dead process left. Throws if a process still listens on the socket, or if the file is not a socket. */
+/**
+ * Removes a socket file left behind by a dead process. Throws if a process is still listening, or if the file is not a
+ * socket.
+ */
 export async function removeStaleSocket(socketPath: string): Promise<void> {
   const found = await lstat(socketPath).catch((error: NodeJS.ErrnoException) => {
     if (error.code === "ENOENT") return undefined;
     throw error;
   });
   if (found === undefined) return;
-  if (!found.isSocket())
-    throw new SkeinError("UNAVAILABLE", { reason: `${socketPath} is in the way: it is not a socket` });
+  if (!found.isSocket()) throw new SkeinError("UNAVAILABLE", { reason: `${socketPath} exists and is not a socket` });
   const isServed = await new Promise<boolean>((resolve) => {
     const probe = connect(socketPath);
     probe.once("connect", () => {
@@ -19,6 +21,6 @@ export async function removeStaleSocket(socketPath: string): Promise<void> {
     });
     probe.once("error", (error: NodeJS.ErrnoException) => resolve(error.code !== "ECONNREFUSED"));
   });
-  if (isServed) throw new SkeinError("UNAVAILABLE", { reason: `another process listens on ${socketPath}` });
+  if (isServed) throw new SkeinError("UNAVAILABLE", { reason: `another process is listening on ${socketPath}` });
   await unlink(socketPath);
 }

@@ -1,6 +1,6 @@
 import { Duplex } from "node:stream";
 
-/** A piece of a connection's bytes, as one gRPC message carries it. */
+/** A chunk of tunneled data, sent as one gRPC message. */
 interface Part {
   bytes?: Uint8Array | null;
   end?: boolean | null;
@@ -8,7 +8,7 @@ interface Part {
 
 type Done = (error?: Error | null) => void;
 
-/** The part that is used here of the client's side of a bidirectional gRPC stream. */
+/** The subset of a bidirectional gRPC client stream that the tunnel uses. */
 interface Call {
   write(part: Part, done?: Done): boolean;
   on(event: "data" | "error" | "end", listener: (value: Part & Error) => void): unknown;
@@ -19,18 +19,18 @@ interface Call {
 }
 
 interface TunnelOptions {
-  /** The first message, which says what the connection is for. */
+  /** The first message, which identifies the tunnel's target. */
   readonly first: Part & { readonly id: string };
-  /** Converts the error of a failed call to the one that the connection's user sees. */
+  /** Converts a gRPC call error to the error that the tunnel emits. */
   readonly errorOf?: (error: Error) => Error;
 }
 
-/** Bytes in one message, well below gRPC's limit. */
+/** Maximum bytes per message, well below gRPC's limit. */
 const partBytes = 256 * 1024;
 
 /**
- * A connection whose bytes travel as messages of a gRPC call. As with a socket, "connect" means that the other end has answered, and each
- * side can end its half alone. If the call fails, the connection is destroyed.
+ * A connection tunneled through a gRPC call. Like a socket, it emits "connect" when the peer has responded and supports
+ * half-close. The tunnel is destroyed if the call fails.
  */
 export class Tunnel extends Duplex {
   readonly #call: Call;
@@ -43,7 +43,7 @@ export class Tunnel extends Duplex {
     call.on("data", (part) => this.#take(part));
     call.on("error", (error) => this.destroy(errorOf(error)));
     call.on("end", () => {
-      if (!this.#hasEnded) this.destroy(errorOf(new Error("the connection was cut")));
+      if (!this.#hasEnded) this.destroy(errorOf(new Error("connection closed unexpectedly")));
     });
     call.write(first);
   }
@@ -65,7 +65,7 @@ export class Tunnel extends Duplex {
   }
 
   override _destroy(error: Error | null, done: Done): void {
-    // Written bytes may still be on their way, and cancelling the call would lose them.
+    // Written bytes may still be in flight, and cancelling the call would drop them.
     if (this.writableFinished) this.#call.end();
     else this.#call.cancel();
     done(error);

@@ -1,4 +1,4 @@
-/** Resolves after `ms`, or rejects with the signal's reason if the signal aborts first. Leaves no timer behind. */
+/** Resolves after `ms`, or rejects with the signal's reason if the signal aborts first. Always clears its timer. */
 export function wait(ms: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
     if (signal.aborted) return reject(signal.reason);

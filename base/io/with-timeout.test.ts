@@ -11,7 +11,7 @@ const untilAborted = (signal: AbortSignal): Promise<never> =>
     signal.addEventListener("abort", () => reject(signal.reason), { once: true });
   });
 
-test("work that takes too long ends with a TimeoutError, work that is done leaves no timer", async () => {
+test("rejects slow work with a TimeoutError, and clears the timer when the work finishes", async () => {
   vi.useFakeTimers();
   const late = expect(withTimeout(100, new AbortController().signal, untilAborted)).rejects.toThrow("due to timeout");
   await vi.advanceTimersByTimeAsync(100);
@@ -20,7 +20,7 @@ test("work that takes too long ends with a TimeoutError, work that is done leave
   expect(vi.getTimerCount()).toBe(0);
 });
 
-test("whoever waits no longer ends it with their own reason, and also what goes on after the work", async () => {
+test("propagates an abort of the outer signal and its reason to the inner signal", async () => {
   const gone = new AbortController();
   const both = Promise.withResolvers<AbortSignal>();
   const ended = expect(

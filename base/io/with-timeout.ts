@@ -1,6 +1,7 @@
 /**
- * Calls `work` with a signal that aborts when `outer` does, or with a TimeoutError after `ms`. Unlike AbortSignal.timeout, the timer is
- * cleared when the work ends: with thousands of calls a second, timers would pile up.
+ * Calls `work` with a signal that aborts when `outer` aborts, or with a TimeoutError after `ms`. Unlike
+ * AbortSignal.timeout, this clears the timer when the work finishes. Otherwise timers would pile up at thousands of
+ * calls per second.
  */
 export async function withTimeout<Result>(
   ms: number,

@@ -181,7 +181,7 @@ describe("addresses", () => {
 
 test.each([
   ["alice", "say what alice may do: --role view, deploy or admin"],
-  ["a/b --role view", '"a/b" is no name'],
+  ["a/b --role view", 'invalid name "a/b"'],
   ["alice --role owner", 'invalid argument "owner" for "--role" flag: must be view, deploy or admin'],
   ["alice --role admin --stack shop", "--stack is not for admins"],
   ["alice --role view --stack a,b", 'invalid argument "a,b" for "--stack" flag'],

@@ -54,9 +54,9 @@ test("a grant is made of what was asked for, and expires by the managers' clock"
 });
 
 test.each([
-  [{ Name: "" }, 'Name: "" is no name'],
-  [{ Name: "a/b" }, 'Name: "a/b" is no name'],
-  [{ Name: "root" }, 'Name: "root" is somebody else'],
+  [{ Name: "" }, 'Name: invalid name ""'],
+  [{ Name: "a/b" }, 'Name: invalid name "a/b"'],
+  [{ Name: "root" }, 'Name: the name "root" is reserved'],
   [{ Role: undefined }, "Role: say what alice may do: view, deploy, admin"],
   [{ Role: "owner" }, 'invalid Role: "owner" is not one of view, deploy, admin'],
   [{ Role: "admin", Stacks: ["shop"] }, "Stacks: an admin's rights are for the whole swarm"],

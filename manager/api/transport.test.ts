@@ -138,7 +138,7 @@ describe("the socket", () => {
   });
 
   test("is not taken from a living process", async () => {
-    await expect(apiOn(endpoint.socketPath)).rejects.toThrow("another process listens on");
+    await expect(apiOn(endpoint.socketPath)).rejects.toThrow("another process is listening on");
   });
 
   test("is not made of somebody's file", async () => {

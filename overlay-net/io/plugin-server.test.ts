@@ -30,7 +30,7 @@ test("who is started a second time takes the engine's driver from nobody", async
   const start = (who: string) =>
     listenAsPlugin({ folder, name: "twice", methods: { "/Plugin.Activate": () => ({ who }) }, log: () => undefined });
   const first = await start("first");
-  await expect(start("second")).rejects.toThrow(`another process listens on ${folder}/twice.sock`);
+  await expect(start("second")).rejects.toThrow(`another process is listening on ${folder}/twice.sock`);
   expect(await ask("twice")).toBe('{"who":"first"}');
   await once(first.close(), "close");
   const second = await start("second");

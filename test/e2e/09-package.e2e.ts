@@ -40,7 +40,7 @@ test("the Debian package has all that a node needs: it takes over a host, whose 
   expect(listed.stdout.trim()).toBe("steady 5/5");
 
   const again = await lab.exec("w2", daemon);
-  expect([again.code, again.stderr]).toEqual([1, expect.stringContaining("another process listens on")]);
+  expect([again.code, again.stderr]).toEqual([1, expect.stringContaining("another process is listening on")]);
   const there = ["--name", "later", "--constraint", "node.hostname==w2"];
   await docker("m1", "service", "create", "--quiet", ...there, ...sleeper);
   await converged("later", 1);
