@@ -162,7 +162,7 @@ describe("over TLS", () => {
 
 test("an address that cannot be used is named, with what to do", async () => {
   const port = await endpoint.listen({});
-  const taken = `--host tcp://127.0.0.1:${port}: another process is listening on this port: end it, or choose another port`;
+  const taken = `--host tcp://127.0.0.1:${port}: another process listens on this port: end it, or choose another port`;
   await expect(endpoint.listen({}, "127.0.0.1", port)).rejects.toThrow(taken);
   await expect(endpoint.listen({}, "203.0.113.7")).rejects.toThrow("this machine does not have the address");
 });
