@@ -1,17 +1,17 @@
 /**
  * Actor names that events already use: root on a node, clients on the loopback interface, and the managers themselves.
  */
-const reserved: readonly string[] = ["root", "localhost", "skein"];
+const reservedNames: readonly string[] = ["root", "localhost", "skein"];
 
 /** Validates the name of an access grant. Returns an error message, or undefined if the name is valid. */
-export function callerNameProblem(name: string): string | undefined {
-  if (reserved.includes(name.toLowerCase())) return `the name "${name}" is reserved: choose another name`;
+export function validateCallerName(name: string): string | undefined {
+  if (reservedNames.includes(name.toLowerCase())) return `the name "${name}" is reserved: choose another name`;
   if (/^[a-zA-Z0-9][\w.+@-]{0,62}$/.test(name)) return undefined;
   return `invalid name "${name.slice(0, 100)}": must be 1 to 63 letters, digits or _.+@-, and start with a letter or digit`;
 }
 
 /** Validates a stack name. Returns an error message, or undefined if the name is valid. */
-export function stackNameProblem(stack: string): string | undefined {
+export function validateStackName(stack: string): string | undefined {
   if (/^[a-zA-Z0-9][\w-]{0,62}$/.test(stack)) return undefined;
   return `invalid stack name "${stack.slice(0, 100)}": must be a single name of 1 to 63 letters, digits, _ or -`;
 }

@@ -11,8 +11,8 @@ export function assert(condition: boolean, rule: string): asserts condition {
 }
 
 /** Returns the value, or throws an AssertionError that includes `description` if the value is null or undefined. */
-export function present<Value>(value: Value | undefined | null, what: string): Value {
-  assert(value !== undefined && value !== null, `${what} is present`);
+export function assertPresent<Value>(value: Value | undefined | null, description: string): Value {
+  assert(value !== undefined && value !== null, `${description} is present`);
   return value;
 }
 

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { nanosOf } from "./duration.ts";
-import { bytesOf } from "./size.ts";
+import { parseDurationNanos } from "./duration.ts";
+import { parseSize } from "./size.ts";
 
 const units = { h: 3_600e9, m: 60e9, s: 1e9, ms: 1e6, us: 1e3, µs: 1e3, ns: 1 } as const;
 
@@ -12,7 +12,7 @@ test("parses a duration as the sum of its components", () => {
     fc.property(parts, fc.constantFrom("", "+", "-"), (given, sign) => {
       const text = given.map(([count, unit]) => `${count}${unit}`).join("");
       const nanos = given.reduce((sum, [count, unit]) => sum + count * units[unit], 0);
-      expect(nanosOf(sign + text)).toBe(sign === "-" ? -nanos : nanos);
+      expect(parseDurationNanos(sign + text)).toBe(sign === "-" ? -nanos : nanos);
     }),
   );
 });
@@ -20,10 +20,10 @@ test("parses a duration as the sum of its components", () => {
 test.each(["", "-", "5", "1.5.5s", "1s ", " 1s", "1s\n", "1 s", ".s", "1e3s", "1x", `${"1".repeat(64)}s`])(
   "rejects %j as a duration",
   (text) => {
-    expect(nanosOf(text)).toBeUndefined();
+    expect(parseDurationNanos(text)).toBeUndefined();
   },
 );
 
 test.each(["", "64q", "1.m", "m", "-1m", `${"1".repeat(64)}b`])("rejects %j as a size", (text) => {
-  expect(bytesOf(text)).toBeUndefined();
+  expect(parseSize(text)).toBeUndefined();
 });

@@ -16,31 +16,31 @@ export const nanosPerUnit: Readonly<Record<string, number>> = {
  * Parses a Go duration ("1m30s", "1.5h", "-2s", "0") to nanoseconds. Returns undefined if the string is invalid or
  * overflows Go's time.Duration.
  */
-export function nanosOf(text: string): number | undefined {
+export function parseDurationNanos(text: string): number | undefined {
   if (text.length > limits.quantityLengthMax) return undefined;
   const body = text.startsWith("-") || text.startsWith("+") ? text.slice(1) : text;
   if (body === "0") return 0;
-  if (!whole.test(body)) return undefined;
+  if (!durationRegex.test(body)) return undefined;
   let nanos = 0;
-  for (const [, count, unit] of body.matchAll(part)) nanos += Number(count) * (nanosPerUnit[unit ?? ""] ?? 0);
+  for (const [, count, unit] of body.matchAll(partRegex)) nanos += Number(count) * (nanosPerUnit[unit ?? ""] ?? 0);
   if (nanos >= 2 ** 63) return undefined;
   return Math.round(text.startsWith("-") ? -nanos : nanos);
 }
 
 const partPattern = String.raw`(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|ms|s|m|h)`;
-const part = new RegExp(partPattern, "g");
-const whole = new RegExp(`^(?:${partPattern})+$`);
+const partRegex = new RegExp(partPattern, "g");
+const durationRegex = new RegExp(`^(?:${partPattern})+$`);
 
 /** Parses a duration to milliseconds. Returns undefined if the duration is invalid or negative. */
-export function millisOf(text: string | undefined): number | undefined {
-  const nanos = text === undefined ? undefined : nanosOf(text);
+export function parseDurationMs(text: string | undefined): number | undefined {
+  const nanos = text === undefined ? undefined : parseDurationNanos(text);
   return nanos === undefined || nanos < 0 ? undefined : nanos / nanosPerMs;
 }
 
 /** Formats milliseconds in whole seconds, rounded up: "5s", "2m40s", "5m". */
-export function waitText(ms: number): string {
-  const all = Math.ceil(ms / 1000);
-  const [minutes, seconds] = [Math.floor(all / 60), all % 60];
+export function formatWaitTime(ms: number): string {
+  const totalSeconds = Math.ceil(ms / 1000);
+  const [minutes, seconds] = [Math.floor(totalSeconds / 60), totalSeconds % 60];
   if (minutes === 0) return `${seconds}s`;
   return seconds === 0 ? `${minutes}m` : `${minutes}m${seconds}s`;
 }

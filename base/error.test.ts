@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type ErrorCode, failures, invalid, SkeinError } from "./error.ts";
+import { type ErrorCode, errorDefinitions, invalid, SkeinError } from "./error.ts";
 
 test("fills in every placeholder in the message", () => {
   expect(new SkeinError("NOT_FOUND", { kind: "service", name: "web" }).message).toBe("service web not found");
@@ -15,9 +15,9 @@ test("adds swarmkit's RPC prefix only to errors where Docker clients expect it",
   );
 });
 
-test.each(Object.keys(failures) as ErrorCode[])("maps %s to matching HTTP and gRPC statuses", (code) => {
-  const { http, grpc } = failures[code];
-  const fitting: Record<string, readonly number[]> = {
+test.each(Object.keys(errorDefinitions) as ErrorCode[])("maps %s to matching HTTP and gRPC statuses", (code) => {
+  const { http, grpc } = errorDefinitions[code];
+  const allowedStatuses: Record<string, readonly number[]> = {
     InvalidArgument: [400],
     FailedPrecondition: [400, 503],
     Unauthenticated: [401],
@@ -30,5 +30,5 @@ test.each(Object.keys(failures) as ErrorCode[])("maps %s to matching HTTP and gR
     Unavailable: [503],
     ResourceExhausted: [503],
   };
-  expect(fitting[grpc]).toContain(http);
+  expect(allowedStatuses[grpc]).toContain(http);
 });

@@ -4,7 +4,7 @@
  * retired code. Other nodes rebuild an error by matching `text` (see proto/grpc-error.ts), so a text is part of the
  * wire format.
  */
-export const failures = {
+export const errorDefinitions = {
   INVALID: { http: 400, grpc: "InvalidArgument", rpc: true, text: "{reason}" },
   BAD_REQUEST: { http: 400, grpc: "InvalidArgument", rpc: false, text: "{reason}" },
   PRECONDITION: { http: 400, grpc: "FailedPrecondition", rpc: true, text: "{reason}" },
@@ -86,25 +86,29 @@ export const failures = {
   NOT_IN_SWARM: { http: 503, grpc: "FailedPrecondition", rpc: false, text: "This node is not part of a swarm" },
 } as const satisfies Record<string, { http: number; grpc: string; rpc: boolean; text: string }>;
 
-export type ErrorCode = keyof typeof failures;
-type Slots<Text extends string> = Text extends `${string}{${infer Name}}${infer Rest}` ? Name | Slots<Rest> : never;
-export type Details<Code extends ErrorCode> = Readonly<Record<Slots<(typeof failures)[Code]["text"]>, string>>;
+export type ErrorCode = keyof typeof errorDefinitions;
+type Placeholders<Text extends string> = Text extends `${string}{${infer Name}}${infer Rest}`
+  ? Name | Placeholders<Rest>
+  : never;
+export type Details<Code extends ErrorCode> = Readonly<
+  Record<Placeholders<(typeof errorDefinitions)[Code]["text"]>, string>
+>;
 
 /** An error that a caller can handle. Any other thrown error is a bug in Skein. */
 export class SkeinError<Code extends ErrorCode = ErrorCode> extends Error {
   override readonly name = "SkeinError";
   readonly code: Code;
   constructor(code: Code, details: Details<Code>, cause?: unknown) {
-    super(render(failures[code].text, details), cause === undefined ? undefined : { cause });
+    super(render(errorDefinitions[code].text, details), cause === undefined ? undefined : { cause });
     this.code = code;
   }
   get http(): number {
-    return failures[this.code].http;
+    return errorDefinitions[this.code].http;
   }
   /** The message for Docker clients, with swarmkit's prefix where they expect it. */
   get clientText(): string {
-    const failure = failures[this.code];
-    return failure.rpc ? `rpc error: code = ${failure.grpc} desc = ${this.message}` : this.message;
+    const definition = errorDefinitions[this.code];
+    return definition.rpc ? `rpc error: code = ${definition.grpc} desc = ${this.message}` : this.message;
   }
 }
 
@@ -114,7 +118,7 @@ export function invalid(reason: string): SkeinError<"INVALID"> {
 }
 
 /** Returns the message of any thrown value. */
-export function messageOf(error: unknown): string {
+export function getErrorMessage(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 

@@ -9,7 +9,7 @@ export class Heap<Value> {
   constructor(isBefore: (left: Value, right: Value) => boolean, values: readonly Value[] = []) {
     this.#isBefore = isBefore;
     this.#values = [...values];
-    for (let at = this.#values.length >> 1; at >= 0; at -= 1) this.#sink(at);
+    for (let index = this.#values.length >> 1; index >= 0; index -= 1) this.#siftDown(index);
   }
 
   get size(): number {
@@ -22,15 +22,15 @@ export class Heap<Value> {
 
   push(value: Value): void {
     const values = this.#values;
-    let at = values.push(value) - 1;
-    while (at > 0) {
-      const above = (at - 1) >> 1;
-      const parent = values[above];
+    let index = values.push(value) - 1;
+    while (index > 0) {
+      const parentIndex = (index - 1) >> 1;
+      const parent = values[parentIndex];
       if (parent === undefined || !this.#isBefore(value, parent)) break;
-      values[at] = parent;
-      at = above;
+      values[index] = parent;
+      index = parentIndex;
     }
-    values[at] = value;
+    values[index] = value;
   }
 
   pop(): Value | undefined {
@@ -38,31 +38,31 @@ export class Heap<Value> {
     const last = this.#values.pop();
     if (last !== undefined && this.#values.length > 0) {
       this.#values[0] = last;
-      this.#sink(0);
+      this.#siftDown(0);
     }
     return first;
   }
 
   /** Restores the heap order after the sort key of the first value has changed. */
-  settle(): void {
-    this.#sink(0);
+  reorderFirst(): void {
+    this.#siftDown(0);
   }
 
   /** Moves a value down until it comes before its children, which are at 2n+1 and 2n+2. */
-  #sink(from: number): void {
+  #siftDown(from: number): void {
     const values = this.#values;
     const value = values[from];
     if (value === undefined) return;
-    let at = from;
+    let index = from;
     for (;;) {
-      const left = values[2 * at + 1];
-      const right = values[2 * at + 2];
+      const left = values[2 * index + 1];
+      const right = values[2 * index + 2];
       const takesRight = left !== undefined && right !== undefined && this.#isBefore(right, left);
       const child = takesRight ? right : left;
       if (child === undefined || !this.#isBefore(child, value)) break;
-      values[at] = child;
-      at = 2 * at + (takesRight ? 2 : 1);
+      values[index] = child;
+      index = 2 * index + (takesRight ? 2 : 1);
     }
-    values[at] = value;
+    values[index] = value;
   }
 }

@@ -23,7 +23,7 @@ const alphabet = "0123456789abcdefghijklmnopqrstuvwxyz";
  * Creates a Swarm-style ID of 25 characters [0-9a-z] from 25 random bytes. The modulo bias is harmless, because IDs do
  * not need to be hard to guess.
  */
-export function idFrom<Kind extends string>(random: Uint8Array): Id<Kind> {
+export function idFromBytes<Kind extends string>(random: Uint8Array): Id<Kind> {
   let text = "";
   for (let position = 0; position < idLength; position += 1) text += alphabet[(random[position] ?? 0) % 36];
   return asId<Kind>(text);

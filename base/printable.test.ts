@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
-import { printable } from "./printable.ts";
+import { toPrintable } from "./printable.ts";
 
 test("leaves ordinary Unicode text unchanged", () => {
   const text = 'naïve café – 東京 "quoted" \\n 👩‍🚀 עברית';
-  expect(printable(text)).toBe(text);
+  expect(toPrintable(text)).toBe(text);
 });
 
 test("replaces terminal control characters", () => {
-  expect(printable("a\u001b[2Jb\u009b1mc\u007fd\u0000")).toBe("a\uFFFD[2Jb\uFFFD1mc\uFFFDd\uFFFD");
-  expect(printable("one\r\ntwo\tthree")).toBe("one  two three");
-  expect(printable("invoice\u202egnp.exe")).toBe("invoice\uFFFDgnp.exe");
+  expect(toPrintable("a\u001b[2Jb\u009b1mc\u007fd\u0000")).toBe("a\uFFFD[2Jb\uFFFD1mc\uFFFDd\uFFFD");
+  expect(toPrintable("one\r\ntwo\tthree")).toBe("one  two three");
+  expect(toPrintable("invoice\u202egnp.exe")).toBe("invoice\uFFFDgnp.exe");
 });

@@ -8,6 +8,6 @@ const unprintable = /[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]/gu;
  * Makes a string safe to print as one line. Line breaks and tabs become spaces, and other control characters become
  * "\uFFFD".
  */
-export function printable(text: string): string {
+export function toPrintable(text: string): string {
   return text.replace(unprintable, (character) => (/\s/.test(character) ? " " : "\uFFFD"));
 }

@@ -10,7 +10,7 @@ export interface PauseLimits {
  * Computes how long to batch events before processing them. The delay is short for an isolated event, and doubles while
  * events keep arriving.
  */
-export class RisingPause {
+export class AdaptiveDebounce {
   readonly #limits: PauseLimits;
   #lastMs = 0;
   #endsAt: MonotonicTime = Number.NEGATIVE_INFINITY;
@@ -22,8 +22,8 @@ export class RisingPause {
   /** Call this on the first event of each batch. Returns the delay for that batch. */
   begin(now: MonotonicTime): number {
     const { firstMs, mostMs } = this.#limits;
-    const isCalm = now - this.#endsAt > mostMs;
-    this.#lastMs = isCalm ? firstMs : Math.min(this.#lastMs * 2, mostMs);
+    const isQuiet = now - this.#endsAt > mostMs;
+    this.#lastMs = isQuiet ? firstMs : Math.min(this.#lastMs * 2, mostMs);
     this.#endsAt = now + this.#lastMs;
     return this.#lastMs;
   }

@@ -6,7 +6,7 @@ const powers: Readonly<Record<string, number>> = { "": 0, b: 0, k: 1, m: 2, g: 3
  * Parses a binary size to bytes: "64m" and "64MiB" are 67108864. Returns undefined if the size is invalid or at least
  * 2^63.
  */
-export function bytesOf(text: string): number | undefined {
+export function parseSize(text: string): number | undefined {
   if (text.length > limits.quantityLengthMax) return undefined;
   const [, count, unit] = /^(\d+(?:\.\d+)?) ?([kmgtp]?)(?:i?b)?$/i.exec(text.trim()) ?? [];
   const power = powers[(unit ?? "").toLowerCase()];

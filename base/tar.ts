@@ -10,18 +10,18 @@ const blockSize = 512;
 const pathMax = 100;
 
 /** Creates a reproducible POSIX tar archive: entries are sorted, dated 1970 and owned by root. */
-export function tar(entries: readonly TarEntry[]): Buffer {
+export function createTar(entries: readonly TarEntry[]): Buffer {
   const sorted = [...entries].sort((left, right) => (left.path < right.path ? -1 : 1));
   const blocks = sorted.flatMap((entry) => {
-    if (entry.kind !== "file") return [header(entry, 0)];
+    if (entry.kind !== "file") return [createHeader(entry, 0)];
     const padding = (blockSize - (entry.content.length % blockSize)) % blockSize;
-    return [header(entry, entry.content.length), entry.content, Buffer.alloc(padding)];
+    return [createHeader(entry, entry.content.length), entry.content, Buffer.alloc(padding)];
   });
   return Buffer.concat([...blocks, Buffer.alloc(2 * blockSize)]);
 }
 
 /** Returns entries for all parent directories of the given paths. */
-export function directoriesOf(paths: readonly string[]): readonly TarEntry[] {
+export function listParentDirectories(paths: readonly string[]): readonly TarEntry[] {
   const found = new Set<string>();
   for (const path of paths) {
     const parts = path.split("/").slice(0, -1);
@@ -30,31 +30,31 @@ export function directoriesOf(paths: readonly string[]): readonly TarEntry[] {
   return [...found].map((path) => ({ kind: "directory", path }));
 }
 
-function header(entry: TarEntry, size: number): Buffer {
+function createHeader(entry: TarEntry, size: number): Buffer {
   const block = Buffer.alloc(blockSize);
   const path = entry.kind === "directory" ? `${entry.path}/` : entry.path;
   const target = entry.kind === "link" ? entry.target : "";
   assert(Buffer.byteLength(path) < pathMax && Buffer.byteLength(target) < pathMax, `${path} fits in a tar header`);
   block.write(path, 0);
-  block.write(octal(modeOf(entry), 7), 100);
-  block.write(octal(0, 7), 108); // User and group id: root.
-  block.write(octal(0, 7), 116);
-  block.write(octal(size, 11), 124);
-  block.write(octal(0, 11), 136); // Modification time: 1970-01-01.
+  block.write(toOctal(getMode(entry), 7), 100);
+  block.write(toOctal(0, 7), 108); // User and group id: root.
+  block.write(toOctal(0, 7), 116);
+  block.write(toOctal(size, 11), 124);
+  block.write(toOctal(0, 11), 136); // Modification time: 1970-01-01.
   block.write(" ".repeat(8), 148); // The checksum is computed with spaces in the checksum field.
   block.write({ file: "0", link: "2", directory: "5" }[entry.kind], 156);
   block.write(target, 157);
   block.write("ustar\x0000", 257);
   const sum = block.reduce((total, byte) => total + byte, 0);
-  block.write(`${octal(sum, 6)}\0 `, 148);
+  block.write(`${toOctal(sum, 6)}\0 `, 148);
   return block;
 }
 
-function modeOf(entry: TarEntry): number {
+function getMode(entry: TarEntry): number {
   if (entry.kind === "link") return 0o777;
   return entry.mode ?? (entry.kind === "directory" ? 0o755 : 0o644);
 }
 
-function octal(value: number, digits: number): string {
+function toOctal(value: number, digits: number): string {
   return value.toString(8).padStart(digits, "0");
 }

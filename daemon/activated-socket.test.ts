@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { afterAll, expect, test } from "vitest";
-import { present } from "../base/assert.ts";
+import { assertPresent } from "../base/assert.ts";
 import { call } from "../deploy/tools/unix-http.ts";
 import { viewSocketOf } from "../worker/docker-socket.ts";
 import { ActivatedSocket } from "./activated-socket.ts";
@@ -24,7 +24,7 @@ test("a socket that systemd holds outlives skeind: whoever calls meanwhile is an
     systemd.startSkeind();
     const { pid } = await systemd.heard("skeind serves");
     expect([await early, await ping()]).toEqual(["OK", "OK"]);
-    process.kill(present(pid, "the process id"), signal);
+    process.kill(assertPresent(pid, "the process id"), signal);
     await systemd.heard("ended");
   }
   await systemd.stop();
@@ -98,7 +98,7 @@ async function hold(path: string, environment: Readonly<Record<string, string>> 
   const stdio = ["pipe", "pipe", "ignore", fd] as const;
   const holder = spawn("sh", ["-c", script, "sh", ...skeind], { stdio: [...stdio], env, detached: true });
   server.close();
-  const [orders, log] = [present(holder.stdin, "a pipe"), present(holder.stdout, "a pipe")];
+  const [orders, log] = [assertPresent(holder.stdin, "a pipe"), assertPresent(holder.stdout, "a pipe")];
   const lines = createInterface({ input: log })[Symbol.asyncIterator]();
   return {
     startSkeind: () => orders.write("\n"),
@@ -109,7 +109,7 @@ async function hold(path: string, environment: Readonly<Record<string, string>> 
       }
     },
     async kill() {
-      process.kill(-present(holder.pid, "the process id"), "SIGKILL");
+      process.kill(-assertPresent(holder.pid, "the process id"), "SIGKILL");
       await once(holder, "exit");
     },
     async stop() {

@@ -1,5 +1,5 @@
 import { networkInterfaces } from "node:os";
-import { messageOf, SkeinError } from "../base/error.ts";
+import { getErrorMessage, SkeinError } from "../base/error.ts";
 import { canonicalAddress, familyOf, type IpFamily, isIpAddress, isMachineAddress } from "../base/ip/address.ts";
 import { hostOf, joinHostPort, splitHostPort } from "../model/host-port.ts";
 import { type InterfaceAddress, interfaceAddresses, sourceTowards } from "./address-source.ts";
@@ -139,7 +139,7 @@ async function addressTowards(peer: string, preferred: IpFamily): Promise<string
     try {
       return await sourceTowards(host, family);
     } catch (error) {
-      reasons.push(`over IPv${family}: ${messageOf(error)}`);
+      reasons.push(`over IPv${family}: ${getErrorMessage(error)}`);
     }
   }
   throw refuse(

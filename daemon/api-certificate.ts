@@ -2,7 +2,7 @@ import { hostname, networkInterfaces } from "node:os";
 import type { Duplex } from "node:stream";
 import { setTimeout } from "node:timers/promises";
 import type { Clock, Random } from "../base/clock.ts";
-import { messageOf } from "../base/error.ts";
+import { getErrorMessage } from "../base/error.ts";
 import type { ServerCertificate } from "../manager/api/http/tls-server.ts";
 import type { NodePort } from "../manager/api/port.ts";
 import { apiChain } from "../manager/ca/api-chain.ts";
@@ -112,7 +112,7 @@ export class ApiCertificate {
         return { subject, certificate: await this.#bySwarm(cluster, subject, credentials) };
       }
     } catch (error) {
-      return { subject, reason: `failed to issue a certificate for the API: ${messageOf(error)}` };
+      return { subject, reason: `failed to issue a certificate for the API: ${getErrorMessage(error)}` };
     }
     // The clients of a manager that was locked, was demoted or has left still trust its last certificate.
     const last = this.#issued;
@@ -150,7 +150,7 @@ export class ApiCertificate {
       if (former === undefined) throw error;
       const { failures } = this.#retry;
       this.#retry = { failures: failures + 1, at: clock.monotonic() + renewalRetryMs(failures) };
-      log.warn("the API keeps its former certificate for now", { error: messageOf(error) });
+      log.warn("the API keeps its former certificate for now", { error: getErrorMessage(error) });
       return former;
     }
   }

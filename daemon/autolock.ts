@@ -1,4 +1,4 @@
-import { messageOf, SkeinError } from "../base/error.ts";
+import { getErrorMessage, SkeinError } from "../base/error.ts";
 import { CoalescedJob } from "../base/io/coalesced-job.ts";
 import { wait } from "../base/io/wait.ts";
 import type { CommittedChange } from "../manager/api/port.ts";
@@ -62,7 +62,7 @@ export class Autolock {
   async lockedWith(unlockKey: string, signal: AbortSignal): Promise<void> {
     for (;;) {
       await this.#job.request().catch((error: unknown) => {
-        const reason = `the unlock key is not told, because this manager's disk cannot be locked: ${messageOf(error)}`;
+        const reason = `the unlock key is not told, because this manager's disk cannot be locked: ${getErrorMessage(error)}`;
         throw new SkeinError("UNAVAILABLE", { reason }, error);
       });
       if (this.#member.identity.lock?.unlockKeys[0] === unlockKey) return;
@@ -73,7 +73,7 @@ export class Autolock {
   #ask(): void {
     this.#job.request().catch(async (error: unknown) => {
       if (this.#ended.aborted) return;
-      this.#log.error("this manager's disk could not be locked or unlocked yet", { error: messageOf(error) });
+      this.#log.error("this manager's disk could not be locked or unlocked yet", { error: getErrorMessage(error) });
       await wait(retryMs, this.#ended).then(
         () => this.#ask(),
         () => undefined, // The node stops.

@@ -1,4 +1,4 @@
-import { messageOf, SkeinError } from "../base/error.ts";
+import { getErrorMessage, SkeinError } from "../base/error.ts";
 import { run } from "../overlay-net/io/command.ts";
 import { probeScript, type Shortfall, shortfallsIn } from "./kernel-needs.ts";
 import type { Logger } from "./log.ts";
@@ -21,6 +21,6 @@ async function lookForShortfalls(): Promise<readonly Shortfall[]> {
   } catch (error) {
     // Not vital, because a manager can do without.
     const text = `skeind cannot make network namespaces, which tasks need; remedy: run it as root, with util-linux installed`;
-    return [{ text: `${text} (${messageOf(error).slice(-200)})`, isVital: false }];
+    return [{ text: `${text} (${getErrorMessage(error).slice(-200)})`, isVital: false }];
   }
 }

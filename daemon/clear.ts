@@ -1,5 +1,5 @@
 import { rmSync } from "node:fs";
-import { messageOf } from "../base/error.ts";
+import { getErrorMessage } from "../base/error.ts";
 import { wait } from "../base/io/wait.ts";
 import { createDataplane } from "../overlay-net/io/dataplane.ts";
 import { DockerEngine } from "../worker/engine/docker.ts";
@@ -19,7 +19,7 @@ const retryMs = 500;
  */
 export async function clearMachine({ stateDir, pluginDir, engineSocket }: Settings, log: Logger): Promise<void> {
   const tell = (message: string, error?: unknown): void => {
-    log.warn(message, error === undefined ? {} : { error: messageOf(error) });
+    log.warn(message, error === undefined ? {} : { error: getErrorMessage(error) });
   };
   const options = {
     stateDir: statePaths(stateDir).network,

@@ -1,4 +1,4 @@
-import { present } from "../base/assert.ts";
+import { assertPresent } from "../base/assert.ts";
 import type { InitRequest } from "../manager/api/port.ts";
 import { tlsOf } from "../manager/ca/io/certificate.ts";
 import { publicHalf } from "../manager/ca/io/key.ts";
@@ -81,6 +81,6 @@ export async function firstManagerOf(
       record: { issuedAt: clock.now(), keys: [keyDigest(publicHalf(identity.key))] },
       tls: tlsOf(identity.root),
     },
-    manager: { raftId: present(identity.raft, "a manager's Raft id").id, address: identity.advertiseAddress },
+    manager: { raftId: assertPresent(identity.raft, "a manager's Raft id").id, address: identity.advertiseAddress },
   };
 }

@@ -9,7 +9,7 @@ import { callLeader, type LeaderCallSettings } from "../manager/io/rpc.ts";
 import { anonymousChannel, type Credentials, channelToManagers, type Trust } from "../manager/io/trust.ts";
 import type { Availability, NodeDescription, Role } from "../model/node.ts";
 import { parseDescription } from "../model/parse/node-message.ts";
-import { fromServiceError, redirectOf } from "../proto/grpc-error.ts";
+import { fromServiceError, getRedirect } from "../proto/grpc-error.ts";
 import { authority } from "../proto/rpc.ts";
 import type { Identity } from "./identity.ts";
 
@@ -90,7 +90,7 @@ async function issued(
   try {
     return await connection.call(authority.issue, question, { signal, timeoutMs: patienceMs });
   } catch (error) {
-    const redirect = redirectOf(error);
+    const redirect = getRedirect(error);
     const meant = fromServiceError(error);
     const mayBeElsewhere = redirect !== undefined || (meant instanceof SkeinError && meant.code === "UNAVAILABLE");
     if (!mayBeElsewhere) throw meant;

@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { present } from "../base/assert.ts";
+import { assertPresent } from "../base/assert.ts";
 import { docker } from "../cli/test/cluster.ts";
 import { inNewWorlds } from "./test/new-worlds.ts";
 import { type Machine, until, type World } from "./test/world.ts";
@@ -107,7 +107,7 @@ describe.runIf(existsSync(docker))("a followed log", () => {
 
   test("resumes after a leader change, and with skein also after a restart of the client's own manager", async () => {
     const { first, others, taskId, print } = await startCluster(3);
-    const second = present(others[0], "m2");
+    const second = assertPresent(others[0], "m2");
     expect(first.node.leads).toBe(true);
     print("old");
     print("a");

@@ -1,5 +1,5 @@
 import { expect, test, vi } from "vitest";
-import { present } from "../base/assert.ts";
+import { assertPresent } from "../base/assert.ts";
 import { SkeinError } from "../base/error.ts";
 import { realClock, realRandom } from "../base/io/real.ts";
 import { clusterRoutesWith } from "../manager/api/api.ts";
@@ -120,7 +120,10 @@ test("while the leader is of an older version, it is asked once, and then handed
   const unknown = new SkeinError("NOT_IMPLEMENTED", { reason: "no such method" });
   const asked = vi.spyOn(Manager.prototype, "readPoint").mockRejectedValue(unknown);
   try {
-    const follower = present(await until("a follower", async () => machines.find(({ node }) => !node.leads)), "it");
+    const follower = assertPresent(
+      await until("a follower", async () => machines.find(({ node }) => !node.leads)),
+      "it",
+    );
     for (let at = 0; at < 3; at += 1) expect((await follower.ask("GET", "/nodes")).body).toHaveLength(3);
     expect(asked).toHaveBeenCalledTimes(1);
   } finally {
@@ -188,7 +191,7 @@ async function furnish({ ask, engineSocket }: Machine): Promise<Made> {
 async function answerOf({ node }: Machine, url: string): Promise<object> {
   const { signal } = new AbortController();
   const [path = "", query = ""] = url.split("?");
-  const { route, params } = present(matchRoute("GET", path), "a route");
+  const { route, params } = assertPresent(matchRoute("GET", path), "a route");
   const call: Call = {
     ...{ method: "GET", url, path, params, query: new URLSearchParams(query), headers: {} },
     ...{ body: new Uint8Array(), minor: 50, signal },
@@ -196,7 +199,7 @@ async function answerOf({ node }: Machine, url: string): Promise<object> {
   const access = await node.access(signal);
   const handed = () => access.forward({ method: "GET", path: url, headers: {}, body: call.body }, signal);
   const own = async () => {
-    const rows = present(await access.rows(signal), "rows that are up to date");
+    const rows = assertPresent(await access.rows(signal), "rows that are up to date");
     return await route
       .read(rows, call)
       .catch((error) => (error.code === "NO_LEADER" ? handed() : Promise.reject(error)));

@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { mkdirSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, test } from "vitest";
-import { present } from "../base/assert.ts";
+import { assertPresent } from "../base/assert.ts";
 import { problemsOf } from "../manager/api/overview/problem.ts";
 import { inNewWorlds } from "./test/new-worlds.ts";
 import { type Machine, until, type World } from "./test/world.ts";
@@ -217,7 +217,7 @@ async function demote(asked: Machine, machine: Machine) {
 }
 
 function problemIds({ node }: Machine): readonly string[] {
-  return problemsOf(present(node.appliedRows(), "a manager's rows"), Date.now()).map(({ id }) => id);
+  return problemsOf(assertPresent(node.appliedRows(), "a manager's rows"), Date.now()).map(({ id }) => id);
 }
 
 async function untilHealthy(asked: Machine, machine: Machine): Promise<void> {

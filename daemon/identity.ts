@@ -1,10 +1,10 @@
 import { existsSync } from "node:fs";
 import { readdir, readFile, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { messageOf } from "../base/error.ts";
+import { getErrorMessage } from "../base/error.ts";
 import type { ClusterId, NodeId } from "../base/id.ts";
 import { createDurableDirectory, syncDirectory } from "../base/io/durable-directory.ts";
-import { replaceFile, temporaryPathOf } from "../base/io/replace-file.ts";
+import { getTemporaryPath, replaceFile } from "../base/io/replace-file.ts";
 import { nameOfUnlockKey, seal, unseal } from "../manager/ca/io/seal.ts";
 import type { Role } from "../model/node.ts";
 import { memoryFolder } from "./memory-folder.ts";
@@ -123,7 +123,7 @@ export async function readIdentity(stateDir: string): Promise<Identity | LockedI
     return identity;
   } catch (error) {
     if (error instanceof Error && "code" in error && error.code === "ENOENT") return undefined;
-    throw new Error(`${path} cannot be read: ${messageOf(error)}`, { cause: error });
+    throw new Error(`${path} cannot be read: ${getErrorMessage(error)}`, { cause: error });
   }
 }
 
@@ -137,7 +137,7 @@ export async function writeIdentity(stateDir: string, identity: Identity): Promi
     await createDurableDirectory(stateDir);
     await replaceFile(path, `${JSON.stringify(formOnDisk(identity), undefined, 2)}\n`);
   } catch (error) {
-    throw new Error(`failed to save ${path}: ${messageOf(error)}`, { cause: error });
+    throw new Error(`failed to save ${path}: ${getErrorMessage(error)}`, { cause: error });
   }
 }
 
@@ -163,7 +163,7 @@ export async function removeState(stateDir: string): Promise<void> {
     .then(() => syncDirectory(stateDir))
     .catch(() => undefined); // There is no log, or no space for the new name. The log is then removed in place.
   // A crash may have left the temporary file of the next identity, which contains its key.
-  for (const path of [removedRaft, raft, ...ofWorker, temporaryPathOf(identity), identity])
+  for (const path of [removedRaft, raft, ...ofWorker, getTemporaryPath(identity), identity])
     await rm(path, { recursive: true, force: true });
   // Otherwise a power loss could make the node a member again.
   if (existsSync(stateDir)) await syncDirectory(stateDir);

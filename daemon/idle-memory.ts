@@ -1,5 +1,5 @@
 import { setFlagsFromString } from "node:v8";
-import { loadMeter } from "../base/io/load.ts";
+import { createLoadMeter } from "../base/io/load.ts";
 import { trimHeap } from "../overlay-net/io/kernel/foreign.ts";
 
 export interface MemoryPort {
@@ -55,7 +55,7 @@ const saverFlags = {
 
 export function reduceMemoryWhenIdle(): void {
   const check = idleMemoryCheck({
-    load: loadMeter(),
+    load: createLoadMeter(),
     residentBytes: () => process.memoryUsage.rss(),
     setSaverMode: (isOn) => setFlagsFromString(isOn ? saverFlags.on : saverFlags.off),
     trim: trimHeap,

@@ -1,4 +1,4 @@
-import { messageOf } from "../base/error.ts";
+import { getErrorMessage } from "../base/error.ts";
 
 export const logLevels = ["debug", "info", "warn", "error"] as const;
 export type LogLevel = (typeof logLevels)[number];
@@ -36,5 +36,5 @@ export function createLogger({ level, now, print }: LoggerOptions): Logger {
 
 /** Logs an error's message. JSON would show {}, because an error has no enumerable fields. */
 function replaceErrors(_: string, value: unknown): unknown {
-  return value instanceof Error ? messageOf(value) : value;
+  return value instanceof Error ? getErrorMessage(value) : value;
 }

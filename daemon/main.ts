@@ -1,6 +1,6 @@
 import { enableCompileCache, flushCompileCache } from "node:module";
 import { dirname, join } from "node:path";
-import { messageOf, SkeinError } from "../base/error.ts";
+import { getErrorMessage, SkeinError } from "../base/error.ts";
 import { createDurableDirectory } from "../base/io/durable-directory.ts";
 import { wait } from "../base/io/wait.ts";
 import { ActivatedSocket } from "./activated-socket.ts";
@@ -64,7 +64,7 @@ function stop(starting: Promise<Daemon>, log: Logger, signal: NodeJS.Signals, di
 
 /** Ends the process after a fatal error. A process with a dead part would look healthy and do half its work; systemd starts a new one. */
 function end(log: Logger, error: unknown): never {
-  log.error("skeind ends", { error: messageOf(error), stack: error instanceof Error ? error.stack : undefined });
+  log.error("skeind ends", { error: getErrorMessage(error), stack: error instanceof Error ? error.stack : undefined });
   process.exit(1);
 }
 
@@ -80,7 +80,7 @@ async function explain(error: unknown): Promise<void> {
   if (socket === undefined) return;
   const isSetting = error instanceof SkeinError && error.code === "BAD_REQUEST";
   const remedy = isSetting ? " - correct it in /etc/default/skeind, then: systemctl restart skeind" : "";
-  await refuseAll(socket, `skeind does not start: ${messageOf(error)}${remedy}`);
+  await refuseAll(socket, `skeind does not start: ${getErrorMessage(error)}${remedy}`);
   // Settings are read at the start, so a restart with the same settings would fail again.
   await (isSetting ? new Promise(() => undefined) : wait(refusalMs, new AbortController().signal));
 }

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { rm } from "node:fs/promises";
 import type { Clock, Random } from "../base/clock.ts";
-import { messageOf, SkeinError } from "../base/error.ts";
+import { getErrorMessage, SkeinError } from "../base/error.ts";
 import { asId, type ServiceId } from "../base/id.ts";
 import { abortable } from "../base/io/abortable.ts";
 import { CoalescedJob } from "../base/io/coalesced-job.ts";
@@ -331,7 +331,7 @@ export class Member {
     // Uses a timeout of its own, because the client that requested the attachment may have gone.
     await callLeader(dispatcher.detach, { id }, this.#leaderCall(AbortSignal.timeout(detachMs))).catch(
       (error: unknown) =>
-        this.#options.log.info("a place on a network is given back later", { error: messageOf(error) }),
+        this.#options.log.info("a place on a network is given back later", { error: getErrorMessage(error) }),
     );
   }
 
@@ -454,7 +454,7 @@ export class Member {
           this.#ended.signal.throwIfAborted();
           if (error instanceof SkeinError && error.code === "UNAUTHENTICATED") this.#renewal.refused();
           const what = isJoining ? "could not join the managers yet" : "could not change role yet";
-          this.#options.log.warn(what, { wanted: this.#wanted, error: messageOf(error) });
+          this.#options.log.warn(what, { wanted: this.#wanted, error: getErrorMessage(error) });
         }
         await wait(retryMs, this.#ended.signal);
       }
@@ -590,7 +590,7 @@ export class Member {
         });
       } catch (error) {
         this.#ended.signal.throwIfAborted();
-        this.#options.log.warn("could not replace the certificate yet", { error: messageOf(error) });
+        this.#options.log.warn("could not replace the certificate yet", { error: getErrorMessage(error) });
         await wait(renewalRetryMs(failures), this.#ended.signal);
       }
     }
@@ -598,7 +598,7 @@ export class Member {
 
   #inBackground(what: string, work: () => Promise<void>): void {
     work().catch((error: unknown) => {
-      if (!this.#ended.signal.aborted) this.#options.log.error(`${what} failed`, { error: messageOf(error) });
+      if (!this.#ended.signal.aborted) this.#options.log.error(`${what} failed`, { error: getErrorMessage(error) });
       this.#fatalUnlessEnded(error);
     });
   }

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { createServer, type Server } from "node:http";
-import { messageOf, SkeinError } from "../base/error.ts";
+import { getErrorMessage, SkeinError } from "../base/error.ts";
 import type { NodePort } from "../manager/api/port.ts";
 import { splitHostPort } from "../model/host-port.ts";
 
@@ -22,7 +22,7 @@ export async function serveMetrics(address: string, node: NodePort, version: str
   const { host, port } = splitHostPort(address);
   server.listen(port, host);
   await once(server, "listening").catch((error: unknown) => {
-    throw new SkeinError("UNAVAILABLE", { reason: `--metrics-addr ${address}: ${messageOf(error)}` });
+    throw new SkeinError("UNAVAILABLE", { reason: `--metrics-addr ${address}: ${getErrorMessage(error)}` });
   });
   return server;
 }

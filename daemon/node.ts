@@ -1,6 +1,6 @@
 import type { Duplex } from "node:stream";
-import { present } from "../base/assert.ts";
-import { messageOf, SkeinError } from "../base/error.ts";
+import { assertPresent } from "../base/assert.ts";
+import { getErrorMessage, SkeinError } from "../base/error.ts";
 import type { NodeId, ServiceId } from "../base/id.ts";
 import { abortable } from "../base/io/abortable.ts";
 import { times } from "../base/limit.ts";
@@ -372,9 +372,9 @@ export class SwarmNode implements NodePort {
       return member;
     } catch (cause) {
       const error = await explainTakenPort(cause, this.#options.engineSocket);
-      this.#options.log.warn("this node stays outside the swarm", { error: messageOf(error) });
+      this.#options.log.warn("this node stays outside the swarm", { error: getErrorMessage(error) });
       await removeState(this.#options.stateDir);
-      this.#membership = { kind: "outside", error: messageOf(error) };
+      this.#membership = { kind: "outside", error: getErrorMessage(error) };
       throw error;
     }
   }
@@ -420,7 +420,7 @@ export class SwarmNode implements NodePort {
     const recovered = await done.catch((error: unknown) => this.#endWith(error));
     this.#membership = { kind: "member", member: recovered, ready: true };
     const { applySettings } = await import("./recovery-settings.ts");
-    const manager = present(recovered.manager, "the recovered manager");
+    const manager = assertPresent(recovered.manager, "the recovered manager");
     await applySettings(manager, recovery.settings, AbortSignal.timeout(times.requestMs));
     return member.identity.nodeId;
   }
@@ -449,7 +449,7 @@ export class SwarmNode implements NodePort {
   /** Removes this manager from Raft, so that the others need one vote less. Alone, or without a quorum, there is no manager to tell. */
   async #leaveRaft(member: Member, signal: AbortSignal): Promise<void> {
     await member.leaveManagers(signal).catch((error: unknown) => {
-      this.#options.log.warn("left without telling the other managers", { error: messageOf(error) });
+      this.#options.log.warn("left without telling the other managers", { error: getErrorMessage(error) });
     });
   }
 

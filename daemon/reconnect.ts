@@ -1,4 +1,4 @@
-import { messageOf, SkeinError } from "../base/error.ts";
+import { getErrorMessage, SkeinError } from "../base/error.ts";
 import { callOnce } from "../manager/io/rpc.ts";
 import { fromServiceError, isCertificateError } from "../proto/grpc-error.ts";
 import { managers } from "../proto/rpc.ts";
@@ -39,6 +39,6 @@ function failureOf(address: string, error: unknown): SkeinError {
   const fix = isRejected
     ? 'If this node joined or the root CA was rotated after the backup, run "skein swarm leave --force" and join again.'
     : "Check the address, and that the firewall allows its port.";
-  const reason = `failed to connect to the manager at ${address}: ${messageOf(cause)}. ${fix}`;
+  const reason = `failed to connect to the manager at ${address}: ${getErrorMessage(cause)}. ${fix}`;
   return new SkeinError(isRejected ? "FORBIDDEN" : "UNAVAILABLE", { reason }, error);
 }

@@ -1,4 +1,4 @@
-import { present } from "../base/assert.ts";
+import { assertPresent } from "../base/assert.ts";
 import { SkeinError } from "../base/error.ts";
 import { familyOf } from "../base/ip/address.ts";
 import type { InitRequest } from "../manager/api/port.ts";
@@ -73,7 +73,7 @@ export async function recover(
     ...last,
     ...certified,
     ...addresses,
-    raft: { ...present(last.raft, "a manager's raft id"), ...raft },
+    raft: { ...assertPresent(last.raft, "a manager's raft id"), ...raft },
   };
   await writeIdentity(options.stateDir, identity);
   const alone = new Member(identity, options);

@@ -1,5 +1,5 @@
-import { present } from "../base/assert.ts";
-import { messageOf, SkeinError } from "../base/error.ts";
+import { assertPresent } from "../base/assert.ts";
+import { getErrorMessage, SkeinError } from "../base/error.ts";
 import type { InitRequest } from "../manager/api/port.ts";
 import { prepareCa } from "../manager/ca/io/prepare-root.ts";
 import type { SignerOptions } from "../manager/ca/io/signer.ts";
@@ -63,16 +63,16 @@ export async function applySettings(
   try {
     const leader = manager.leading();
     if (!isSame(spec, before)) {
-      const { version } = present(leader.view().cluster(), "the cluster").meta;
+      const { version } = assertPresent(leader.view().cluster(), "the cluster").meta;
       await leader.submit({ kind: "updateCluster", version, spec, newUnlockKey: leader.mintUnlockKey() }, signal);
     }
-    const node = present(leader.view().node(manager.self), "the recovered node");
+    const node = assertPresent(leader.view().node(manager.self), "the recovered node");
     if (availability === undefined || availability === node.spec.Availability) return;
     const changed = { ...node.spec, Availability: availability };
     await leader.submit({ kind: "updateNode", id: node.id, version: node.meta.version, spec: changed }, signal);
   } catch (error) {
     const fix = "set them with `swarm update` and `node update`";
-    const reason = `the swarm is recovered, but failed to apply the other flags: ${messageOf(error)}; ${fix}`;
+    const reason = `the swarm is recovered, but failed to apply the other flags: ${getErrorMessage(error)}; ${fix}`;
     throw new SkeinError("UNAVAILABLE", { reason }, error);
   }
 }

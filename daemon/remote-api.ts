@@ -1,6 +1,6 @@
 import type { Server } from "node:http";
 import type { Clock, Random } from "../base/clock.ts";
-import { messageOf, SkeinError } from "../base/error.ts";
+import { getErrorMessage, SkeinError } from "../base/error.ts";
 import type { Api } from "../manager/api/api.ts";
 import type { CertificateSource } from "../manager/api/http/tls-server.ts";
 import { ApiCallers, type ApiCallersOptions } from "./api-callers.ts";
@@ -70,6 +70,6 @@ function explained(error: unknown, host: TcpHost): unknown {
     EADDRINUSE: "another process listens on this port: end it, or choose another port",
     EADDRNOTAVAIL: "this machine does not have the address: choose one that it has, or 0.0.0.0 for all",
   };
-  const reason = remedies[String(code)] ?? messageOf(error);
+  const reason = remedies[String(code)] ?? getErrorMessage(error);
   return new SkeinError("UNAVAILABLE", { reason: `--host ${urlOf(host)}: ${reason}` }, error);
 }

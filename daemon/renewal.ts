@@ -1,5 +1,5 @@
 import type { Clock, Random } from "../base/clock.ts";
-import { messageOf } from "../base/error.ts";
+import { getErrorMessage } from "../base/error.ts";
 import { wait } from "../base/io/wait.ts";
 import { validityOf } from "../manager/ca/io/validity.ts";
 import { renewAt, renewalRetryMs } from "../manager/ca/renewal.ts";
@@ -92,8 +92,8 @@ export class Renewal {
         this.#options.signal.throwIfAborted();
         failures += 1;
         const clocks = await this.#options.clockFault();
-        this.#fault = clocks ?? messageOf(error);
-        log.warn("could not renew the certificate", { error: messageOf(error), ...(clocks && { clocks }) });
+        this.#fault = clocks ?? getErrorMessage(error);
+        log.warn("could not renew the certificate", { error: getErrorMessage(error), ...(clocks && { clocks }) });
         await this.#rest(Math.min(renewalRetryMs(failures - 1), isOutside ? outsideRetryMsMax : hourMs));
       }
     }

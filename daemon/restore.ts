@@ -1,5 +1,5 @@
-import { present } from "../base/assert.ts";
-import { messageOf, SkeinError } from "../base/error.ts";
+import { assertPresent } from "../base/assert.ts";
+import { getErrorMessage, SkeinError } from "../base/error.ts";
 import type { RestoreRequest } from "../manager/api/port.ts";
 import { execute } from "../manager/control/control.ts";
 import { isManager, predecessorOf, scheduledJobsOf } from "../manager/control/restore.ts";
@@ -38,7 +38,7 @@ export async function prepareRestore(
 ): Promise<PreparedRestore> {
   const store = await readBackup(request);
   const { state } = store;
-  const cluster = present(state.cluster(), "the cluster in the backup");
+  const cluster = assertPresent(state.cluster(), "the cluster in the backup");
   const who = { nodeId: newId<"node">(options.random), clusterId: cluster.id, role: "manager" } as const;
   const formerIds = [...state.nodes()].flatMap(({ manager }) => manager?.raftId ?? []);
   const raft = { ...newRaftIdentity(), formerIds };
@@ -67,7 +67,7 @@ export async function prepareRestore(
 
 /** The identity is written last. After a crash before that, the next start removes the Raft directory again. */
 export async function startRestored({ identity, store }: PreparedRestore, options: NodeOptions): Promise<Member> {
-  const { id, key } = present(identity.raft, "a manager's Raft id");
+  const { id, key } = assertPresent(identity.raft, "a manager's Raft id");
   await importSnapshot({
     id,
     address: identity.advertiseAddress,
@@ -90,7 +90,7 @@ async function readBackup({ header, snapshot }: RestoreRequest): Promise<Store> 
     return store;
   } catch (error) {
     if (error instanceof SkeinError) throw error;
-    const reason = `the backup contains no valid cluster state (${messageOf(error)}): restore another backup`;
+    const reason = `the backup contains no valid cluster state (${getErrorMessage(error)}): restore another backup`;
     throw new SkeinError("BAD_REQUEST", { reason }, error);
   }
 }
@@ -105,7 +105,7 @@ function resultOf(
 ): RestoreResult {
   const nodes = [...backup.nodes()];
   const predecessor = predecessorOf(node, nodes);
-  const cluster = present(backup.cluster(), "the cluster in the backup");
+  const cluster = assertPresent(backup.cluster(), "the cluster in the backup");
   return {
     NodeID: node.nodeId,
     Address: address,

@@ -1,5 +1,5 @@
 import type { Clock, Random } from "../base/clock.ts";
-import { type Id, idFrom } from "../base/id.ts";
+import { type Id, idFromBytes } from "../base/id.ts";
 import type { NodeDescription } from "../model/node.ts";
 import type { Addresses } from "./address.ts";
 import type { Member, MemberOptions } from "./member.ts";
@@ -38,5 +38,5 @@ export async function startMember(member: Member, first: () => Promise<void>): P
 }
 
 export function newId<Kind extends string>(random: Random): Id<Kind> {
-  return idFrom<Kind>(random.bytes(25));
+  return idFromBytes<Kind>(random.bytes(25));
 }

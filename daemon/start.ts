@@ -1,6 +1,6 @@
 import { mkdirSync } from "node:fs";
 import { dirname } from "node:path";
-import { messageOf, SkeinError } from "../base/error.ts";
+import { getErrorMessage, SkeinError } from "../base/error.ts";
 import { realClock, realRandom } from "../base/io/real.ts";
 import { version } from "../base/version.ts";
 import { type Api, createApi } from "../manager/api/api.ts";
@@ -41,7 +41,7 @@ export interface DaemonOptions {
 export async function startDaemon({ settings, activatedSocket, log, onFatal }: DaemonOptions): Promise<Daemon> {
   const { stateDir, socket, engineSocket, pluginDir } = settings;
   const tell = (message: string, error?: unknown): void => {
-    log.warn(message, error === undefined ? {} : { error: messageOf(error) });
+    log.warn(message, error === undefined ? {} : { error: getErrorMessage(error) });
   };
   const isInSwarm = (await readIdentity(stateDir)) !== undefined;
   const checked = checkMachine(log, isInSwarm);

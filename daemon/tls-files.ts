@@ -1,6 +1,6 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
-import { messageOf, SkeinError } from "../base/error.ts";
+import { getErrorMessage, SkeinError } from "../base/error.ts";
 import type { ServerCertificate } from "../manager/api/http/tls-server.ts";
 import type { TlsFiles } from "./remote-settings.ts";
 
@@ -24,7 +24,7 @@ async function read(path: string): Promise<string> {
   try {
     return await readFile(path, "utf8");
   } catch (error) {
-    throw refuse(path, messageOf(error));
+    throw refuse(path, getErrorMessage(error));
   }
 }
 
@@ -32,7 +32,7 @@ function parsed<Value>(path: string, parse: () => Value): Value {
   try {
     return parse();
   } catch (error) {
-    throw refuse(path, messageOf(error));
+    throw refuse(path, getErrorMessage(error));
   }
 }
 

@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { type ErrorCode, messageOf, SkeinError } from "../base/error.ts";
+import { type ErrorCode, getErrorMessage, SkeinError } from "../base/error.ts";
 import { wait } from "../base/io/wait.ts";
 import { nameOfUnlockKey, proofOf, unseal } from "../manager/ca/io/seal.ts";
 import { callOnce } from "../manager/io/rpc.ts";
@@ -73,7 +73,7 @@ async function formerKeys(
     } catch (error) {
       signal.throwIfAborted();
       const refusal = fromServiceError(error);
-      log.info("a manager told no former unlock key", { address, error: messageOf(refusal) });
+      log.info("a manager told no former unlock key", { address, error: getErrorMessage(refusal) });
       return refusal instanceof SkeinError ? { refusal } : {};
     }
   };
@@ -101,7 +101,7 @@ export async function othersLockedWith(identity: Identity, unlockKey: string, lo
     } catch (cause) {
       const error = fromServiceError(cause);
       if (error instanceof SkeinError && ["FORBIDDEN", "BUSY"].includes(error.code)) return await confirm(address);
-      log.warn("a manager's disk may still be locked with the former key", { address, error: messageOf(error) });
+      log.warn("a manager's disk may still be locked with the former key", { address, error: getErrorMessage(error) });
     }
   };
   await Promise.all(managers.filter((address) => address !== advertiseAddress).map(confirm));

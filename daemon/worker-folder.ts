@@ -1,6 +1,6 @@
 import { chown, copyFile, lstat, mkdir, readdir, rename, rm, symlink } from "node:fs/promises";
 import { join } from "node:path";
-import { messageOf } from "../base/error.ts";
+import { getErrorMessage } from "../base/error.ts";
 import { isInMemory } from "../base/io/is-in-memory.ts";
 import { statePaths } from "./identity.ts";
 import type { Logger } from "./log.ts";
@@ -21,7 +21,7 @@ export async function placeWorkerFolder(stateDir: string, wanted: WorkerPlace, l
     log.warn("/run is no tmpfs: what tasks use stays on this manager's disk in clear, though autolock is on");
   } catch (error) {
     const text = `what tasks use could not be moved to the ${wanted}: make space there, and restart skeind`;
-    log.error(text, { error: messageOf(error) });
+    log.error(text, { error: getErrorMessage(error) });
   }
 }
 

@@ -1,5 +1,5 @@
 import type { Instant } from "../base/clock.ts";
-import { millisOf } from "../base/duration.ts";
+import { parseDurationMs } from "../base/duration.ts";
 import { invalid } from "../base/error.ts";
 import { limits } from "../base/limit.ts";
 import type { Labels } from "./meta.ts";
@@ -40,7 +40,7 @@ export function autoscaleOf({ Labels }: Pick<ServiceSpec, "Labels">): Autoscale 
   const range = rangeOf(Labels);
   if (range === undefined) return undefined;
   const cpu = Number((Labels[cpuLabel] ?? "80%").replace("%", "")) / 100;
-  return { ...range, cpu, settleMs: millisOf(Labels[settleLabel]) ?? 300_000 };
+  return { ...range, cpu, settleMs: parseDurationMs(Labels[settleLabel]) ?? 300_000 };
 }
 
 /** Throws INVALID, naming the label. */
@@ -59,7 +59,8 @@ export function validateAutoscale(spec: Pick<ServiceSpec, "Labels" | "Mode">): v
     );
   }
   if (!/^[1-9]\d{0,3}%$/.test(cpu)) throw invalid(`label ${cpuLabel}: "${cpu}" is not a share such as 80%`);
-  if (millisOf(settle) === undefined) throw invalid(`label ${settleLabel}: "${settle}" is not a duration such as 5m`);
+  if (parseDurationMs(settle) === undefined)
+    throw invalid(`label ${settleLabel}: "${settle}" is not a duration such as 5m`);
 }
 
 /**

@@ -1,5 +1,5 @@
 import { invalid } from "../base/error.ts";
-import { bytesOf } from "../base/size.ts";
+import { parseSize } from "../base/size.ts";
 import type { Labels } from "./meta.ts";
 import { isServiceLabel, ours, refuseLongLabel } from "./service-label.ts";
 
@@ -50,7 +50,7 @@ export function gpusOf(labels: Labels): number | undefined {
 }
 
 export function shmBytesOf(labels: Labels): number | undefined {
-  return bytesOf(labels[shmSizeLabel] ?? "");
+  return parseSize(labels[shmSizeLabel] ?? "");
 }
 
 export function keepsEngineSocket(labels: Labels): boolean {
@@ -93,7 +93,7 @@ export function validateContainerLabels(labels: Labels): void {
     throw invalid(`container label ${gpusLabel}: "${gpus}" is not all, or a number of them`);
   }
   const size = labels[shmSizeLabel];
-  if (size !== undefined && (bytesOf(size) ?? 0) === 0) {
+  if (size !== undefined && (parseSize(size) ?? 0) === 0) {
     throw invalid(`container label ${shmSizeLabel}: "${size}" is not a size such as 256m`);
   }
   const misplaced = Object.keys(labels).find(isServiceLabel);

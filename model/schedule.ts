@@ -1,6 +1,6 @@
 import { Cron } from "croner";
 import type { Instant } from "../base/clock.ts";
-import { invalid, messageOf } from "../base/error.ts";
+import { getErrorMessage, invalid } from "../base/error.ts";
 import { limits } from "../base/limit.ts";
 import type { Labels } from "./meta.ts";
 
@@ -121,7 +121,7 @@ function isDue(schedule: Schedule): boolean {
   try {
     return nextRun(schedule, 0) !== undefined;
   } catch (error) {
-    throw invalid(`label ${name}: '${schedule.expression}' is no cron expression (${messageOf(error)})`);
+    throw invalid(`label ${name}: '${schedule.expression}' is no cron expression (${getErrorMessage(error)})`);
   }
 }
 

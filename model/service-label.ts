@@ -1,4 +1,4 @@
-import { millisOf } from "../base/duration.ts";
+import { parseDurationMs } from "../base/duration.ts";
 import { invalid } from "../base/error.ts";
 import { limits, times } from "../base/limit.ts";
 import { affinityLabels } from "./affinity.ts";
@@ -29,10 +29,10 @@ export interface BackOff {
 }
 
 export function backOffOf(labels: Labels): BackOff {
-  const stableAfterMs = millisOf(labels[known.stableAfter]);
+  const stableAfterMs = parseDurationMs(labels[known.stableAfter]);
   return {
     isOn: !["off", "false"].includes(labels[known.backOff] ?? "on"),
-    maxDelayMs: millisOf(labels[known.maxDelay]) ?? times.restartDelayMaxMs,
+    maxDelayMs: parseDurationMs(labels[known.maxDelay]) ?? times.restartDelayMaxMs,
     ...(stableAfterMs === undefined ? {} : { stableAfterMs }),
   };
 }
@@ -52,7 +52,7 @@ export type OnLost =
 export function onLostOf(labels: Labels): OnLost {
   const kind = labels[known.onLost];
   if (kind === "keep" || kind === "fence") return { kind };
-  return { kind: "replace", afterMs: millisOf(labels[known.lostAfter]) ?? 0 };
+  return { kind: "replace", afterMs: parseDurationMs(labels[known.lostAfter]) ?? 0 };
 }
 
 /** Label on a service: `auto` spreads its tasks again when a node joins or returns. */
@@ -120,7 +120,7 @@ const oneOf = (...words: readonly string[]): Rule => ({
 const duration: Rule = {
   wanted: "a duration such as 30s or 5m",
   lengthMax: limits.quantityLengthMax,
-  accepts: (value) => millisOf(value) !== undefined,
+  accepts: (value) => parseDurationMs(value) !== undefined,
 };
 
 const rules: ReadonlyMap<string, Rule> = new Map(

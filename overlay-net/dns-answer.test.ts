@@ -1,6 +1,6 @@
 import { type DecodedPacket, decode, encode, type OptAnswer } from "dns-packet";
 import { describe, expect, test } from "vitest";
-import { present } from "../base/assert.ts";
+import { assertPresent } from "../base/assert.ts";
 import { asId } from "../base/id.ts";
 import { answerOf, messageOf, type ResponseOptions, refusalOf } from "./dns-answer.ts";
 import { questionOf } from "./dns-message.ts";
@@ -58,8 +58,11 @@ describe("answers", () => {
   ])("have the TC flag and the records that fit when the EDNS size is %s", (udpPayloadSize, length) => {
     const edns = { type: "OPT", name: ".", udpPayloadSize } as OptAnswer;
     const additionals = udpPayloadSize === undefined ? [] : [edns];
-    const question = present(questionOf(encode({ questions: [{ name: "many", type: "A" }], additionals })), "a query");
-    const answer = present(answerOf(zone, "10.200.1.10", question), "an answer");
+    const question = assertPresent(
+      questionOf(encode({ questions: [{ name: "many", type: "A" }], additionals })),
+      "a query",
+    );
+    const answer = assertPresent(answerOf(zone, "10.200.1.10", question), "an answer");
     const message = messageOf(question, answer, { protocol: "udp", turn: 0 });
     expect(message.length).toBeLessThanOrEqual(udpPayloadSize ?? 512);
     expect(decode(Buffer.from(message))).toMatchObject({ flag_tc: true, answers: { length } });
@@ -106,7 +109,7 @@ function say(
   type: "A" | "AAAA" | "PTR",
   options: ResponseOptions = { protocol: "udp", turn: 0 },
 ): DecodedPacket {
-  const question = present(questionOf(encode({ id: 7, questions: [{ name, type }] })), "a question");
-  const answer = present(answerOf(zone, "10.200.1.10", question), name);
+  const question = assertPresent(questionOf(encode({ id: 7, questions: [{ name, type }] })), "a question");
+  const answer = assertPresent(answerOf(zone, "10.200.1.10", question), name);
   return decode(Buffer.from(messageOf(question, answer, options)));
 }

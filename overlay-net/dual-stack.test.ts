@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { present } from "../base/assert.ts";
+import { assertPresent } from "../base/assert.ts";
 import { asId } from "../base/id.ts";
 import { type AssignmentItem, keyOf, type NetworkItem, type PortItem, type SelfItem } from "../model/assignment.ts";
 import { type Desired, desiredOf } from "./desired.ts";
@@ -42,7 +42,7 @@ const port: PortItem = {
 };
 
 function desired(items: readonly AssignmentItem[], mtu = 1_500): Desired {
-  return present(desiredOf(new Map([self, ...items].map((item) => [keyOf(item), item])), mtu), "a desired state");
+  return assertPresent(desiredOf(new Map([self, ...items].map((item) => [keyOf(item), item])), mtu), "a desired state");
 }
 
 test("addresses come in pairs, counted through all subnets", () => {

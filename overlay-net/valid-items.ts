@@ -1,4 +1,4 @@
-import { invalid, messageOf } from "../base/error.ts";
+import { getErrorMessage, invalid } from "../base/error.ts";
 import { familyOf, type IpFamily } from "../base/ip/address.ts";
 import { parseSubnet } from "../base/ip/ipv4.ts";
 import { type AssignmentItem, type Assignments, keyOf, type NamedTask } from "../model/assignment.ts";
@@ -27,7 +27,9 @@ export function validItems(assignments: Assignments, reportInvalid: ReportInvali
         return true;
       } catch (error) {
         // For example "peer 1a2b" or "an address of port tcp 8080".
-        reportInvalid(`${part}${keyOf(item).replaceAll("/", " ")} is left out of the data path: ${messageOf(error)}`);
+        reportInvalid(
+          `${part}${keyOf(item).replaceAll("/", " ")} is left out of the data path: ${getErrorMessage(error)}`,
+        );
         return false;
       }
     };

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { FragmentReceiver, FragmentSender, fragmentBytes } from "./fragments.ts";
 
 /** Creates a sender and a receiver. Fragments are delivered when the test calls `drain`. */
-function connected(): { readonly sender: FragmentSender; drain(): readonly Buffer[] } {
+function createPair(): { readonly sender: FragmentSender; drain(): readonly Buffer[] } {
   const receiver = new FragmentReceiver(10 * fragmentBytes);
   const received: Buffer[] = [];
   const waiting: (() => void)[] = [];
@@ -21,23 +21,23 @@ function connected(): { readonly sender: FragmentSender; drain(): readonly Buffe
   return { sender, drain };
 }
 
-const texts = (messages: readonly Buffer[]): readonly string[] => messages.map((bytes) => bytes.toString("base64"));
+const toStrings = (messages: readonly Buffer[]): readonly string[] => messages.map((bytes) => bytes.toString("base64"));
 
 test("delivers messages of any size intact and in order", () => {
-  const { sender, drain } = connected();
+  const { sender, drain } = createPair();
   const sizes = [0, 1, fragmentBytes - 1, fragmentBytes, fragmentBytes + 1, 10 * fragmentBytes];
   const messages = sizes.map((size) => randomBytes(size));
   for (const message of messages) sender.send(message);
-  expect(texts(drain())).toEqual(texts(messages));
+  expect(toStrings(drain())).toEqual(toStrings(messages));
   expect(sender.isIdle).toBe(true);
 });
 
 test("sends a main-lane message ahead of a partly sent background message", () => {
-  const { sender, drain } = connected();
+  const { sender, drain } = createPair();
   const [reply, report] = [randomBytes(3 * fragmentBytes), randomBytes(2 * fragmentBytes)];
   sender.send(reply, "background");
   sender.send(report);
-  expect(texts(drain())).toEqual(texts([report, reply]));
+  expect(toStrings(drain())).toEqual(toStrings([report, reply]));
 });
 
 test("rejects an unknown lane, a tiny fragment and a message above the limit", () => {

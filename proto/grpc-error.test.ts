@@ -1,7 +1,7 @@
 import * as grpc from "@grpc/grpc-js";
 import { expect, test } from "vitest";
 import { SkeinError } from "../base/error.ts";
-import { fromServiceError, NotLeadingError, redirectOf, toServiceError } from "./grpc-error.ts";
+import { fromServiceError, getRedirect, NotLeaderError, toServiceError } from "./grpc-error.ts";
 
 test("converts a shared error correctly for each of several callers", () => {
   // When leadership is lost, all pending calls fail with the same error object.
@@ -47,9 +47,9 @@ test("reports an older manager version instead of the RPC path when a method is 
 });
 
 test("includes the leader's address in a not-leader error", () => {
-  const serviceError = toServiceError(new NotLeadingError("192.0.2.1:2377"));
+  const serviceError = toServiceError(new NotLeaderError("192.0.2.1:2377"));
   expect(serviceError.code).toBe(grpc.status.FAILED_PRECONDITION);
-  expect(redirectOf(serviceError)).toEqual({ leaderAddress: "192.0.2.1:2377" });
+  expect(getRedirect(serviceError)).toEqual({ leaderAddress: "192.0.2.1:2377" });
 });
 
 test("maps any other thrown value to an internal error", () => {

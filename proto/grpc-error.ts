@@ -1,5 +1,5 @@
 import * as grpc from "@grpc/grpc-js";
-import { type Details, type ErrorCode, failures, messageOf, SkeinError } from "../base/error.ts";
+import { type Details, type ErrorCode, errorDefinitions, getErrorMessage, SkeinError } from "../base/error.ts";
 import { limits } from "../base/limit.ts";
 
 const codeKey = "skein-code";
@@ -12,28 +12,28 @@ const outcomeUnknownWireText =
  * Converts an error to a gRPC status. The metadata carries the error code, so that the client can throw the same error.
  */
 export function toStatus(error: unknown): grpc.StatusObject {
-  if (error instanceof NotLeadingError) return notLeaderStatus(error.leaderAddress);
+  if (error instanceof NotLeaderError) return notLeaderStatus(error.leaderAddress);
   const metadata = new grpc.Metadata();
   if (!(error instanceof SkeinError))
-    return { code: grpc.status.INTERNAL, details: shortened(messageOf(error)), metadata };
+    return { code: grpc.status.INTERNAL, details: truncateMessage(getErrorMessage(error)), metadata };
   const code: ErrorCode = error.code;
   metadata.set(codeKey, code);
-  const details = code === "OUTCOME_UNKNOWN" ? outcomeUnknownWireText : shortened(error.message);
-  return { code: grpcCode(failures[code].grpc), details, metadata };
+  const details = code === "OUTCOME_UNKNOWN" ? outcomeUnknownWireText : truncateMessage(error.message);
+  return { code: toGrpcCode(errorDefinitions[code].grpc), details, metadata };
 }
 
 /**
  * A status is sent in HTTP/2 headers, with up to nine bytes per character. Headers above 64 KiB are not delivered, and
  * the encoder throws on a lone surrogate.
  */
-function shortened(message: string): string {
+function truncateMessage(message: string): string {
   const { reportedTextMax: max } = limits;
   return (message.length > max ? `${message.slice(0, max - 1)}…` : message).toWellFormed();
 }
 
 /** Converts an error to the form that grpc-js handlers return. It is a new object, because several calls may fail with the same error. */
 export function toServiceError(error: unknown): grpc.ServerErrorResponse {
-  return Object.assign(new Error(messageOf(error), { cause: error }), toStatus(error));
+  return Object.assign(new Error(getErrorMessage(error), { cause: error }), toStatus(error));
 }
 
 /** Returns the status for a not-leader error, with the leader's address if it is known. */
@@ -45,7 +45,7 @@ function notLeaderStatus(leaderAddress: string | undefined): grpc.StatusObject {
 }
 
 /** Thrown when a follower receives a call that only the leader can handle. */
-export class NotLeadingError extends Error {
+export class NotLeaderError extends Error {
   readonly leaderAddress: string | undefined;
   constructor(leaderAddress: string | undefined) {
     super("this manager is not the leader");
@@ -57,25 +57,25 @@ export class NotLeadingError extends Error {
  * Returns the redirect target if the error is a not-leader response. The address is undefined if the responding manager
  * has no known leader.
  */
-export function redirectOf(error: unknown): { readonly leaderAddress: string | undefined } | undefined {
+export function getRedirect(error: unknown): { readonly leaderAddress: string | undefined } | undefined {
   if (!isServiceError(error) || error.code !== grpc.status.FAILED_PRECONDITION) return undefined;
-  if (textOf(error.metadata, codeKey) !== "NO_LEADER") return undefined;
-  return { leaderAddress: textOf(error.metadata, leaderKey) };
+  if (getMetadataString(error.metadata, codeKey) !== "NO_LEADER") return undefined;
+  return { leaderAddress: getMetadataString(error.metadata, leaderKey) };
 }
 
 /** Converts a gRPC error back to the error that the server threw. */
 export function fromServiceError(error: unknown): unknown {
   if (!isServiceError(error)) return error;
-  const code = textOf(error.metadata, codeKey);
+  const code = getMetadataString(error.metadata, codeKey);
   if (code === "OUTCOME_UNKNOWN") return new SkeinError(code, {}, error);
-  if (isErrorCode(code)) return rebuilt(code, error.details, error);
+  if (isErrorCode(code)) return rebuildError(code, error.details, error);
   const reason = error.details === "" ? error.message : error.details;
   if (error.code === grpc.status.UNAVAILABLE || error.code === grpc.status.DEADLINE_EXCEEDED) {
     return new SkeinError("UNAVAILABLE", { reason }, error);
   }
   if (error.code === grpc.status.UNIMPLEMENTED) {
-    const older = "the managers run an older version of Skein that does not support this operation: upgrade them";
-    return new SkeinError("NOT_IMPLEMENTED", { reason: older }, error);
+    const upgradeHint = "the managers run an older version of Skein that does not support this operation: upgrade them";
+    return new SkeinError("NOT_IMPLEMENTED", { reason: upgradeHint }, error);
   }
   if (error.code === grpc.status.UNAUTHENTICATED) return new SkeinError("UNAUTHENTICATED", { reason }, error);
   return new SkeinError("UNKNOWN", { reason }, error);
@@ -92,30 +92,30 @@ export function isServiceError(error: unknown): error is grpc.ServiceError {
 }
 
 /** Rebuilds an error by matching its message against the template for its code. */
-function rebuilt(code: ErrorCode, message: string, cause: unknown): SkeinError {
-  const parts = failures[code].text.split(/\{(\w+)\}/);
-  const pattern = parts.map((part, index) => (index % 2 === 0 ? escaped(part) : `(?<${part}>.*?)`)).join("");
+function rebuildError(code: ErrorCode, message: string, cause: unknown): SkeinError {
+  const parts = errorDefinitions[code].text.split(/\{(\w+)\}/);
+  const pattern = parts.map((part, index) => (index % 2 === 0 ? escapeRegExp(part) : `(?<${part}>.*?)`)).join("");
   const slots = new RegExp(`^${pattern}$`, "s").exec(message);
   if (slots === null) return new SkeinError("UNKNOWN", { reason: message }, cause);
   // The pattern has one named group for each placeholder in the template.
   return new SkeinError(code, { ...slots.groups } as Details<ErrorCode>, cause);
 }
 
-function escaped(text: string): string {
+function escapeRegExp(text: string): string {
   return text.replace(/[.*+?^${}()|[\]\\]/g, "\\$&");
 }
 
 function isErrorCode(code: string | undefined): code is ErrorCode {
-  return code !== undefined && code in failures;
+  return code !== undefined && code in errorDefinitions;
 }
 
-function textOf(metadata: grpc.Metadata, key: string): string | undefined {
+function getMetadataString(metadata: grpc.Metadata, key: string): string | undefined {
   const value = metadata.get(key)[0];
   return typeof value === "string" && value !== "" ? value : undefined;
 }
 
 /** Converts a name such as "InvalidArgument" to grpc-js's status INVALID_ARGUMENT. */
-function grpcCode(name: string): grpc.status {
+function toGrpcCode(name: string): grpc.status {
   const key = name.replace(/(?!^)[A-Z]/g, (letter) => `_${letter}`).toUpperCase();
   const codes: Readonly<Record<string, string | grpc.status>> = grpc.status;
   const code = codes[key];

@@ -34,14 +34,14 @@ function rpc<RequestLoose, RequestStrict extends RequestLoose, ResponseLoose, Re
     path,
     requestStream: kind === "clientStream" || kind === "duplex",
     responseStream: kind === "serverStream" || kind === "duplex",
-    requestSerialize: (message) => bufferOf(request.encode(message).finish()),
+    requestSerialize: (message) => toBuffer(request.encode(message).finish()),
     requestDeserialize: (bytes) => request.decode(bytes),
-    responseSerialize: (message) => bufferOf(response.encode(message).finish()),
+    responseSerialize: (message) => toBuffer(response.encode(message).finish()),
     responseDeserialize: (bytes) => response.decode(bytes),
   };
 }
 
-function bufferOf(bytes: Uint8Array): Buffer {
+function toBuffer(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 

@@ -71,7 +71,7 @@ class Branches implements Spread {
     if (branch === undefined) return;
     branch.tasks += 1;
     branch.spread.settle(full);
-    this.#open.settle();
+    this.#open.reorderFirst();
   }
 }
 
@@ -92,7 +92,7 @@ class Leaf implements Spread {
 
   settle(full: boolean): void {
     if (full) this.#heap.pop();
-    else this.#heap.settle();
+    else this.#heap.reorderFirst();
   }
 }
 

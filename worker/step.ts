@@ -1,4 +1,4 @@
-import { present } from "../base/assert.ts";
+import { assertPresent } from "../base/assert.ts";
 import { type MonotonicTime, nanosPerMs, never } from "../base/clock.ts";
 import { times } from "../base/limit.ts";
 import type { TaskItem, TaskReport } from "../model/assignment.ts";
@@ -296,7 +296,7 @@ function reportOf(facts: TaskFacts, said: Said): NewReport {
   const hostPorts = item?.ports.filter((port) => port.PublishMode === "host") ?? [];
   const containerId = container?.id ?? report?.containerId;
   return {
-    taskId: present(item, "the item of a task that is reported").id,
+    taskId: assertPresent(item, "the item of a task that is reported").id,
     ...said,
     ...(report?.imageWarning !== undefined && { imageWarning: report.imageWarning }),
     ...(containerId !== undefined && { containerId }),

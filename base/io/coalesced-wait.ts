@@ -1,31 +1,31 @@
 /** Half the default heartbeat period, so that every wait overlaps a heartbeat. */
 const slackMs = 500;
 
-const waiting = new Set<{ readonly dueAt: number; readonly end: () => void }>();
+const pendingWaits = new Set<{ readonly dueAt: number; readonly end: () => void }>();
 
 /**
  * Like `wait`, but may finish up to half a second early or late, so that periodic work runs while the process is
  * already awake. Waking up with cold caches accounts for most of an idle node's CPU time.
  */
-export function waitAbout(ms: number, signal: AbortSignal): Promise<void> {
+export function waitCoalesced(ms: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
     if (signal.aborted) return reject(signal.reason);
-    const settle = (how: () => void) => (): void => {
+    const settle = (callback: () => void) => (): void => {
       clearTimeout(timer);
       signal.removeEventListener("abort", abort);
-      waiting.delete(entry);
-      how();
+      pendingWaits.delete(entry);
+      callback();
     };
     const abort = settle(() => reject(signal.reason));
     const entry = { dueAt: performance.now() + ms, end: settle(resolve) };
     const timer = setTimeout(entry.end, ms + slackMs);
     signal.addEventListener("abort", abort, { once: true });
-    waiting.add(entry);
+    pendingWaits.add(entry);
   });
 }
 
 /** Finishes the coalesced waits that are almost due. Call this from a periodic wakeup, such as the heartbeat. */
-export function endDueWaits(): void {
+export function finishDueWaits(): void {
   const until = performance.now() + slackMs;
-  for (const { dueAt, end } of waiting) if (dueAt <= until) end();
+  for (const { dueAt, end } of pendingWaits) if (dueAt <= until) end();
 }

@@ -4,16 +4,16 @@ import { hash } from "node:crypto";
  * Returns an order-independent digest of a set of strings: the first 132 bits of a SHA-256. The strings must not
  * contain line breaks, which is true of serialized JSON.
  */
-export function digestOf(texts: readonly string[]): string {
-  return hash("sha256", texts.toSorted().join("\n"), "base64").slice(0, 22);
+export function digestStrings(strings: readonly string[]): string {
+  return hash("sha256", strings.toSorted().join("\n"), "base64").slice(0, 22);
 }
 
 /** Cached, because many workers have the same config, and all reconnect after a leader change. */
 const digests = new WeakMap<object, string>();
 
 /** The digest of an immutable value's JSON. The leader and the workers must compute the same digest. */
-export function digestOfJson(value: object): string {
-  const digest = digests.get(value) ?? digestOf([JSON.stringify(value)]);
+export function digestJson(value: object): string {
+  const digest = digests.get(value) ?? digestStrings([JSON.stringify(value)]);
   digests.set(value, digest);
   return digest;
 }

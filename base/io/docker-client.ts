@@ -2,7 +2,7 @@ import { Agent, type ClientRequest, type IncomingHttpHeaders, type IncomingMessa
 import { EngineError, type EngineFailure } from "../../worker/engine/engine.ts";
 import { engineMinorMin, spokenMinor } from "../docker/api-version.ts";
 import { brokenCall } from "../docker/broken-call.ts";
-import { messageOf } from "../error.ts";
+import { getErrorMessage } from "../error.ts";
 
 /** How long an engine may be silent before it counts as away. */
 export interface SilenceMax {
@@ -153,7 +153,7 @@ export class DockerHttp {
 
 /** Any error of the socket means that the engine is away. */
 export function awayError(error: unknown): EngineError {
-  return error instanceof EngineError ? error : new EngineError("away", messageOf(error), error);
+  return error instanceof EngineError ? error : new EngineError("away", getErrorMessage(error), error);
 }
 
 async function readAll(response: IncomingMessage): Promise<string> {

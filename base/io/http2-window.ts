@@ -36,8 +36,8 @@ interface WindowSample {
  */
 function nextWindow(current: number, { bytes, rttMs }: WindowSample): number {
   if (rttMs < lowLatency.rttMs) return current;
-  const wanted = Math.floor((bytes / rttMs) * windowMs);
-  return wanted < current * 1.25 ? current : Math.min(wanted, current * 2, windowBytes.most);
+  const targetSize = Math.floor((bytes / rttMs) * windowMs);
+  return targetSize < current * 1.25 ? current : Math.min(targetSize, current * 2, windowBytes.most);
 }
 
 const windows = new WeakMap<Http2Session, ReceiveWindow>();

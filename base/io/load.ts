@@ -1,5 +1,5 @@
 /** Returns a function that reports the event loop utilization since its previous call. */
-export function loadMeter(): () => number {
+export function createLoadMeter(): () => number {
   let before = performance.eventLoopUtilization();
   return () => {
     const { utilization } = performance.eventLoopUtilization(before);

@@ -7,7 +7,7 @@ import { syncDirectory } from "./durable-directory.ts";
  * new content is durable once the promise resolves. Calls for the same path must not overlap.
  */
 export async function replaceFile(path: string, text: string): Promise<void> {
-  const temporary = temporaryPathOf(path);
+  const temporary = getTemporaryPath(path);
   try {
     await writeFile(temporary, text, { mode: 0o600, flush: true });
     await rename(temporary, path);
@@ -22,6 +22,6 @@ export async function replaceFile(path: string, text: string): Promise<void> {
  * Returns the path of the temporary file for a replacement. A crash may leave this file behind until the next
  * replacement.
  */
-export function temporaryPathOf(path: string): string {
+export function getTemporaryPath(path: string): string {
   return `${path}.new`;
 }

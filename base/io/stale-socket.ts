@@ -7,13 +7,13 @@ import { SkeinError } from "../error.ts";
  * socket.
  */
 export async function removeStaleSocket(socketPath: string): Promise<void> {
-  const found = await lstat(socketPath).catch((error: NodeJS.ErrnoException) => {
+  const stats = await lstat(socketPath).catch((error: NodeJS.ErrnoException) => {
     if (error.code === "ENOENT") return undefined;
     throw error;
   });
-  if (found === undefined) return;
-  if (!found.isSocket()) throw new SkeinError("UNAVAILABLE", { reason: `${socketPath} exists and is not a socket` });
-  const isServed = await new Promise<boolean>((resolve) => {
+  if (stats === undefined) return;
+  if (!stats.isSocket()) throw new SkeinError("UNAVAILABLE", { reason: `${socketPath} exists and is not a socket` });
+  const isInUse = await new Promise<boolean>((resolve) => {
     const probe = connect(socketPath);
     probe.once("connect", () => {
       probe.destroy();
@@ -21,6 +21,6 @@ export async function removeStaleSocket(socketPath: string): Promise<void> {
     });
     probe.once("error", (error: NodeJS.ErrnoException) => resolve(error.code !== "ECONNREFUSED"));
   });
-  if (isServed) throw new SkeinError("UNAVAILABLE", { reason: `another process is listening on ${socketPath}` });
+  if (isInUse) throw new SkeinError("UNAVAILABLE", { reason: `another process is listening on ${socketPath}` });
   await unlink(socketPath);
 }

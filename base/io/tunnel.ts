@@ -1,17 +1,17 @@
 import { Duplex } from "node:stream";
 
 /** A chunk of tunneled data, sent as one gRPC message. */
-interface Part {
+interface TunnelMessage {
   bytes?: Uint8Array | null;
   end?: boolean | null;
 }
 
-type Done = (error?: Error | null) => void;
+type Callback = (error?: Error | null) => void;
 
 /** The subset of a bidirectional gRPC client stream that the tunnel uses. */
 interface Call {
-  write(part: Part, done?: Done): boolean;
-  on(event: "data" | "error" | "end", listener: (value: Part & Error) => void): unknown;
+  write(part: TunnelMessage, done?: Callback): boolean;
+  on(event: "data" | "error" | "end", listener: (value: TunnelMessage & Error) => void): unknown;
   pause(): unknown;
   resume(): unknown;
   end(): unknown;
@@ -20,13 +20,13 @@ interface Call {
 
 interface TunnelOptions {
   /** The first message, which identifies the tunnel's target. */
-  readonly first: Part & { readonly id: string };
+  readonly first: TunnelMessage & { readonly id: string };
   /** Converts a gRPC call error to the error that the tunnel emits. */
-  readonly errorOf?: (error: Error) => Error;
+  readonly convertError?: (error: Error) => Error;
 }
 
 /** Maximum bytes per message, well below gRPC's limit. */
-const partBytes = 256 * 1024;
+const chunkBytes = 256 * 1024;
 
 /**
  * A connection tunneled through a gRPC call. Like a socket, it emits "connect" when the peer has responded and supports
@@ -37,13 +37,13 @@ export class Tunnel extends Duplex {
   #isConnected = false;
   #hasEnded = false;
 
-  constructor(call: Call, { first, errorOf = (error) => error }: TunnelOptions) {
+  constructor(call: Call, { first, convertError = (error) => error }: TunnelOptions) {
     super({ allowHalfOpen: true });
     this.#call = call;
-    call.on("data", (part) => this.#take(part));
-    call.on("error", (error) => this.destroy(errorOf(error)));
+    call.on("data", (part) => this.#receive(part));
+    call.on("error", (error) => this.destroy(convertError(error)));
     call.on("end", () => {
-      if (!this.#hasEnded) this.destroy(errorOf(new Error("connection closed unexpectedly")));
+      if (!this.#hasEnded) this.destroy(convertError(new Error("connection closed unexpectedly")));
     });
     call.write(first);
   }
@@ -52,26 +52,26 @@ export class Tunnel extends Duplex {
     this.#call.resume();
   }
 
-  override _write(chunk: Buffer, _encoding: BufferEncoding, done: Done): void {
+  override _write(chunk: Buffer, _encoding: BufferEncoding, done: Callback): void {
     let from = 0;
-    for (; from + partBytes < chunk.length; from += partBytes) {
-      this.#call.write({ bytes: chunk.subarray(from, from + partBytes) });
+    for (; from + chunkBytes < chunk.length; from += chunkBytes) {
+      this.#call.write({ bytes: chunk.subarray(from, from + chunkBytes) });
     }
     this.#call.write({ bytes: chunk.subarray(from) }, done);
   }
 
-  override _final(done: Done): void {
+  override _final(done: Callback): void {
     this.#call.write({ end: true }, done);
   }
 
-  override _destroy(error: Error | null, done: Done): void {
+  override _destroy(error: Error | null, done: Callback): void {
     // Written bytes may still be in flight, and cancelling the call would drop them.
     if (this.writableFinished) this.#call.end();
     else this.#call.cancel();
     done(error);
   }
 
-  #take({ bytes, end }: Part): void {
+  #receive({ bytes, end }: TunnelMessage): void {
     if (!this.#isConnected) {
       this.#isConnected = true;
       this.emit("connect");

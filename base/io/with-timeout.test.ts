@@ -21,16 +21,16 @@ test("rejects slow work with a TimeoutError, and clears the timer when the work 
 });
 
 test("propagates an abort of the outer signal and its reason to the inner signal", async () => {
-  const gone = new AbortController();
-  const both = Promise.withResolvers<AbortSignal>();
+  const outer = new AbortController();
+  const innerSignal = Promise.withResolvers<AbortSignal>();
   const ended = expect(
-    withTimeout(10_000, gone.signal, (signal) => {
-      both.resolve(signal);
+    withTimeout(10_000, outer.signal, (signal) => {
+      innerSignal.resolve(signal);
       return untilAborted(signal);
     }),
   ).rejects.toThrow("gone");
-  gone.abort(new Error("gone"));
+  outer.abort(new Error("gone"));
   await ended;
-  expect((await both.promise).aborted).toBe(true);
-  await expect(withTimeout(10_000, gone.signal, untilAborted)).rejects.toThrow("gone");
+  expect((await innerSignal.promise).aborted).toBe(true);
+  await expect(withTimeout(10_000, outer.signal, untilAborted)).rejects.toThrow("gone");
 });

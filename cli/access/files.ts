@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { tar } from "../../base/tar.ts";
+import { createTar } from "../../base/tar.ts";
 import { CliFailure } from "../failure.ts";
 
 /** What a client needs for TLS, all PEM, by the names under which Docker's clients look for it. */
@@ -48,7 +48,7 @@ export function contextArchive(host: string, description: string, files: ClientF
     Metadata: { Description: description },
     Endpoints: { docker: { Host: host, SkipTLSVerify: false } },
   };
-  return tar([
+  return createTar([
     { kind: "file", path: "meta.json", content: Buffer.from(JSON.stringify(metadata)) },
     ...Object.entries(files).map(([name, content]) => ({
       kind: "file" as const,

@@ -1,4 +1,4 @@
-import { callerNameProblem } from "../../base/access-name.ts";
+import { validateCallerName } from "../../base/access-name.ts";
 import { nanosPerMs } from "../../base/clock.ts";
 import { type Context, command } from "../command.ts";
 import { CliFailure } from "../failure.ts";
@@ -60,7 +60,7 @@ export const grant = command({
 });
 
 function checkFlags({ terminal }: Context, values: Values<typeof flags>, name: string): void {
-  const problem = callerNameProblem(name);
+  const problem = validateCallerName(name);
   if (problem !== undefined) throw new CliFailure(problem, 125);
   const { token, context, output, ca } = values;
   const given = { "--token": token || undefined, "--context": context, "--output": output };

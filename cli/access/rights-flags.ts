@@ -1,5 +1,5 @@
-import { stackNameProblem } from "../../base/access-name.ts";
-import { nanosOf, nanosPerUnit } from "../../base/duration.ts";
+import { validateStackName } from "../../base/access-name.ts";
+import { nanosPerUnit, parseDurationNanos } from "../../base/duration.ts";
 import type { AccessRole } from "../../model/access.ts";
 import { CliFailure } from "../failure.ts";
 import { type Flag, parsedList, present, type Values } from "../flag.ts";
@@ -48,7 +48,7 @@ function parseRole(text: string): AccessRole {
 }
 
 function parseStack(text: string): string {
-  const problem = stackNameProblem(text);
+  const problem = validateStackName(text);
   if (problem !== undefined) throw new CliFailure(problem);
   return text;
 }
@@ -56,7 +56,7 @@ function parseStack(text: string): string {
 /** Nanoseconds of a duration that may have days, which Go's have not: "90d", "1d12h". */
 function parseLifetime(text: string): number {
   const [, days = "0", rest = ""] = /^(?:(\d{1,5})d)?(.*)$/s.exec(text) ?? [];
-  const nanos = rest === "" ? 0 : nanosOf(rest);
+  const nanos = rest === "" ? 0 : parseDurationNanos(rest);
   const all = nanos === undefined || nanos < 0 ? 0 : Number(days) * 24 * (nanosPerUnit["h"] ?? 0) + nanos;
   if (all <= 0 || all > lifetimeMax) throw new CliFailure("write it as 12h, 90d or 1d12h, up to 36500d");
   return all;

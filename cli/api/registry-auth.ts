@@ -4,7 +4,7 @@ import { access, readFile } from "node:fs/promises";
 import { homedir } from "node:os";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
-import { messageOf } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import { CliFailure } from "../failure.ts";
 import { registryOf } from "../text/image.ts";
 import { cut } from "../text/words.ts";
@@ -54,7 +54,7 @@ async function readIfPresent(file: string): Promise<string> {
     return await readFile(file, "utf8");
   } catch (error) {
     if (error instanceof Error && "code" in error && error.code === "ENOENT") return "";
-    throw new CliFailure(`failed to read registry credentials: ${messageOf(error)}`);
+    throw new CliFailure(`failed to read registry credentials: ${getErrorMessage(error)}`);
   }
 }
 
@@ -108,7 +108,7 @@ async function runHelper(helper: string, registry: string, env: Environment): Pr
   } catch (error) {
     const output = error instanceof Error && "stdout" in error ? String(error.stdout).trim() : "";
     if (output.includes("credentials not found")) return {};
-    const reason = error instanceof SyntaxError ? "its output is not JSON" : output || messageOf(error);
+    const reason = error instanceof SyntaxError ? "its output is not JSON" : output || getErrorMessage(error);
     throw new CliFailure(`failed to get credentials for ${registry} from ${command}: ${reason}`);
   }
 }

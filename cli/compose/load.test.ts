@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { messageOf } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import { loadCompose } from "./load.ts";
 
 type More = Partial<Parameters<typeof loadCompose>[0]>;
@@ -19,7 +19,7 @@ function problems(text: string, variables: Readonly<Record<string, string>> = {}
     load([text], variables);
     return [];
   } catch (error) {
-    return messageOf(error).split("\n");
+    return getErrorMessage(error).split("\n");
   }
 }
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { messageOf } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import { parseNetworkSpec, validateNetworkSpec } from "../../model/parse/network-spec.ts";
 import { parsePayloadSpec, validatePayloadSpec } from "../../model/parse/payload-spec.ts";
 import { validateServiceSpec } from "../../model/parse/service-check.ts";
@@ -56,6 +56,6 @@ function refusalOf({ plan, services }: ReturnType<typeof sentFor>): string {
     }
     return "";
   } catch (error) {
-    return messageOf(error);
+    return getErrorMessage(error);
   }
 }

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { messageOf } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import { type Loaded, loadCompose } from "./load.ts";
 
 type Files = Readonly<Record<string, string>>;
@@ -21,7 +21,7 @@ function problem(files: Files): string {
     load(files);
     return "";
   } catch (error) {
-    return messageOf(error);
+    return getErrorMessage(error);
   }
 }
 

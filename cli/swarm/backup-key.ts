@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import { messageOf } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import { CliFailure } from "../failure.ts";
 import { readWhole } from "../read-whole.ts";
 
@@ -15,7 +15,7 @@ export function readKeyFile(path: string, directory: string): readonly string[] 
   try {
     bytes = readWhole(resolve(directory, path), path);
   } catch (error) {
-    throw new CliFailure(`failed to read --key-file ${path}: ${messageOf(error)}`);
+    throw new CliFailure(`failed to read --key-file ${path}: ${getErrorMessage(error)}`);
   }
   // Windows editors and PowerShell may have saved the file as UTF-16.
   return secretKeysIn(bytes.toString("latin1").replaceAll("\0", ""), `--key-file ${path}`);

@@ -3,7 +3,7 @@ import { open, rename, rm, writeFile } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { generateX25519Identity, identityToRecipient } from "age-encryption";
-import { messageOf } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import { chunksOf } from "../api/client.ts";
 import { command } from "../command.ts";
 import { CliFailure } from "../failure.ts";
@@ -58,7 +58,7 @@ async function writeAtomically(path: string, content: AsyncIterable<Buffer>): Pr
     await parent.sync().finally(() => parent.close());
   } catch (error) {
     await rm(temporary, { force: true }).catch(() => undefined); // The first error is the one to report.
-    throw error instanceof CliFailure ? error : new CliFailure(`failed to write ${path}: ${messageOf(error)}`);
+    throw error instanceof CliFailure ? error : new CliFailure(`failed to write ${path}: ${getErrorMessage(error)}`);
   }
 }
 

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { messageOf } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import { CliFailure } from "../failure.ts";
 import type { Flag } from "../flag.ts";
 
@@ -18,6 +18,6 @@ function contentOf(path: string): string {
   try {
     return readFileSync(path, "utf8");
   } catch (error) {
-    throw new CliFailure(messageOf(error));
+    throw new CliFailure(getErrorMessage(error));
   }
 }

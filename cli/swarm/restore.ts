@@ -1,7 +1,7 @@
 import { open } from "node:fs/promises";
 import { resolve } from "node:path";
 import type { Readable } from "node:stream";
-import { messageOf } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import type { RestoredNode, RestoreResult } from "../../model/backup.ts";
 import { type Context, command } from "../command.ts";
 import { CliFailure } from "../failure.ts";
@@ -59,7 +59,7 @@ async function openFile(path: string): Promise<Readable> {
     await file.close();
     throw new Error("it is a directory");
   } catch (error) {
-    throw new CliFailure(`failed to read the backup ${path}: ${messageOf(error)}`);
+    throw new CliFailure(`failed to read the backup ${path}: ${getErrorMessage(error)}`);
   }
 }
 

@@ -1,9 +1,9 @@
-import { nanosOf, nanosPerUnit } from "../../base/duration.ts";
+import { nanosPerUnit, parseDurationNanos } from "../../base/duration.ts";
 import { CliFailure } from "../failure.ts";
 
 /** Nanoseconds of a duration as Go writes them: "1m30s", "1.5h", "-2s", "0". */
 export function parseDuration(text: string): number {
-  const nanos = nanosOf(text);
+  const nanos = parseDurationNanos(text);
   if (nanos === undefined) throw new CliFailure(`invalid duration "${text}": write it as 10s, 1m30s or 2h`);
   return nanos;
 }

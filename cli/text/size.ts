@@ -1,9 +1,9 @@
-import { bytesOf } from "../../base/size.ts";
+import { parseSize } from "../../base/size.ts";
 import { CliFailure } from "../failure.ts";
 
 /** Bytes of a binary size such as "64m". */
 export function parseBytes(text: string): number {
-  const bytes = bytesOf(text);
+  const bytes = parseSize(text);
   if (bytes === undefined) {
     throw new CliFailure(`invalid size "${text}": write it as 64m, 1.5g or a number of bytes`);
   }

@@ -1,5 +1,5 @@
 import type { Clock, Random } from "../../base/clock.ts";
-import { messageOf } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import type { NodeId } from "../../base/id.ts";
 import { abortable } from "../../base/io/abortable.ts";
 import { apiChain } from "../../manager/ca/api-chain.ts";
@@ -61,7 +61,7 @@ export async function maintainSessionCertificate(
       failures = 0;
     } catch (error) {
       if (signal.aborted) break;
-      log.warn("failed to issue the certificate for this manager's locked state", { error: messageOf(error) });
+      log.warn("failed to issue the certificate for this manager's locked state", { error: getErrorMessage(error) });
       delayMs = renewalRetryMs(failures);
       failures += 1;
     }

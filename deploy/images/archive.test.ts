@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "vitest";
-import { tar } from "../../base/tar.ts";
+import { createTar } from "../../base/tar.ts";
 import { imageArchive } from "./archive.ts";
 
-const archive = tar([{ kind: "file", path: "hello", content: Buffer.from("hello\n") }]);
+const archive = createTar([{ kind: "file", path: "hello", content: Buffer.from("hello\n") }]);
 const recipe = { name: "hello:1", layers: [{ comment: "hello", archive }], config: { Cmd: ["hello"] } };
 
 test("the same recipe gives the same bytes", () => {

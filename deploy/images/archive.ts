@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { tar } from "../../base/tar.ts";
+import { createTar } from "../../base/tar.ts";
 import { contentLabel } from "../lab/engine-images.ts";
 
 /** The content of an image. */
@@ -33,7 +33,7 @@ export function imageArchive({ name, layers, config }: ImageRecipe): { archive: 
   const imageFile = `${sha256(image)}.json`;
   const layerFiles = digests.map((digest) => `${digest}/layer.tar`);
   const manifest = JSON.stringify([{ Config: imageFile, RepoTags: [name], Layers: layerFiles }]);
-  const archive = tar([
+  const archive = createTar([
     { kind: "file", path: "manifest.json", content: Buffer.from(manifest) },
     { kind: "file", path: imageFile, content: Buffer.from(image) },
     ...layers.map((layer, index) => {

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { directoriesOf, type TarEntry, tar } from "../../base/tar.ts";
+import { createTar, listParentDirectories, type TarEntry } from "../../base/tar.ts";
 import type { ImageRecipe, Layer } from "./archive.ts";
 
 const path = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
@@ -65,8 +65,8 @@ export function counterImage(base: Layer): ImageRecipe {
 }
 
 function layer(comment: string, files: readonly TarEntry[], folders: readonly TarEntry[] = []): Layer {
-  const above = directoriesOf(files.map((file) => file.path));
-  return { comment, archive: tar([...above, ...folders, ...files]) };
+  const above = listParentDirectories(files.map((file) => file.path));
+  return { comment, archive: createTar([...above, ...folders, ...files]) };
 }
 
 function link(from: string, target: string): TarEntry {

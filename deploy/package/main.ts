@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { hostname, userInfo } from "node:os";
 import { parseArgs } from "node:util";
-import { messageOf } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import { version } from "../../base/version.ts";
 import { repositoryRoot } from "../lab/plan.ts";
 import { attempt, run } from "../tools/command.ts";
@@ -28,7 +28,7 @@ const dist = `${repositoryRoot}/dist`;
 try {
   await main();
 } catch (error) {
-  process.stderr.write(`failed to build the package: ${messageOf(error)}\n`);
+  process.stderr.write(`failed to build the package: ${getErrorMessage(error)}\n`);
   process.exitCode = 1;
 }
 

@@ -1,4 +1,4 @@
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import type { Instant } from "../../base/clock.ts";
 import type * as answer from "../../model/answer.ts";
 import type { Meta } from "../../model/meta.ts";
@@ -15,7 +15,7 @@ export function convertMeta(id: string, meta: Meta): answer.Meta {
 
 /** The id of the object that a command has created. */
 export function madeId(id: string | undefined): string {
-  return present(id, "a command that makes something answers its id");
+  return assertPresent(id, "a command that makes something answers its id");
 }
 
 /** Without warnings, Docker answers null, not an empty list. */

@@ -1,5 +1,5 @@
 import type { Instant } from "../../base/clock.ts";
-import { waitText } from "../../base/duration.ts";
+import { formatWaitTime } from "../../base/duration.ts";
 import type { NetworkId } from "../../base/id.ts";
 import { isIpAddress } from "../../base/ip/address.ts";
 import { poolsOf } from "../../model/addressing.ts";
@@ -91,7 +91,7 @@ function retryText({ desiredState, status, startAfter = 0, restart, away }: Task
   const isTried = isTerminal({ status }) && away === undefined && desiredState === "ready" && startAfter > now;
   if (!isTried) return undefined;
   const attempt = (restart?.attempt ?? 0) + 1;
-  return `restarting in ${waitText(startAfter - now)}, attempt ${attempt}: ${status.error ?? status.message}`;
+  return `restarting in ${formatWaitTime(startAfter - now)}, attempt ${attempt}: ${status.error ?? status.message}`;
 }
 
 /** What a task waits for. It goes into the error field, because lists of tasks show that. */
@@ -100,10 +100,10 @@ function waitOf(
   now: Instant,
 ): string | undefined {
   if (isTerminal({ status })) return undefined;
-  if (away !== undefined) return `its node is down for ${waitText(now - away)}; whether it runs is not known`;
+  if (away !== undefined) return `its node is down for ${formatWaitTime(now - away)}; whether it runs is not known`;
   if (desiredState !== "ready") return undefined;
   if (restart !== undefined && startAfter > now) {
-    return `restarting in ${waitText(startAfter - now)}, attempt ${restart.attempt}: ${restart.error}`;
+    return `restarting in ${formatWaitTime(startAfter - now)}, attempt ${restart.attempt}: ${restart.error}`;
   }
   const isFenced = onLostOf(serviceLabels).kind === "fence" && startAfter <= now;
   return isFenced ? "waiting until the task before it is known to have stopped" : undefined;

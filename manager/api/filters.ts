@@ -1,5 +1,5 @@
 import { type Instant, nanosPerMs } from "../../base/clock.ts";
-import { nanosOf } from "../../base/duration.ts";
+import { parseDurationNanos } from "../../base/duration.ts";
 import { SkeinError } from "../../base/error.ts";
 import { limits } from "../../base/limit.ts";
 import type { Labels } from "../../model/meta.ts";
@@ -108,7 +108,7 @@ export function untilOf(filters: Filters, now: Instant): Instant | undefined {
 
 function instantFrom(value: string, now: Instant): Instant | undefined {
   if (/^\d{1,12}(\.\d{1,9})?$/.test(value)) return Number(value) * 1_000;
-  const nanos = nanosOf(value);
+  const nanos = parseDurationNanos(value);
   if (nanos !== undefined) return now - nanos / nanosPerMs;
   const [, date, hour = "00", minute = "00", second = "00", zone = ""] = datePattern.exec(value) ?? [];
   const instant = date === undefined ? Number.NaN : Date.parse(`${date}T${hour}:${minute}:${second}${zone}`);

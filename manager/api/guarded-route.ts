@@ -1,4 +1,4 @@
-import { type ErrorCode, messageOf, SkeinError } from "../../base/error.ts";
+import { type ErrorCode, getErrorMessage, SkeinError } from "../../base/error.ts";
 import type { Caller } from "../../model/access.ts";
 import { stackLabel } from "../../model/affinity.ts";
 import type { Command } from "../../model/command.ts";
@@ -82,7 +82,7 @@ function limitedManager(caller: Caller, manager: ManagerPort): ManagerPort {
     try {
       requireRightTo(caller, command, manager.view());
     } catch (error) {
-      await manager.submit({ kind: "noteRefusal", refused: command, reason: messageOf(error) }, signal);
+      await manager.submit({ kind: "noteRefusal", refused: command, reason: getErrorMessage(error) }, signal);
       throw error;
     }
     const result = await discreet(caller, manager.view(), () => manager.submit(command, signal));

@@ -1,4 +1,4 @@
-import { messageOf } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import { limits } from "../../base/limit.ts";
 import type { Caller } from "../../model/access.ts";
 import type { RefusedRequest } from "../../model/audit.ts";
@@ -84,7 +84,7 @@ export class RefusedRequests {
     const requests = this.#take();
     this.#isPaused = requests.length > 0;
     if (!this.#isPaused) return;
-    await this.#send(requests).catch((error: unknown) => this.#toLog(requests, messageOf(error)));
+    await this.#send(requests).catch((error: unknown) => this.#toLog(requests, getErrorMessage(error)));
     setTimeout(() => void this.#flush(), pauseMs).unref();
   }
 

@@ -1,4 +1,4 @@
-import { messageOf } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import { withTimeout } from "../../base/io/with-timeout.ts";
 import { authForImage, repositoryOf, withBoundAuth } from "../../model/registry-auth.ts";
 import type { Placement } from "../../model/service-spec.ts";
@@ -89,6 +89,6 @@ export async function resolveTag(here: Here, call: Call, image: string, serviceI
     return { digest, platforms };
   } catch (error) {
     if (call.signal.aborted) throw error;
-    return { failure: messageOf(error) };
+    return { failure: getErrorMessage(error) };
   }
 }

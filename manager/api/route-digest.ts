@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { SkeinError } from "../../base/error.ts";
-import { printable } from "../../base/printable.ts";
+import { toPrintable } from "../../base/printable.ts";
 import type * as answer from "../../model/answer.ts";
 import { isSameSpec, isTagOf } from "../../model/canonical-spec.ts";
 import { isImageReference } from "../../model/parse/image-reference.ts";
@@ -77,7 +77,7 @@ async function updateUnpinned(here: Here, call: Call, service: answer.Service, l
 
 function describeFailure(tag: string, reason: string): string {
   const hint = credentialsHint(reason);
-  return `failed to resolve image ${tag}: ${printable(reason.trim())}${hint === undefined ? "" : ` - ${hint}`}`;
+  return `failed to resolve image ${tag}: ${toPrintable(reason.trim())}${hint === undefined ? "" : ` - ${hint}`}`;
 }
 
 interface Unresolved {

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import { SkeinError } from "../../base/error.ts";
 import { asId } from "../../base/id.ts";
 import { FakeEndpoint, type Reply } from "./test/fake-endpoint.ts";
@@ -253,7 +253,7 @@ describe("tasks", () => {
   test("what is replaced because its node is down is not among those that are wanted", async () => {
     const { manager } = endpoint;
     const [task] = [...manager.view().tasks()].filter(({ id }) => id.startsWith("t1"));
-    manager.put("task", { ...present(task, "t1"), away: sample.at });
+    manager.put("task", { ...assertPresent(task, "t1"), away: sample.at });
     const ids = async (state: string) =>
       membersOf(await list("/tasks", { service: ["web"], "desired-state": [state] }), "ID");
     expect(await ids("running")).toEqual([]);

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import { problemsOfNodes } from "./overview/problem.ts";
 import { FakeEndpoint } from "./test/fake-endpoint.ts";
 import { sample } from "./test/fake-manager.ts";
@@ -14,7 +14,7 @@ afterEach(() => endpoint.stop());
 
 function addNode(name: string, unsupportedLimits: readonly string[]): void {
   const node = sample.node(name, name);
-  const description = { ...present(node.description, "the sample's description"), unsupportedLimits };
+  const description = { ...assertPresent(node.description, "the sample's description"), unsupportedLimits };
   endpoint.manager.put("node", { ...node, description });
 }
 

@@ -2,7 +2,7 @@ import { setImmediate } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { describe, expect, test } from "vitest";
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import { asId } from "../../base/id.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
 import { Script } from "../plan/scenario/script.ts";
@@ -44,7 +44,7 @@ describe("a registry login", () => {
 
   function serviceOf(world: Script["world"]) {
     const [service] = world.state.services();
-    return present(service, "the service");
+    return assertPresent(service, "the service");
   }
 
   function update(world: Script["world"], image: string, more: { registryAuth?: string; rollback?: true } = {}): void {

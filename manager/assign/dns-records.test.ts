@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from "vitest";
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import { asId } from "../../base/id.ts";
 import { bareAddress } from "../../base/ip/ipv4.ts";
 import type { TaskReport } from "../../model/assignment.ts";
@@ -53,7 +53,7 @@ describe("a task that has started but not opened its ports", () => {
 describe("a task whose start has not reached the leader", () => {
   test("finds its own address under the names that list its service's tasks", () => {
     run("rm client", "work", "create pg network=app endpoint=dnsrr constraint=node.hostname==m1");
-    const own = [addressOf(present(script.world.state.tasksOfNode(asId("m1"))[0], "the task"))];
+    const own = [addressOf(assertPresent(script.world.state.tasksOfNode(asId("m1"))[0], "the task"))];
     expect(["tasks.pg", "pg", "tasks.pg.app"].map(resolve)).toEqual([own, own, own]);
     run("scale pg 0");
     expect(resolve("tasks.pg")).toEqual([]);
@@ -148,12 +148,12 @@ function tasksOnW1(): readonly Task[] {
 
 function create(options = ""): Task {
   run(`create pg network=app constraint=node.hostname==w1 ${options}`.trim());
-  return present(tasksOnW1()[0], "the task");
+  return assertPresent(tasksOnW1()[0], "the task");
 }
 
 function attach(): Task {
   run("attach w1 app box", "work");
-  const task = present(tasksOnW1()[0], "the standalone container's task");
+  const task = assertPresent(tasksOnW1()[0], "the standalone container's task");
   report(task, { state: "running", hostname: "ledger", containerName: "brave_Turing" });
   return task;
 }
@@ -168,11 +168,11 @@ function addressOf({ attachments }: Task): string {
 }
 
 function desiredOnM1(): Desired {
-  const { own, shared } = present(assigner.wantedOf(asId("m1")), "the assignments");
+  const { own, shared } = assertPresent(assigner.wantedOf(asId("m1")), "the assignments");
   const items = shared.flatMap((part) =>
-    [...part.keys()].map((key) => [key, present(part.get(key), key).item] as const),
+    [...part.keys()].map((key) => [key, assertPresent(part.get(key), key).item] as const),
   );
-  return present(desiredOf(new Map([...items, ...own]), 1500), "the desired state");
+  return assertPresent(desiredOf(new Map([...items, ...own]), 1500), "the desired state");
 }
 
 function resolve(name: string): readonly string[] | undefined {

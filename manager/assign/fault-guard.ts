@@ -1,4 +1,4 @@
-import { messageOf } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 
 /**
  * Makes the items for workers one by one. If one cannot be made, because of what is in its row or because of a bug,
@@ -18,7 +18,7 @@ export class FaultGuard {
       return make();
     } catch (error) {
       if (!this.#said.has(row)) {
-        const message = `workers are not told all that concerns ${row.id}: ${messageOf(error)}`;
+        const message = `workers are not told all that concerns ${row.id}: ${getErrorMessage(error)}`;
         this.#onMistake(new Error(message, { cause: error }));
       }
       this.#said.add(row);

@@ -1,4 +1,4 @@
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import {
   type AssignmentItem,
   keyOf,
@@ -85,7 +85,7 @@ function isStatusAlone(row: Task, before: Task): boolean {
 }
 
 function selfItem(view: IndexedView, node: Node, guard: FaultGuard): SelfItem {
-  const cluster = present(view.cluster(), "the cluster's row");
+  const cluster = assertPresent(view.cluster(), "the cluster's row");
   const { meshPool, dataPathPort, rootMoveMs } = cluster;
   // A former version would write the secret to its disk.
   const { encryption } = node.description?.encryption === undefined ? withoutSecret(cluster) : cluster;

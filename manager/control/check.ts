@@ -1,4 +1,4 @@
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import { SkeinError } from "../../base/error.ts";
 import { parseSubnet } from "../../base/ip/ipv4.ts";
 import { ipv4PoolsOf } from "../../model/addressing.ts";
@@ -38,7 +38,7 @@ export function requireInSequence(draft: Draft, table: TableName, row: Rows[Tabl
 
 /** The cluster's row. Every command but the cluster's first can rely on it. */
 export function clusterOf(draft: Draft): Cluster {
-  return present(draft.cluster(), "the cluster's row");
+  return assertPresent(draft.cluster(), "the cluster's row");
 }
 
 /** The subnets of all networks, including those that are being removed. */

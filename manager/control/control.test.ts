@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import { SkeinError } from "../../base/error.ts";
 import { asId } from "../../base/id.ts";
 import type { Command, CommandResult } from "../../model/command.ts";
@@ -96,7 +96,7 @@ test("a container that was started by hand gets the address that it asks for, if
 test("a network that a container holds says which and where", () => {
   const world = new World();
   world.must({ kind: "createNetwork", spec: networkSpec("open", ["attachable"]) });
-  const { id } = present(world.state.networkByName("open"), "the network");
+  const { id } = assertPresent(world.state.networkByName("open"), "the network");
   const networks = [{ Target: id, Aliases: ["guest"] }];
   world.must({ kind: "attach", nodeId: asId("m1"), networks, ports: [] });
   const removed = outcome(world, { kind: "removeNetwork", id });
@@ -120,7 +120,7 @@ test.each<[string, (world: World, spec: ServiceSpec) => ServiceSpec, string]>([
   [
     "a published port, where there is no ingress network,",
     (world, spec) => {
-      const ingress = present(world.state.networkByName("ingress"), "ingress");
+      const ingress = assertPresent(world.state.networkByName("ingress"), "ingress");
       world.must({ kind: "removeNetwork", id: ingress.id });
       return serviceSpec("web", ["port=80:80"], spec);
     },
@@ -164,7 +164,7 @@ test("the cluster's own ports are published by nobody", () => {
 test("a port on which processes of the hosts listen is not taken from them unasked", () => {
   const world = new World();
   const listens = (name: string, listening: readonly number[]): void => {
-    const description = { ...present(joining(name, "worker").description, "a description"), listening };
+    const description = { ...assertPresent(joining(name, "worker").description, "a description"), listening };
     world.turn([], [{ kind: "nodeStatus", nodeId: asId(name), state: "ready", message: "", description }]);
   };
   for (const name of ["w1", "w2", "w3", "w4"]) {
@@ -175,7 +175,7 @@ test("a port on which processes of the hosts listen is not taken from them unask
     return outcome(world, { kind: "createService", spec: serviceSpec(name, words) });
   };
   const update = (name: string, ...words: readonly string[]) => {
-    const { id, meta } = present(world.state.serviceByName(name), name);
+    const { id, meta } = assertPresent(world.state.serviceByName(name), name);
     const call = {
       kind: "updateService",
       id,
@@ -284,7 +284,7 @@ test.each([
   const imaged = (name: string) => serviceSpec("web", [`image=${name}`]);
   world.must({ kind: "createService", spec: imaged(former), registryAuth: "one" });
   const update = (rollback: boolean, registryAuth?: string): string | undefined => {
-    const { id, meta } = present(world.state.serviceByName("web"), "web");
+    const { id, meta } = assertPresent(world.state.serviceByName("web"), "web");
     const command = { kind: "updateService", id, version: meta.version, spec: imaged(image) } as const;
     world.must({ ...command, registryAuthFrom: "spec", rollback, ...(registryAuth && { registryAuth }) });
     return world.state.serviceByName("web")?.registryAuth;

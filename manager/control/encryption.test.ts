@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import { asId } from "../../base/id.ts";
 import { type NodeEncryption, vniOf } from "../../model/encryption.ts";
 import type { Labels } from "../../model/meta.ts";
@@ -19,7 +19,7 @@ class Swarm extends World {
   /** Without `encryption`, the node has a former version. */
   node(name: string, encryption?: NodeEncryption, address = "192.168.1.1"): this {
     const join = joining(name, name.startsWith("m") ? "manager" : "worker", ["192.168.0.0/16"]);
-    const description = { ...present(join.description, "a description"), ...(encryption && { encryption }) };
+    const description = { ...assertPresent(join.description, "a description"), ...(encryption && { encryption }) };
     if (this.state.node(join.nodeId) === undefined) this.must({ ...join, description });
     this.observe({ kind: "nodeStatus", nodeId: join.nodeId, state: "ready", message: "", address, description });
     return this;
@@ -27,11 +27,11 @@ class Swarm extends World {
 
   network(name: string, Options: Labels = { encrypted: "" }, Ingress = false): Network {
     this.must({ kind: "createNetwork", spec: { ...networkSpec(name, []), Options, Ingress } });
-    return present(this.state.find("network", "name", name)[0], "the network");
+    return assertPresent(this.state.find("network", "name", name)[0], "the network");
   }
 
   set(Labels: Labels): this {
-    const { spec, meta } = present(this.state.cluster(), "the cluster");
+    const { spec, meta } = assertPresent(this.state.cluster(), "the cluster");
     this.must({ kind: "updateCluster", version: meta.version, spec: { ...spec, Labels } });
     return this;
   }
@@ -77,7 +77,10 @@ test("an encrypted network has an identifier of its own, stored in a form that f
 
 test("an encrypted ingress network encrypts the mesh, and no other network", () => {
   const world = swarm();
-  world.must({ kind: "removeNetwork", id: present(world.state.find("network", "name", "ingress")[0], "ingress").id });
+  world.must({
+    kind: "removeNetwork",
+    id: assertPresent(world.state.find("network", "name", "ingress")[0], "ingress").id,
+  });
   world.network("ingress", { encrypted: "" }, true);
   expect([world.encryption?.covers, world.network("plain", {}).spec.Options]).toEqual(["mesh", {}]);
 });
@@ -134,7 +137,7 @@ test("encrypted networks and managers of a former version exclude each other", (
   const world = swarm().node("w2");
   world.network("secret");
   expect(() => world.node("m2")).toThrow(refusal);
-  const { id, meta, spec } = present(world.state.node(asId("w2")), "w2");
+  const { id, meta, spec } = assertPresent(world.state.node(asId("w2")), "w2");
   const promotion = { kind: "updateNode", id, version: meta.version, spec: { ...spec, Role: "manager" } } as const;
   expect(() => world.must(promotion)).toThrow(refusal);
 });

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import { serviceSpec } from "../plan/scenario/spec.ts";
 import { World } from "../plan/scenario/world.ts";
 import { withForcedRestart } from "./force-update.ts";
@@ -8,8 +8,8 @@ test("a restart goes past the counters of all tasks, however many there are", ()
   const world = new World();
   const spec = serviceSpec("web", ["replicas=1"]);
   world.must({ kind: "createService", spec });
-  const service = present(world.state.serviceByName("web"), "the service");
-  const task = present(world.state.tasksOfService(service.id)[0], "its task");
+  const service = assertPresent(world.state.serviceByName("web"), "the service");
+  const task = assertPresent(world.state.tasksOfService(service.id)[0], "its task");
   const restarted = { ...task, spec: { ...task.spec, ForceUpdate: 7 } };
   const tasks = [restarted, ...Array.from({ length: 200_000 }, () => task)];
   const { TaskTemplate } = withForcedRestart(

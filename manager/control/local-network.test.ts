@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import { asId } from "../../base/id.ts";
 import { omit } from "../../base/omit.ts";
 import { networkNeedsOf, unmetNeeds } from "../../model/network-needs.ts";
@@ -12,7 +12,7 @@ const lan = parseNetworkSpec({ Name: "lan", Driver: "macvlan", ConfigFrom: { Net
 function withFormer(role: "manager" | "worker"): World {
   const world = new World();
   const node = joining("old", role);
-  world.must({ ...node, description: omit(present(node.description, "a description"), ["hasLocalNetworks"]) });
+  world.must({ ...node, description: omit(assertPresent(node.description, "a description"), ["hasLocalNetworks"]) });
   return world;
 }
 
@@ -29,12 +29,12 @@ test("no local network is made while a manager of a former version may come to l
 
 test("a former version becomes no manager while there is a local network", () => {
   const world = withFormer("worker");
-  const { id, meta, spec, description } = present(world.state.node(asId("old")), "the node");
+  const { id, meta, spec, description } = assertPresent(world.state.node(asId("old")), "the node");
   world.must({ kind: "createNetwork", spec: lan });
   const promotion = { kind: "updateNode", id, version: meta.version, spec: { ...spec, Role: "manager" } } as const;
-  const join = { ...joining("next", "manager"), description: present(description, "a description") };
+  const join = { ...joining("next", "manager"), description: assertPresent(description, "a description") };
   for (const command of [promotion, join]) expect(() => world.must(command)).toThrow("knows no macvlan networks");
-  world.must({ kind: "removeNetwork", id: present(world.state.find("network", "name", "lan")[0], "lan").id });
+  world.must({ kind: "removeNetwork", id: assertPresent(world.state.find("network", "name", "lan")[0], "lan").id });
   world.must(promotion);
 });
 
@@ -52,7 +52,10 @@ test.each([
   const world = withFormer("worker");
   for (const spec of [lan, parseNetworkSpec({ Name: "shop" })]) world.must({ kind: "createNetwork", spec });
   world.must({ kind: "createService", spec: serviceOn(networks) });
-  const needs = networkNeedsOf(present(world.state.serviceByName("web"), "the service").spec.TaskTemplate, world.state);
+  const needs = networkNeedsOf(
+    assertPresent(world.state.serviceByName("web"), "the service").spec.TaskTemplate,
+    world.state,
+  );
   expect([...world.state.nodes()].filter((node) => unmetNeeds(needs, node).length > 0).map(({ id }) => id)).toEqual(
     nodes,
   );

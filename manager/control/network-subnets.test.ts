@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import { SkeinError } from "../../base/error.ts";
 import { asId } from "../../base/id.ts";
 import type { Command } from "../../model/command.ts";
@@ -23,13 +23,13 @@ function submit(world: World, command: Command): string {
 function create(world: World, Config: Configs, more: Partial<NetworkSpec> = {}): Network {
   const spec = { ...networkSpec("net", ["attachable"]), IPAM: { Driver: "default", Config }, ...more };
   validateNetworkSpec(spec);
-  return present(world.state.get("network", submit(world, { kind: "createNetwork", spec })), "the network");
+  return assertPresent(world.state.get("network", submit(world, { kind: "createNetwork", spec })), "the network");
 }
 
 /** Without `hasIpv6`, the node has a former version. */
 function withNode(world: World, name: string, able: { readonly hasIpv6?: boolean } = {}): World {
   const join = joining(name, name.startsWith("m") ? "manager" : "worker");
-  const description = { ...present(join.description, "a description"), ...able };
+  const description = { ...assertPresent(join.description, "a description"), ...able };
   if (world.state.node(join.nodeId) === undefined) submit(world, { ...join, description });
   world.observe({ kind: "nodeStatus", nodeId: join.nodeId, state: "ready", message: "", description });
   return world;
@@ -92,7 +92,7 @@ test("--ip6 takes the IPv4 address that goes with it", () => {
   const world = upgraded();
   create(world, [{ Subnet: "fd00::/64", Gateway: "fd00::fe" }]);
   create(world, [], { Name: "plain" });
-  const nodeId = present([...world.state.nodes()][0], "a node").id;
+  const nodeId = assertPresent([...world.state.nodes()][0], "a node").id;
   const attach = (wanted: Partial<NetworkAttachmentConfig>): string =>
     submit(world, { kind: "attach", nodeId, networks: [{ Target: "net", ...wanted }], ports: [] });
   attach({ IPv6Address: "fd00::10" });
@@ -107,7 +107,7 @@ test("--ip6 takes the IPv4 address that goes with it", () => {
 test.each(["overlay", "macvlan"])("--ip gets no auxiliary address of a network of driver %s", (Driver) => {
   const world = upgraded();
   create(world, [{ Subnet: "10.9.0.0/24", AuxiliaryAddresses: { printer: "10.9.0.7" } }], { Driver });
-  const nodeId = present([...world.state.nodes()][0], "a node").id;
+  const nodeId = assertPresent([...world.state.nodes()][0], "a node").id;
   const networks = [{ Target: "net", Address: "10.9.0.7" }];
   expect(() => submit(world, { kind: "attach", nodeId, networks, ports: [] })).toThrow("already in use");
 });
@@ -141,7 +141,7 @@ test("dual-stack networks and managers of a former version exclude each other", 
   const world = withNode(upgraded(), "w1");
   create(world, [], { EnableIPv6: true });
   expect(() => withNode(world, "m2")).toThrow("upgrade node m2");
-  const { id, meta, spec } = present(world.state.get("node", "w1"), "the worker");
+  const { id, meta, spec } = assertPresent(world.state.get("node", "w1"), "the worker");
   const promotion = { kind: "updateNode", id, version: meta.version, spec: { ...spec, Role: "manager" } } as const;
   expect(() => submit(world, promotion)).toThrow("upgrade node w1");
 });
@@ -154,8 +154,8 @@ test.each([
   const world = upgraded();
   const Networks = [{ Target: create(world, [], { EnableIPv6: true }).id }];
   const needs = networkNeedsOf({ ...serviceSpec("web", []).TaskTemplate, Networks }, world.state);
-  const node = present(world.state.get("node", "m1"), "the node");
-  const description = { ...present(node.description, "a description"), pathMtu };
+  const node = assertPresent(world.state.get("node", "m1"), "the node");
+  const description = { ...assertPresent(node.description, "a description"), pathMtu };
   expect(unmetNeeds(needs, { ...node, dataPathAddress, description })).toEqual(lacks);
 });
 

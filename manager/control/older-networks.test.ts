@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import type { Command } from "../../model/command.ts";
 import type { ServiceSpec } from "../../model/service-spec.ts";
 import { networkSpec, serviceSpec } from "../plan/scenario/spec.ts";
@@ -12,11 +12,11 @@ test("networks beside the task's, as older rows have them, can be changed, remov
   const old: ServiceSpec = { ...serviceSpec("web", []), Networks: [{ Target: "one" }] };
   world.must({ kind: "createService", spec: old });
   const update = (spec: ServiceSpec, rollback = false): Command => {
-    const { id, meta } = present(world.state.serviceByName("web"), "web");
+    const { id, meta } = assertPresent(world.state.serviceByName("web"), "web");
     return { kind: "updateService", id, version: meta.version, spec, registryAuthFrom: "spec", rollback };
   };
-  const networks = () => networksOf(present(world.state.serviceByName("web"), "web")).map(({ Target }) => Target);
-  const idOf = (name: string) => present(world.state.networkByName(name), name).id;
+  const networks = () => networksOf(assertPresent(world.state.serviceByName("web"), "web")).map(({ Target }) => Target);
+  const idOf = (name: string) => assertPresent(world.state.networkByName(name), name).id;
   expect(networks()).toEqual([idOf("one")]);
   world.must(update(serviceSpec("web", [])));
   expect(networks()).toEqual([]);

@@ -1,6 +1,6 @@
 import type { Instant } from "../../base/clock.ts";
 import { SkeinError } from "../../base/error.ts";
-import { greatest } from "../../base/extremes.ts";
+import { maxOf } from "../../base/extremes.ts";
 import { omit } from "../../base/omit.ts";
 import { validateAffinity } from "../../model/affinity.ts";
 import { scaledAsAsked, scaledAsNow, validateAutoscale } from "../../model/autoscale.ts";
@@ -252,7 +252,7 @@ function withWorkOf(before: ServiceSpec, after: ServiceSpec): ServiceSpec {
 /** A version that no revision and no remaining task has, because tasks with an equal version would count as up to date. */
 function nextSpecVersion(draft: Draft, service: Service): number {
   const used = [...draft.tasksOfService(service.id), ...(service.revisions ?? [])].map((one) => one.specVersion);
-  return greatest([service.specVersion, service.previousSpecVersion ?? 0, ...used]) + 1;
+  return maxOf([service.specVersion, service.previousSpecVersion ?? 0, ...used]) + 1;
 }
 
 function authFrom(service: Service, from: "spec" | "previous-spec"): string | undefined {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import { SkeinError } from "../../base/error.ts";
 import { asId } from "../../base/id.ts";
 import type { Command, CommandResult } from "../../model/command.ts";
@@ -32,7 +32,7 @@ function said(results: readonly (SkeinError | CommandResult)[]): readonly unknow
   return results.map((result) => (result instanceof SkeinError ? `${result.http} ${result.clientText}` : result.id));
 }
 
-const web = (world: World) => present(world.state.serviceByName("shop_web"), "the service");
+const web = (world: World) => assertPresent(world.state.serviceByName("shop_web"), "the service");
 
 /** An update by a client that has last seen `version`. */
 const update = (world: World, version: number, spec: ServiceSpec): Command => ({
@@ -150,7 +150,7 @@ describe("an update by one who has not seen the newest", () => {
     const world = new World();
     world.turn(creations());
     const [secret] = world.state.secrets();
-    const { id, meta } = present(secret, "the secret");
+    const { id, meta } = assertPresent(secret, "the secret");
     const relabel = (a: string): Command => {
       const spec = { ...payload, Labels: { ...labels, a } };
       return { kind: "updateSecret", id: asId(id), version: meta.version, spec };

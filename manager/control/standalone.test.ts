@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import { asId } from "../../base/id.ts";
 import { limits } from "../../base/limit.ts";
 import type { TaskReport } from "../../model/assignment.ts";
@@ -15,8 +15,8 @@ type Attach = Command & { kind: "attach" };
 function cluster() {
   const world = new World();
   world.must({ kind: "createNetwork", spec: networkSpec("apps", ["attachable", "subnet=10.9.0.0/24"]) });
-  const network = present(world.state.networkByName("apps"), "the network").id;
-  const submit = (command: Command) => present(world.turn([command]).results[0], "a result");
+  const network = assertPresent(world.state.networkByName("apps"), "the network").id;
+  const submit = (command: Command) => assertPresent(world.turn([command]).results[0], "a result");
   const networks = [{ Target: network, DriverOpts: { [requestOption]: "{}" } }];
   /** Creates a container, as a node does for `docker create`. */
   const create = (part: Partial<Attach> = { bindings: [], phase: "stopped" }) => {
@@ -24,7 +24,7 @@ function cluster() {
     const id = asId<"service">((submit(command) as { id: string }).id);
     const task = () => [...world.state.tasksOfService(id)][0];
     const report = (more: Partial<TaskReport>) => {
-      const taskId = present(task(), "the task").id;
+      const taskId = assertPresent(task(), "the task").id;
       const reports = [{ taskId, state: "running", timestamp: 0, message: "attached", ...more } as const];
       world.observe({ kind: "reports", nodeId, reports });
     };

@@ -1,4 +1,4 @@
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import { SkeinError } from "../../base/error.ts";
 import { limits } from "../../base/limit.ts";
 import type { Cluster } from "../../model/cluster.ts";
@@ -20,7 +20,7 @@ export function unlockKeysAfter(
   const begins = !isAutolocked(draft);
   if (!begins && command.rotatesUnlockKey !== true) return {};
   if (begins) for (const node of draft.nodes()) if (isManager(node)) requireAutolock(node);
-  const newest = present(command.newUnlockKey, "a new unlock key");
+  const newest = assertPresent(command.newUnlockKey, "a new unlock key");
   return { unlockKeys: [newest, ...(clusterOf(draft).unlockKeys ?? [])].slice(0, limits.unlockKeysMax) };
 }
 

@@ -1,5 +1,5 @@
 import type { Clock } from "../../base/clock.ts";
-import { messageOf } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import type { AlertId } from "../../base/id.ts";
 import { repeat } from "../../base/io/repeat.ts";
 import type { Alert, ToldProblem } from "../../model/alert.ts";
@@ -79,7 +79,7 @@ export class Alerts {
       this.#pauses.delete(alert.id);
     } catch (error) {
       if (signal.aborted) return;
-      failure = messageOf(error);
+      failure = getErrorMessage(error);
       // A webhook that has taken some messages only limits their rate.
       const ms = pause === undefined || told !== alert.told ? periodMs : Math.min(pause.ms * 2, retryMsMax);
       this.#pauses.set(alert.id, { until: now + ms, ms });

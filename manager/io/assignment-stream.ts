@@ -1,4 +1,4 @@
-import { digestOfJson } from "../../base/io/digest.ts";
+import { digestJson } from "../../base/io/digest.ts";
 import { limits } from "../../base/limit.ts";
 import type { AssignmentItem, Assignments, PayloadItem } from "../../model/assignment.ts";
 import { isOwnBucket, type Shelf } from "../../model/shelf.ts";
@@ -118,7 +118,7 @@ export class AssignmentStream {
   #isHeld(key: string, item: AssignmentItem): boolean {
     if (!isOwnBucket(item)) return false;
     if (this.#own !== undefined) return this.#isIncremental && !differs(this.#own.get(key), item);
-    return this.#held.has(key) && this.#held.get(key) === digestOfJson(item);
+    return this.#held.has(key) && this.#held.get(key) === digestJson(item);
   }
 
   #everything({ own, shared }: Wanted): Delta {

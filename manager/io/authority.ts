@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import type * as grpc from "@grpc/grpc-js";
 import type { Clock, Instant } from "../../base/clock.ts";
 import { SkeinError } from "../../base/error.ts";
-import { idFrom, type NodeId } from "../../base/id.ts";
+import { idFromBytes, type NodeId } from "../../base/id.ts";
 import type { Cluster } from "../../model/cluster.ts";
 import type { IssuedCertificate } from "../../model/command.ts";
 import type { Availability, Role } from "../../model/node.ts";
@@ -152,7 +152,7 @@ interface Issued {
 
 /** The id follows from the key, so that a node that repeats its request, because the answer was lost, does not join twice. */
 function idOfKey(publicKey: Buffer): NodeId {
-  return idFrom<"node">(createHash("sha256").update(publicKey).digest());
+  return idFromBytes<"node">(createHash("sha256").update(publicKey).digest());
 }
 
 interface Certified {

@@ -3,9 +3,9 @@ import { SkeinError } from "../../base/error.ts";
 import type { skein } from "../../proto/gen/skein.js";
 import {
   fromServiceError,
+  getRedirect,
   isServiceError,
-  NotLeadingError,
-  redirectOf,
+  NotLeaderError,
   toServiceError,
 } from "../../proto/grpc-error.ts";
 import { managers } from "../../proto/rpc.ts";
@@ -32,7 +32,7 @@ export function serveForward(call: ForwardCall, handle: Handle): void {
 
 /** Nothing was changed, so the error is one that makes followers of every version ask the next leader. */
 function asRedirect(error: unknown): unknown {
-  return error instanceof SkeinError && error.code === "NO_LEADER" ? new NotLeadingError(undefined) : error;
+  return error instanceof SkeinError && error.code === "NO_LEADER" ? new NotLeaderError(undefined) : error;
 }
 
 async function answer(call: ForwardCall, handle: Handle, signal: AbortSignal): Promise<void> {
@@ -115,7 +115,7 @@ export async function forwardOnce(
     return { kind: "answered", response: { status: status ?? 500, headers: Object.fromEntries(named), body } };
   } catch (error) {
     both.removeEventListener("abort", abort);
-    if (redirectOf(error) !== undefined || wasNeverSent(error)) return { kind: "notDone" };
+    if (getRedirect(error) !== undefined || wasNeverSent(error)) return { kind: "notDone" };
     if (signal.aborted) throw signal.reason;
     const meant = fromServiceError(error);
     // The manager has not finished its start.

@@ -3,7 +3,7 @@ import http2 from "node:http2";
 import tls from "node:tls";
 import * as grpc from "@grpc/grpc-js";
 import type { Instant } from "../../base/clock.ts";
-import { messageOf, SkeinError } from "../../base/error.ts";
+import { getErrorMessage, SkeinError } from "../../base/error.ts";
 import { realClock } from "../../base/io/real.ts";
 import { commonServerName } from "../ca/identity.ts";
 import { differenceOf } from "./clock-difference.ts";
@@ -80,7 +80,7 @@ export class JoinConnection {
     const late = (): Error => serviceError(grpc.status.DEADLINE_EXCEEDED, `${path} is not answered`);
     await settled(stream, { ...wait, late }, (resolve, reject) => {
       stream.once("end", resolve);
-      stream.once("error", (error) => reject(serviceError(grpc.status.UNAVAILABLE, messageOf(error))));
+      stream.once("error", (error) => reject(serviceError(grpc.status.UNAVAILABLE, getErrorMessage(error))));
       stream.once("close", () => reject(serviceError(grpc.status.UNAVAILABLE, "the connection was closed")));
       stream.end(framed(requestSerialize(request)));
     });

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import { asId } from "../../base/id.ts";
 import { limits } from "../../base/limit.ts";
 import type { Command } from "../../model/command.ts";
@@ -146,7 +146,7 @@ test("moves the tasks of a failed node when each task is on a network with large
 test("deletes a long task history over several turns", () => {
   const leader = new Leader(1);
   leader.create(serviceSpec("web", []));
-  const task = present([...leader.state.tasks()][0], "a task");
+  const task = assertPresent([...leader.state.tasks()][0], "a task");
   const ended = { ...task, desiredState: "shutdown", status: { ...task.status, state: "shutdown" } } as const;
   const ids = Array.from({ length: limits.taskDropsPerTurnMax + 100 }, (_, at) => asId<"task">(`old${at}`));
   const index = leader.state.index;
@@ -158,7 +158,7 @@ test("deletes a long task history over several turns", () => {
 test("sets a service aside, and serves the others, when an older version has accepted a spec that no entry can hold", () => {
   const leader = new Leader(1);
   leader.create(serviceSpec("old", ["replicas=0"]));
-  const service = present(leader.state.serviceByName("old"), "the service");
+  const service = assertPresent(leader.state.serviceByName("old"), "the service");
   const spec = { ...serviceSpec("old", []), Labels: { large: "x".repeat(limits.proposalBytesMax) } };
   leader.inherit([{ table: "service", id: service.id, row: { ...service, spec } }]);
   expect(leader.setAside).toEqual([expect.stringMatching(/^service old is set aside: the change exceeds the limit/)]);
@@ -168,7 +168,7 @@ test("sets a service aside, and serves the others, when an older version has acc
 
 test("commits the plan that was made without a command when the command makes planning fail", () => {
   const { state, mint } = new World();
-  const network = present([...state.networks()][0], "a network");
+  const network = assertPresent([...state.networks()][0], "a network");
   const plan = (draft: Draft): number => {
     if (draft.serviceByName("bad") !== undefined) throw new UnplannableError([], { cause: new Error("cannot") });
     draft.drop("network", network.id);

@@ -1,9 +1,9 @@
 import type { Duplex } from "node:stream";
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import type { Clock, Instant, Random } from "../../base/clock.ts";
-import { messageOf, SkeinError } from "../../base/error.ts";
-import { asId, idFrom, type NodeId, type ServiceId } from "../../base/id.ts";
-import { loadMeter } from "../../base/io/load.ts";
+import { getErrorMessage, SkeinError } from "../../base/error.ts";
+import { asId, idFromBytes, type NodeId, type ServiceId } from "../../base/id.ts";
+import { createLoadMeter } from "../../base/io/load.ts";
 import type { CaConfig, Cluster } from "../../model/cluster.ts";
 import type { Command, CommandResult } from "../../model/command.ts";
 import type { Node } from "../../model/node.ts";
@@ -99,7 +99,7 @@ export class Leader implements ManagerPort {
       clock,
       random,
       log,
-      load: loadMeter(),
+      load: createLoadMeter(),
       onExpired: (node) => this.sessions.expire(node),
       onCaughtUp: () => {
         this.sessions.updateAll();
@@ -130,7 +130,7 @@ export class Leader implements ManagerPort {
     };
     const asking = {
       sessionOf: (node: NodeId) => this.sessions.get(node),
-      mint: () => idFrom(random.bytes(25)),
+      mint: () => idFromBytes(random.bytes(25)),
     };
     this.relay = new LogRelay({
       ...asking,
@@ -261,7 +261,7 @@ export class Leader implements ManagerPort {
 
   async prepareCa(config: CaConfig): Promise<PreparedCa> {
     const { prepareCa } = await import("../ca/io/prepare-root.ts");
-    return await prepareCa(present(this.view().cluster(), "the cluster's row"), config, this.#options);
+    return await prepareCa(assertPresent(this.view().cluster(), "the cluster's row"), config, this.#options);
   }
 
   mintToken(): string {
@@ -359,7 +359,8 @@ export class Leader implements ManagerPort {
         await this.#keepRoot();
       } catch (error) {
         // Retried soon. A member that cannot be removed now, for example without a quorum, remains a member.
-        if (!this.#ended.signal.aborted) this.#options.log("membership upkeep failed", { error: messageOf(error) });
+        if (!this.#ended.signal.aborted)
+          this.#options.log("membership upkeep failed", { error: getErrorMessage(error) });
       }
     });
   }

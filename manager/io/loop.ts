@@ -2,7 +2,7 @@ import { assert } from "../../base/assert.ts";
 import type { Clock, Instant, Random } from "../../base/clock.ts";
 import { never } from "../../base/clock.ts";
 import { SkeinError } from "../../base/error.ts";
-import { type Id, idFrom, type NodeId } from "../../base/id.ts";
+import { type Id, idFromBytes, type NodeId } from "../../base/id.ts";
 import { limits, times } from "../../base/limit.ts";
 import type { Command, CommandResult } from "../../model/command.ts";
 import { hostnameOf } from "../../model/description.ts";
@@ -313,7 +313,7 @@ export class Loop {
     );
   }
 
-  readonly #mint = <Kind extends string>(): Id<Kind> => idFrom<Kind>(this.#options.random.bytes(25));
+  readonly #mint = <Kind extends string>(): Id<Kind> => idFromBytes<Kind>(this.#options.random.bytes(25));
 }
 
 const pulseMs = 250;

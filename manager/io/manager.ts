@@ -2,12 +2,12 @@ import type { Server } from "node:net";
 import type { Duplex } from "node:stream";
 import * as grpc from "@grpc/grpc-js";
 import type { Clock, Random } from "../../base/clock.ts";
-import { messageOf, SkeinError } from "../../base/error.ts";
+import { getErrorMessage, SkeinError } from "../../base/error.ts";
 import type { ClusterId, NodeId } from "../../base/id.ts";
 import { Tunnel } from "../../base/io/tunnel.ts";
 import type { SeedCommand } from "../../model/command.ts";
 import type { skein } from "../../proto/gen/skein.js";
-import { fromServiceError, isServiceError, NotLeadingError, redirectOf } from "../../proto/grpc-error.ts";
+import { fromServiceError, getRedirect, isServiceError, NotLeaderError } from "../../proto/grpc-error.ts";
 import { managers } from "../../proto/rpc.ts";
 import { RaftError } from "../../raft/io/errors.ts";
 import { addRaftService, startRaft } from "../../raft/io/raft-node.ts";
@@ -163,7 +163,7 @@ export class Manager {
   leading(): Leader {
     if (this.#leading !== undefined) return this.#leading;
     const { leaderId, leaderAddress } = this.raft.status();
-    throw new NotLeadingError(leaderId === this.#options.raftId ? undefined : leaderAddress);
+    throw new NotLeaderError(leaderId === this.#options.raftId ? undefined : leaderAddress);
   }
 
   get isLeader(): boolean {
@@ -233,7 +233,7 @@ export class Manager {
   ): Promise<skein.v1.ReadPointResponse.$Properties> {
     const leading = this.leading();
     const index = await this.#readIndex({ reader: { id: raftId ?? 0, term: term ?? 0 }, signal });
-    if (index === undefined || leading !== this.#leading) throw new NotLeadingError(this.#leaderElsewhere());
+    if (index === undefined || leading !== this.#leading) throw new NotLeaderError(this.#leaderElsewhere());
     return leading.readPoint(index);
   }
 
@@ -269,7 +269,7 @@ export class Manager {
       .transferLeadership(undefined, { signal: AbortSignal.timeout(handOverMs) })
       .catch((error: unknown) => {
         // The others elect a leader anyway, a second later.
-        this.#options.log("warn", "stopping without a successor", { error: messageOf(error) });
+        this.#options.log("warn", "stopping without a successor", { error: getErrorMessage(error) });
       });
   }
 
@@ -282,7 +282,7 @@ export class Manager {
     if (address === undefined) throw new SkeinError("NO_LEADER", {});
     const { path, requestSerialize, responseDeserialize } = managers.tunnel;
     const call = this.#clientTo(address).makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
-    return new Tunnel(call, { first: { id: node }, errorOf: leaderError });
+    return new Tunnel(call, { first: { id: node }, convertError: leaderError });
   }
 
   async stop(): Promise<void> {
@@ -338,7 +338,7 @@ export class Manager {
     if (leading === undefined) return;
     this.#leading = undefined;
     this.#options.log("info", "this manager leads no longer", {});
-    leading.stop(new NotLeadingError(leaderAddress));
+    leading.stop(new NotLeaderError(leaderAddress));
   }
 
   /** The leader's parts, after a quorum has confirmed that this manager leads, so that the rows are up to date. */
@@ -478,7 +478,7 @@ export class Manager {
 
 /** Converts the error of a tunnel. The asked manager may no longer lead. */
 function leaderError(error: Error): Error {
-  if (redirectOf(error) !== undefined) return new SkeinError("NO_LEADER", {});
+  if (getRedirect(error) !== undefined) return new SkeinError("NO_LEADER", {});
   const meant = fromServiceError(error);
   return meant instanceof SkeinError ? meant : new SkeinError("UNAVAILABLE", { reason: error.message }, error);
 }

@@ -1,9 +1,9 @@
 import type * as grpc from "@grpc/grpc-js";
-import { messageOf, SkeinError } from "../../base/error.ts";
+import { getErrorMessage, SkeinError } from "../../base/error.ts";
 import type { NodeId } from "../../base/id.ts";
 import { isIpAddress } from "../../base/ip/address.ts";
 import type { skein } from "../../proto/gen/skein.js";
-import { NotLeadingError } from "../../proto/grpc-error.ts";
+import { NotLeaderError } from "../../proto/grpc-error.ts";
 import { managers } from "../../proto/rpc.ts";
 import type { RaftNode } from "../../raft/io/types.ts";
 import { requireIdentity } from "../access/access.ts";
@@ -104,7 +104,7 @@ export async function leave(
   if (nodeId === port.self) {
     // The next leader removes this one. A leader that removes itself would leave the swarm without a leader for a while.
     await raft.transferLeadership(undefined, { signal });
-    throw new NotLeadingError(raft.status().leaderAddress);
+    throw new NotLeaderError(raft.status().leaderAddress);
   }
   const raftId = memberId(request.raftId);
   requireOwn(leading, { nodeId, raftId });
@@ -141,7 +141,7 @@ async function dialBack(
   const settings = { address, credentials: port.credentials(), signal, timeoutMs: dialBackMs };
   const found = await callOnce(managers.ping, {}, settings).catch((error: unknown) => {
     const reason = `could not connect to prospective new cluster member using its advertised address ${address}`;
-    throw new SkeinError("PRECONDITION", { reason: `${reason}: ${messageOf(error)}` }, error);
+    throw new SkeinError("PRECONDITION", { reason: `${reason}: ${getErrorMessage(error)}` }, error);
   });
   if (found.nodeId === nodeId) return;
   throw new SkeinError("PRECONDITION", { reason: `the advertised address ${address} leads to node ${found.nodeId}` });

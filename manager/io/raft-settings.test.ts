@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import { snapshotEntriesOf } from "./raft-options.ts";
 import { startManager } from "./test/lone-manager.ts";
 
@@ -13,7 +13,7 @@ test("a manager takes snapshots of its log as often as the swarm's spec says now
   });
   try {
     expect(snapshots).toEqual([]);
-    const { meta, spec } = present(manager.store.state.cluster(), "the cluster's row");
+    const { meta, spec } = assertPresent(manager.store.state.cluster(), "the cluster's row");
     const changed = { ...spec, Raft: { ...spec.Raft, SnapshotInterval: 1 } };
     const command = { kind: "updateCluster", version: meta.version, spec: changed } as const;
     await manager.leading().submit(command, AbortSignal.timeout(10_000));

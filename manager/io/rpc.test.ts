@@ -1,6 +1,6 @@
 import * as grpc from "@grpc/grpc-js";
 import { afterEach, expect, test, vi } from "vitest";
-import { NotLeadingError, redirectOf } from "../../proto/grpc-error.ts";
+import { getRedirect, NotLeaderError } from "../../proto/grpc-error.ts";
 import { managers } from "../../proto/rpc.ts";
 import { callOnce, unary } from "./rpc.ts";
 
@@ -8,7 +8,7 @@ afterEach(() => void vi.useRealTimers());
 
 test("a handler that throws at once says as much as one that rejects: callers must find the leader", async () => {
   const failing = unary(() => {
-    throw new NotLeadingError("192.0.2.1:2377");
+    throw new NotLeaderError("192.0.2.1:2377");
   });
   const { promise, resolve } = Promise.withResolvers<unknown>();
   // The cast: only these fields are used.
@@ -16,7 +16,7 @@ test("a handler that throws at once says as much as one that rejects: callers mu
   failing(call, resolve);
   const error = await promise;
   expect(error).toMatchObject({ code: grpc.status.FAILED_PRECONDITION });
-  expect(redirectOf(error)).toEqual({ leaderAddress: "192.0.2.1:2377" });
+  expect(getRedirect(error)).toEqual({ leaderAddress: "192.0.2.1:2377" });
 });
 
 test.each([1, -1])("a clock that was set by %i day since this process began ends no call", async (days) => {

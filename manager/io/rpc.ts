@@ -5,9 +5,9 @@ import { wait } from "../../base/io/wait.ts";
 import { limits, times } from "../../base/limit.ts";
 import {
   fromServiceError,
+  getRedirect,
   isCertificateError,
   isServiceError,
-  redirectOf,
   toServiceError,
 } from "../../proto/grpc-error.ts";
 import { channelNames } from "./trust.ts";
@@ -139,7 +139,7 @@ export async function callLeader<Request, Response>(
         next = address;
         continue;
       }
-      const redirect = redirectOf(error);
+      const redirect = getRedirect(error);
       last = redirect === undefined ? fromServiceError(error) : new SkeinError("NO_LEADER", {});
       // The only known address leads to another swarm, and a retry would not change that.
       if (isCertificateError(error) && addresses.length === 1) throw last;

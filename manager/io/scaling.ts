@@ -1,6 +1,6 @@
 import type { Duplex } from "node:stream";
 import type { Clock, Instant } from "../../base/clock.ts";
-import { messageOf, SkeinError } from "../../base/error.ts";
+import { getErrorMessage, SkeinError } from "../../base/error.ts";
 import { asId, type NodeId, type ServiceId, type TaskId } from "../../base/id.ts";
 import { repeat } from "../../base/io/repeat.ts";
 import { autoscaleOf } from "../../model/autoscale.ts";
@@ -60,7 +60,7 @@ export class Scaling {
     for (const service of services) {
       await this.#scale(service, before, signal).catch((error: unknown) => {
         if (signal.aborted) return;
-        this.#port.log("a service is not scaled now", { service: service.spec.Name, error: messageOf(error) });
+        this.#port.log("a service is not scaled now", { service: service.spec.Name, error: getErrorMessage(error) });
       });
     }
   }

@@ -1,6 +1,6 @@
 import { SkeinError } from "../../base/error.ts";
 import type { NodeId } from "../../base/id.ts";
-import { RisingPause } from "../../base/rising-pause.ts";
+import { AdaptiveDebounce } from "../../base/rising-pause.ts";
 import type { CommittedChange } from "../api/port.ts";
 import type { Assigner } from "../assign/assigner.ts";
 import { Broadcast } from "./broadcast.ts";
@@ -17,7 +17,7 @@ export class Sessions {
   /** Nodes with news that can wait, and when they are told. */
   #patient = new Set<NodeId>();
   #later: NodeJS.Timeout | undefined;
-  readonly #pause = new RisingPause(patienceMs);
+  readonly #pause = new AdaptiveDebounce(patienceMs);
   readonly #broadcast: Broadcast;
   readonly #drains: Drains;
   #closed = false;

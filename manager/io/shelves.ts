@@ -1,5 +1,5 @@
-import { present } from "../../base/assert.ts";
-import { digestOf } from "../../base/io/digest.ts";
+import { assertPresent } from "../../base/assert.ts";
+import { digestStrings } from "../../base/io/digest.ts";
 import { type Shelf, shelfOf } from "../../model/shelf.ts";
 import type { SharedPart } from "../assign/shared-part.ts";
 import { groupsOf, type SharedGroup } from "./shared-groups.ts";
@@ -37,7 +37,7 @@ class Shelves {
       for (const [name, shelf] of this.#shelves) if (shelf.drop(key)) this.#shelves.delete(name);
       return;
     }
-    const name = present(shelfOf(item), "the shelf of what many hold");
+    const name = assertPresent(shelfOf(item), "the shelf of what many hold");
     const shelf = this.#shelves.get(name) ?? new StockedShelf(name, this.#part);
     shelf.put(key);
     this.#shelves.set(name, shelf);
@@ -58,7 +58,9 @@ class StockedShelf implements Shelf {
   }
 
   get digest(): string {
-    this.#digest ??= digestOf([...this.#keys].map((key) => present(this.#part.get(key), "what lies here").text));
+    this.#digest ??= digestStrings(
+      [...this.#keys].map((key) => assertPresent(this.#part.get(key), "what lies here").text),
+    );
     return this.#digest;
   }
 

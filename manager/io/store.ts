@@ -1,5 +1,5 @@
-import { present } from "../../base/assert.ts";
-import { messageOf } from "../../base/error.ts";
+import { assertPresent } from "../../base/assert.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import { limits } from "../../base/limit.ts";
 import type { AppliedEntry, StateMachine } from "../../raft/io/types.ts";
 import { convertEvent } from "../api/convert-event.ts";
@@ -85,7 +85,7 @@ export class Store implements StateMachine {
   }
 
   async verifySnapshot(chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    const verifier = present(this.#unverified, "the snapshot to verify").verifier();
+    const verifier = assertPresent(this.#unverified, "the snapshot to verify").verifier();
     this.#unverified = undefined;
     this.#snapshotBytes = await pushAll(chunks, verifier);
     verifier.finish();
@@ -115,7 +115,7 @@ export class Store implements StateMachine {
       } catch (error) {
         // Thrown outside of apply(), because Raft would treat the error as its own. It is a bug of Skein and ends the process.
         queueMicrotask(() => {
-          throw new Error(`a listener of committed changes failed: ${messageOf(error)}`, { cause: error });
+          throw new Error(`a listener of committed changes failed: ${getErrorMessage(error)}`, { cause: error });
         });
       }
     }

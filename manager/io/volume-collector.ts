@@ -1,4 +1,4 @@
-import { messageOf } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import type { NodeId } from "../../base/id.ts";
 import { wait } from "../../base/io/wait.ts";
 import type { Command } from "../../model/command.ts";
@@ -55,7 +55,7 @@ export class VolumeCollector {
         await this.#port.submit({ kind: "reportVolumes", nodeId, inventory }, signal);
         known = version;
       } catch (error) {
-        const reason = messageOf(error);
+        const reason = getErrorMessage(error);
         if (isOpen() && reason !== logged) this.#options.log("failed to store a node's volumes", { nodeId, reason });
         logged = reason;
         delayMs = retryMs;

@@ -1,4 +1,4 @@
-import { assert, present, unreachable } from "../../base/assert.ts";
+import { assert, assertPresent, unreachable } from "../../base/assert.ts";
 import type { Instant } from "../../base/clock.ts";
 import { SkeinError } from "../../base/error.ts";
 import type { TaskId } from "../../base/id.ts";
@@ -76,7 +76,7 @@ function perform(draft: Draft, service: Service, action: Action, turn: Performin
       want(draft, action.task.id, action.desired, turn.now);
       return;
     case "away":
-      draft.put("task", { ...present(draft.task(action.task.id), "a task that is away"), away: action.since });
+      draft.put("task", { ...assertPresent(draft.task(action.task.id), "a task that is away"), away: action.since });
       return;
     case "updateStatus": {
       const current = draft.service(service.id) ?? service;

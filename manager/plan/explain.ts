@@ -1,4 +1,4 @@
-import { messageOf } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import { hostnameOf } from "../../model/description.ts";
 import { minAvailableLabel } from "../../model/min-available.ts";
 import { misfitOf } from "../../model/misfit.ts";
@@ -37,7 +37,7 @@ export function explainService(view: View, service: Service): readonly NodeVerdi
       judge ??= judgeOf(view, service);
       return judge(node);
     } catch (error) {
-      return refused(`cannot be judged: ${misfitOf(node) ?? messageOf(error)}`); // Plans cannot judge this node either.
+      return refused(`cannot be judged: ${misfitOf(node) ?? getErrorMessage(error)}`); // Plans cannot judge this node either.
     }
   });
 }

@@ -1,4 +1,4 @@
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import type { Instant } from "../../base/clock.ts";
 import { addToCount } from "../../base/count.ts";
 import { asId, type Id, type NodeId } from "../../base/id.ts";
@@ -30,9 +30,9 @@ export function outageOf(
 ): readonly ServiceOutage[] {
   const lost = view.tasksOfNode(nodeId).filter((task) => isServing(task, view));
   if (lost.length === 0) return [];
-  const after = planned(view, withdrawn(present(view.node(nodeId), "the node"), cause, now), now);
+  const after = planned(view, withdrawn(assertPresent(view.node(nodeId), "the node"), cause, now), now);
   return [...Map.groupBy(lost, ({ serviceId }) => serviceId)].map(([serviceId, tasks]) => {
-    const { spec } = present(view.service(serviceId), "the task's service");
+    const { spec } = assertPresent(view.service(serviceId), "the task's service");
     const outage = { serviceId, tasks: tasks.length, moves: new Map<NodeId, number>() };
     if (modeOf(spec.Mode).kind.startsWith("global")) return { ...outage, reasons: ["one runs on each node"] };
     const reasons = new Set<string>();

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import { asId } from "../../base/id.ts";
 import { limits } from "../../base/limit.ts";
 import { isLive, type Task } from "../../model/task.ts";
@@ -183,7 +183,7 @@ test("many tasks that are replaced at once are placed over several turns, each b
 
 /** Updates the service web to another image. */
 function updateImage(world: World): void {
-  const { id, spec, meta } = present(world.state.serviceByName("web"), "web");
+  const { id, spec, meta } = assertPresent(world.state.serviceByName("web"), "web");
   const next = serviceSpec("web", ["image=web:2"], spec);
   const { version } = meta;
   world.must({ kind: "updateService", id, version, spec: next, registryAuthFrom: "spec", rollback: false });
@@ -216,7 +216,7 @@ test("on a node without another address an old task stops before its successor h
 test("a service without a log driver gets the cluster's, and another one there replaces no task", () => {
   const world = new World();
   const useDriver = (Name: string) => {
-    const { spec, meta } = present(world.state.cluster(), "the cluster");
+    const { spec, meta } = assertPresent(world.state.cluster(), "the cluster");
     const TaskDefaults = { LogDriver: { Name, Options: { tag: "x" } } };
     world.must({ kind: "updateCluster", version: meta.version, spec: { ...spec, TaskDefaults } });
   };
@@ -226,7 +226,7 @@ test("a service without a log driver gets the cluster's, and another one there r
   world.must({ kind: "createService", spec: serviceSpec("web", []) });
   world.must({ kind: "createService", spec: { ...own, TaskTemplate: { ...own.TaskTemplate, LogDriver } } });
   useDriver("syslog");
-  const web = present(world.state.serviceByName("web"), "web");
+  const web = assertPresent(world.state.serviceByName("web"), "web");
   const spec = serviceSpec("web", ["replicas=2"], web.spec);
   world.must({
     kind: "updateService",

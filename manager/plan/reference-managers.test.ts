@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from "vitest";
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import { asId, type NodeId } from "../../base/id.ts";
 import type { Node } from "../../model/node.ts";
 import type { MeshReach } from "../../model/node-reach.ts";
@@ -28,22 +28,22 @@ beforeEach(() => {
 });
 
 function nodeOf(id: NodeId): Node {
-  return present(world.state.node(id), "the node");
+  return assertPresent(world.state.node(id), "the node");
 }
 
 function report(nodeId: NodeId, meshReach: MeshReach): void {
   const { description, dataPathAddress: address } = nodeOf(nodeId);
-  const changed = { ...present(description, "a description"), meshReach };
+  const changed = { ...assertPresent(description, "a description"), meshReach };
   world.observe({ kind: "nodeStatus", nodeId, state: "ready", message: "", address, description: changed });
 }
 
 /** The result of m1's probes if no peer responds. */
 async function probeWithoutResponses(): Promise<MeshReach> {
-  const { own, shared } = present(assigner.wantedOf(m1), "the assignments");
+  const { own, shared } = assertPresent(assigner.wantedOf(m1), "the assignments");
   const items = shared.flatMap((part) =>
-    [...part.keys()].map((key) => [key, present(part.get(key), key).item] as const),
+    [...part.keys()].map((key) => [key, assertPresent(part.get(key), key).item] as const),
   );
-  const desired = present(desiredOf(new Map([...items, ...own]), 1_500), "the desired state");
+  const desired = assertPresent(desiredOf(new Map([...items, ...own]), 1_500), "the desired state");
   const monitor = new MeshReachMonitor({ probe: async () => false, now: () => 0, log: () => {} });
   for (let round = 0; round < 5; round += 1) await monitor.check(desired);
   return monitor.reach;

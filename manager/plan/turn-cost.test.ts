@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import { asId } from "../../base/id.ts";
 import type { Availability } from "../../model/node.ts";
 import type { Service } from "../../model/service.ts";
@@ -124,7 +124,7 @@ class Cluster {
     const reports = tasks.map((task) => ({ taskId: task.id, state, timestamp: 0, message: "" }));
     return this.world.observe(
       ...reports.map((report, at) => {
-        return { kind: "reports", nodeId: present(tasks[at]?.nodeId, "its node"), reports: [report] } as const;
+        return { kind: "reports", nodeId: assertPresent(tasks[at]?.nodeId, "its node"), reports: [report] } as const;
       }),
     );
   }
@@ -175,7 +175,7 @@ class Cluster {
 
   #offer(from: Availability, to: Availability): TurnResult {
     const nodes = [...this.world.state.nodes()].filter(({ id, spec }) => spec.Availability === from && id !== "m1");
-    const { id, spec } = present(nodes[0], "a node");
+    const { id, spec } = assertPresent(nodes[0], "a node");
     const version = versionOf(this.world.state, "node", id);
     return this.world.must({ kind: "updateNode", id, version, spec: { ...spec, Availability: to } });
   }
@@ -214,7 +214,7 @@ class Cluster {
   }
 
   #service(name: string): Service {
-    return present(this.world.state.serviceByName(name), name);
+    return assertPresent(this.world.state.serviceByName(name), name);
   }
 }
 
@@ -262,16 +262,16 @@ test("a task of a large service that is being removed ends: a turn looks at that
   world.turn([joining("w1", "worker")]);
   world.observe(nodeStatus(asId("w1"), "ready"));
   world.must({ kind: "createService", spec: serviceSpec("leaving", ["replicas=200", "constraint=node.role==worker"]) });
-  const { id } = present(world.state.serviceByName("leaving"), "the service");
+  const { id } = assertPresent(world.state.serviceByName("leaving"), "the service");
   const end = (tasks: readonly Task[]): TurnResult => {
     const reports = tasks.map(({ id: taskId }) => ({ taskId, state: "shutdown", timestamp: 0, message: "" }) as const);
     return world.observe({ kind: "reports", nodeId: asId("w1"), reports });
   };
   const [first, second, ...others] = world.state.tasksOfService(id);
   world.must({ kind: "removeService", id });
-  end([present(first, "a task")]);
+  end([assertPresent(first, "a task")]);
   Counted.rows = 0;
-  expect(end([present(second, "another")]).changes).toHaveLength(1);
+  expect(end([assertPresent(second, "another")]).changes).toHaveLength(1);
   expect(Counted.rows).toBeLessThan(30);
   end(others);
   expect(world.state.service(id)).toBe(undefined);

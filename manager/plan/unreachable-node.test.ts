@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import { asId } from "../../base/id.ts";
 import { networkNeedsOf, unmetNeeds } from "../../model/network-needs.ts";
 import type { NodeDescription } from "../../model/node.ts";
@@ -19,8 +19,8 @@ function withWorker(): World {
 }
 
 function report(world: World, part: Partial<NodeDescription>, address?: string): void {
-  const node = present(world.state.node(nodeId), "the node");
-  const description = { ...present(node.description, "a description"), ...part };
+  const node = assertPresent(world.state.node(nodeId), "the node");
+  const description = { ...assertPresent(node.description, "a description"), ...part };
   const status = { state: "ready", message: "", address: address ?? node.dataPathAddress } as const;
   world.observe({ kind: "nodeStatus", nodeId, ...status, description });
 }
@@ -70,7 +70,7 @@ test("places a waiting task as soon as a manager responds to the node", () => {
 test("sends peers the addresses that NAT gives a node's packets", () => {
   const world = withWorker();
   report(world, { localAddress: "172.31.0.5" }, behindRouter);
-  expect(peerItem(present(world.state.node(nodeId), "the node"))?.sourceAddresses).toEqual([
+  expect(peerItem(assertPresent(world.state.node(nodeId), "the node"))?.sourceAddresses).toEqual([
     "172.31.0.5",
     behindRouter,
   ]);
@@ -80,9 +80,9 @@ test("keeps unencrypted networks off a node behind a router when only the mesh i
   const world = withWorker();
   createService(world, "overlay");
   report(world, { meshReach: "managers" }, behindRouter);
-  const { TaskTemplate } = present(world.state.serviceByName("web"), "the service").spec;
+  const { TaskTemplate } = assertPresent(world.state.serviceByName("web"), "the service").spec;
   const cluster = { ...world.state.cluster(), encryption: { covers: "mesh" } };
   const view: View = Object.create(world.state, { cluster: { value: () => cluster } });
-  const lacks = unmetNeeds(networkNeedsOf(TaskTemplate, view), present(world.state.node(nodeId), "the node"));
+  const lacks = unmetNeeds(networkNeedsOf(TaskTemplate, view), assertPresent(world.state.node(nodeId), "the node"));
   expect(lacks).toContainEqual(expect.stringContaining("only encrypted networks reach it"));
 });

@@ -1,4 +1,4 @@
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import type { Instant } from "../../base/clock.ts";
 import type { TaskSpec } from "../../model/service-spec.ts";
 import type { Task } from "../../model/task.ts";
@@ -114,6 +114,6 @@ export function decodeShared(bytes: Uint8Array): Shared {
 export function decodeChange({ table, id, row, shared }: Wire, parts: readonly Shared[]): Change {
   if (row === undefined || row === null || row.length === 0) return { table, id } as Change; // Our own bytes.
   const own = JSON.parse(decoder.decode(row)) as object; // Likewise.
-  const part = shared ? present(parts[shared - 1], "the shared part that a row refers to") : undefined;
+  const part = shared ? assertPresent(parts[shared - 1], "the shared part that a row refers to") : undefined;
   return { table, id, row: part === undefined ? own : Object.assign(own, part) } as Change; // Likewise.
 }

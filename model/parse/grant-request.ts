@@ -1,4 +1,4 @@
-import { callerNameProblem, stackNameProblem } from "../../base/access-name.ts";
+import { validateCallerName, validateStackName } from "../../base/access-name.ts";
 import { type Instant, nanosPerMs } from "../../base/clock.ts";
 import { invalid } from "../../base/error.ts";
 import { type AccessRole, accessRoles, type Grant } from "../access.ts";
@@ -21,7 +21,7 @@ interface GrantRequest {
 /** Reads a request for a grant. Throws BAD_REQUEST, and INVALID if it asks for what makes no sense. */
 export function parseGrantRequest(json: unknown, now: Instant): Omit<Grant, "id" | "meta"> {
   const { Name, Role, Stacks, Privileged, ExpiresIn, Credential } = readDocument(grantRequest, json);
-  const wrongName = callerNameProblem(Name);
+  const wrongName = validateCallerName(Name);
   if (wrongName !== undefined) throw invalid(`Name: ${wrongName}`);
   if (Role === undefined) throw invalid(`Role: say what ${Name} may do: ${accessRoles.join(", ")}`);
   if (Stacks !== undefined) validateStacks(Stacks, Role);
@@ -47,7 +47,7 @@ export function parseGrantRequest(json: unknown, now: Instant): Omit<Grant, "id"
 function validateStacks(stacks: readonly string[], role: AccessRole): void {
   if (role === "admin")
     throw invalid("Stacks: an admin's rights are for the whole swarm; choose the role deploy or view");
-  const problem = stacks.map(stackNameProblem).find((wrong) => wrong !== undefined);
+  const problem = stacks.map(validateStackName).find((wrong) => wrong !== undefined);
   if (problem !== undefined) throw invalid(`Stacks: ${problem}`);
 }
 

@@ -1,5 +1,5 @@
 import { invalid } from "../../base/error.ts";
-import { bytesOf } from "../../base/size.ts";
+import { parseSize } from "../../base/size.ts";
 import type { TaskSpec } from "../service-spec.ts";
 
 /**
@@ -21,7 +21,7 @@ export function validateLogDriver(driver: TaskSpec["LogDriver"]): void {
 /** Checks an option's value; returns what it must be, if it is wrong. */
 type Rule = (value: string) => string | undefined;
 
-const size: Rule = (value) => (bytesOf(value) === undefined ? "must be a size such as 10m" : undefined);
+const size: Rule = (value) => (parseSize(value) === undefined ? "must be a size such as 10m" : undefined);
 
 /** Options of all drivers. */
 const shared: ReadonlyMap<string, Rule> = new Map([
@@ -49,7 +49,7 @@ function problemOf(driver: string, option: string, value: string): string | unde
   const common = shared.get(option);
   if (common !== undefined) return common(value);
   if (driver !== "json-file" && driver !== "local") return undefined;
-  if (driver === "json-file" && option === "max-size" && bytesOf(value) === 0) return "must be more than 0";
+  if (driver === "json-file" && option === "max-size" && parseSize(value) === 0) return "must be more than 0";
   const rule = files.get(option) ?? (option.startsWith("cache-") ? word : undefined);
   return rule === undefined ? `the driver ${driver} has no such option` : rule(value);
 }

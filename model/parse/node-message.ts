@@ -1,7 +1,7 @@
-import { messageOf, SkeinError } from "../../base/error.ts";
+import { getErrorMessage, SkeinError } from "../../base/error.ts";
 import { isIpv4, isIpv4Block, isMachineAddress } from "../../base/ip/address.ts";
 import { limits } from "../../base/limit.ts";
-import { printable } from "../../base/printable.ts";
+import { toPrintable } from "../../base/printable.ts";
 import type { TaskReport } from "../assignment.ts";
 import { isWireguardKey, type NodeEncryption } from "../encryption.ts";
 import type { Labels } from "../meta.ts";
@@ -68,7 +68,7 @@ export function reportedTime(text: string): string {
 /** A message or reason from a node, made printable and not too long. */
 export function reportedText(words: string): string {
   const { reportedTextMax: max } = limits;
-  return printable(words.length > max ? `${words.slice(0, max - 1)}…` : words);
+  return toPrintable(words.length > max ? `${words.slice(0, max - 1)}…` : words);
 }
 
 const words: Field<string> = { ...text, read: (value, path) => reportedText(text.read(value, path) ?? "") };
@@ -218,7 +218,7 @@ function documentOf(json: Uint8Array, what: string, bytesMax = Number.POSITIVE_I
   try {
     return JSON.parse(new TextDecoder().decode(json));
   } catch (error) {
-    throw refusal(`${what} is not JSON: ${messageOf(error)}`);
+    throw refusal(`${what} is not JSON: ${getErrorMessage(error)}`);
   }
 }
 

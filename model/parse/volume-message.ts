@@ -1,4 +1,4 @@
-import { printable } from "../../base/printable.ts";
+import { toPrintable } from "../../base/printable.ts";
 import { type ReportedVolume, type VolumeInventory, type VolumeUsage, volumesPerNodeMax } from "../volume.ts";
 import { choice, count, type Field, flag, kept, list, readDocument, shape, text } from "./schema.ts";
 
@@ -20,7 +20,10 @@ export function parseVolumeUsage(json: unknown): readonly VolumeUsage[] {
 }
 
 /** The name of a local volume is a file name, which has at most 255 bytes. */
-const name: Field<string> = { ...text, read: (value, path) => printable((text.read(value, path) ?? "").slice(0, 255)) };
+const name: Field<string> = {
+  ...text,
+  read: (value, path) => toPrintable((text.read(value, path) ?? "").slice(0, 255)),
+};
 
 const volume = shape<ReportedVolume>(
   { name, content: choice("data", "mounted", "empty", "remote"), stack: name },

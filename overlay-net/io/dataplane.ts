@@ -1,8 +1,8 @@
 import { rmSync } from "node:fs";
 import type { Server } from "node:http";
-import { messageOf } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import { CoalescedJob } from "../../base/io/coalesced-job.ts";
-import { waitAbout } from "../../base/io/coalesced-wait.ts";
+import { waitCoalesced } from "../../base/io/coalesced-wait.ts";
 import { wait } from "../../base/io/wait.ts";
 import type { Assignments, TaskItem } from "../../model/assignment.ts";
 import type { ContainerNetworking } from "../../model/dataplane.ts";
@@ -380,14 +380,14 @@ class KernelDataplane implements Dataplane {
     const watch = new ChangeWatch(this.#host);
     while (!signal.aborted) {
       const isCalm = performance.now() - this.#reconciledAt >= calm.afterMs;
-      await (isCalm ? waitAbout(calm.watchMs, signal) : wait(watchMs, signal)).catch(() => {}); // Aborted: the loop ends.
+      await (isCalm ? waitCoalesced(calm.watchMs, signal) : wait(watchMs, signal)).catch(() => {}); // Aborted: the loop ends.
       if (signal.aborted) break;
       await (this.#failed ? this.#reconciler.request() : this.#reassert(watch)).catch((error: unknown) => {
         this.#failed = true;
         this.#options.log("the data path is not as assigned; trying again", error);
         if (this.#assignments !== this.#succeeded) return;
         this.#brokenAt ??= performance.now();
-        if (performance.now() - this.#brokenAt >= cutOffMs) this.#onCutOff(messageOf(error));
+        if (performance.now() - this.#brokenAt >= cutOffMs) this.#onCutOff(getErrorMessage(error));
       });
     }
     watch.close();

@@ -1,5 +1,5 @@
 import { rmSync } from "node:fs";
-import { messageOf } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import { encryptionOf, type NodeEncryption } from "../../model/encryption.ts";
 import type { Desired } from "../desired.ts";
 import { isTurnToRotate } from "../wireguard.ts";
@@ -149,7 +149,7 @@ export class Encryption {
   }
 
   #failed(error: unknown): void {
-    const message = messageOf(error);
+    const message = getErrorMessage(error);
     if (message !== this.#failure?.message) this.#options.log("this node cannot encrypt; trying again", error);
     this.#failure = { count: (this.#failure?.count ?? 0) + 1, message, at: performance.now() };
   }

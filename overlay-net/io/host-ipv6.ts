@@ -1,4 +1,4 @@
-import { messageOf } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import type { Desired } from "../desired.ts";
 import { relayedPorts } from "../relayed-ports.ts";
 import { kernelHasIpv6 } from "./forward6.ts";
@@ -54,7 +54,9 @@ export class HostIpv6 {
   async #apply(): Promise<void> {
     if (this.#desired === undefined || this.#router === undefined) return;
     const results = await Promise.allSettled([this.#router.apply(this.#desired), this.#applyRelay(this.#desired)]);
-    const failures = results.flatMap((result) => (result.status === "rejected" ? [messageOf(result.reason)] : []));
+    const failures = results.flatMap((result) =>
+      result.status === "rejected" ? [getErrorMessage(result.reason)] : [],
+    );
     for (const failure of failures)
       if (!this.#failures.includes(failure)) this.#log(`IPv6 is not as assigned: ${failure}`);
     this.#failures = failures;

@@ -2,7 +2,7 @@ import { mkdirSync, renameSync, rmSync } from "node:fs";
 import { type IncomingMessage, request, Server, type ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { brokenCall } from "../../base/docker/broken-call.ts";
-import { messageOf, SkeinError } from "../../base/error.ts";
+import { getErrorMessage, SkeinError } from "../../base/error.ts";
 import { removeStaleSocket } from "../../base/io/stale-socket.ts";
 import { callIn, contentType, replyTo } from "../plugin-call.ts";
 
@@ -30,7 +30,7 @@ export async function listenAsPlugin({ folder, name, methods, log }: PluginServe
       return { status: 200, body: JSON.stringify((await answer(methods, method, await body)) ?? {}) };
     } catch (error) {
       log(`plugin call ${method} failed`, error);
-      return { status: 500, body: JSON.stringify({ Err: messageOf(error) }) };
+      return { status: 500, body: JSON.stringify({ Err: getErrorMessage(error) }) };
     }
   });
   await new Promise<void>((resolve, reject) => {

@@ -3,7 +3,7 @@ import { createSocket, type RemoteInfo, type Socket as UdpSocket } from "node:dg
 import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
 import { crc32 } from "node:zlib";
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import { parseAddress } from "../../base/ip/ipv4.ts";
 import type { RelayedPort } from "../relayed-ports.ts";
 import { ownerOf } from "../share.ts";
@@ -156,7 +156,7 @@ function choose({ backends, isSticky }: RelayedPort, client: string): Backend {
         backends.map(({ address }) => parseAddress(address)),
       )
     : randomInt(backends.length);
-  return present(backends[index], "a task behind a relayed port");
+  return assertPresent(backends[index], "a task behind a relayed port");
 }
 
 function isSame(left: Pick<Backend, "address" | "port">, right: Backend): boolean {

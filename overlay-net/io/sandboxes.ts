@@ -1,7 +1,7 @@
 import { mkdirSync, watch } from "node:fs";
 import { basename, dirname } from "node:path";
 import { wait } from "../../base/io/wait.ts";
-import { RisingPause } from "../../base/rising-pause.ts";
+import { AdaptiveDebounce } from "../../base/rising-pause.ts";
 import { isStaleInContainer, losesBackend, onlyGains } from "../udp-flow.ts";
 import { deleteVipTable6, familiesOf, type VirtualService, vipTable6 } from "../vip-rules.ts";
 import { NetworkStack } from "./kernel/network-stack.ts";
@@ -52,7 +52,7 @@ export class Sandboxes {
   readonly #starting = new Map<string, Promise<void>>();
   readonly #stopped = new AbortController();
   #following: NodeJS.Timeout | undefined;
-  readonly #pause = new RisingPause(followMs);
+  readonly #pause = new AdaptiveDebounce(followMs);
   #compared: Comparison | undefined;
   #scripts = new VipScripts(false);
 

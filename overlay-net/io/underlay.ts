@@ -1,4 +1,4 @@
-import { messageOf } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import type { Assignments, PeerItem } from "../../model/assignment.ts";
 import { pathMtuMax } from "../../model/node.ts";
 import type { Desired } from "../desired.ts";
@@ -114,7 +114,7 @@ export class Underlay {
 
   #failed(error: unknown): void {
     const { log, signal } = this.#options;
-    const failure = `the path MTU cannot be measured: ${messageOf(error)}`;
+    const failure = `the path MTU cannot be measured: ${getErrorMessage(error)}`;
     if (!signal.aborted && failure !== this.#failure) log(failure);
     this.#failure = failure;
   }

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect } from "vitest";
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import { skein } from "../../cli/test/session.ts";
 import type { Machine, World } from "../../daemon/test/world.ts";
 import { create, createData, createServices } from "./objects.ts";
@@ -104,7 +104,7 @@ export class AgedCluster {
 
   async #catchUp(): Promise<void> {
     const leader = await this.#leader();
-    const { name } = present(
+    const { name } = assertPresent(
       [...this.#managers.values()].find((manager) => manager !== leader),
       "a follower",
     );
@@ -125,7 +125,7 @@ export class AgedCluster {
 
   async #forceNewCluster(): Promise<void> {
     for (const name of ["m1", "m3", "m4"]) await this.#stop(name);
-    const survivor = present(this.#managers.get("m2"), "m2");
+    const survivor = assertPresent(this.#managers.get("m2"), "m2");
     await expect.poll(() => survivor.node.hasLeader, this.#polling).toBe(false);
     await this.#run(survivor, "swarm", "init", "--force-new-cluster");
   }
@@ -136,7 +136,7 @@ export class AgedCluster {
     await this.#stop("m2");
     const restored = await this.#start("r1");
     await this.#run(restored, "swarm", "restore", "--key-file", "key", "swarm.age");
-    await this.#run(present(this.#worker, "the worker"), "swarm", "reconnect", restored.address);
+    await this.#run(assertPresent(this.#worker, "the worker"), "swarm", "reconnect", restored.address);
     await this.#check();
     await this.#restartAll();
     const leader = await this.#leader();
@@ -174,7 +174,7 @@ export class AgedCluster {
         ({ node }) => node.presumedLeader() !== undefined && node.state().local === "active",
       );
     await expect.poll(() => find()?.name, this.#polling).toBeDefined();
-    return present(find(), "the leader");
+    return assertPresent(find(), "the leader");
   }
 
   async #join(name: string, role: "Manager" | "Worker"): Promise<Machine> {
@@ -230,5 +230,5 @@ interface Task {
 }
 
 function digestOf({ node }: Machine): readonly string[] {
-  return digestState(present(node.appliedRows(), "a manager's state"));
+  return digestState(assertPresent(node.appliedRows(), "a manager's state"));
 }

@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { credentials } from "@grpc/grpc-js";
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import { until, World } from "../../daemon/test/world.ts";
 import { Store } from "../../manager/io/store.ts";
 import { startRaft } from "../../raft/io/raft-node.ts";
@@ -23,7 +23,7 @@ try {
   await createServices(manager, "old");
   await createData(manager, "configs", "old-config", 400_000);
   await createData(manager, "secrets", "old-secret", 200_000);
-  const digest = digestState(present(manager.node.appliedRows(), "the state"));
+  const digest = digestState(assertPresent(manager.node.appliedRows(), "the state"));
   await manager.stop();
   await compact(manager.stateDir);
   writeFileSync(join(world.directory, "digest.txt"), digest.join("\n"));
@@ -31,7 +31,7 @@ try {
     "-C",
     world.directory,
     "-czf",
-    present(process.argv[2], "the archive's path"),
+    assertPresent(process.argv[2], "the archive's path"),
     "m1",
     "digest.txt",
   ]);

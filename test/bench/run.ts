@@ -1,4 +1,4 @@
-import { messageOf } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import { demoImages } from "../../deploy/images/build.ts";
 import { requirements } from "../../deploy/setup/requirements.ts";
 import { setUp } from "../../deploy/setup/setup.ts";
@@ -83,7 +83,9 @@ async function taken(measures: Measures): Promise<readonly Row[]> {
   const rows: Row[] = [];
   for (const [name, measure] of measures) {
     // A measurement that fails is reported in the table; the others are still worth having.
-    const failed = (error: unknown): readonly Row[] => [{ what: name, result: "failed", beside: messageOf(error) }];
+    const failed = (error: unknown): readonly Row[] => [
+      { what: name, result: "failed", beside: getErrorMessage(error) },
+    ];
     rows.push(...(await steps.step(name, measure).catch(failed)));
   }
   return rows;

@@ -5,8 +5,8 @@ import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
-import { present } from "../../base/assert.ts";
-import { messageOf } from "../../base/error.ts";
+import { assertPresent } from "../../base/assert.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import { wait } from "../../base/io/wait.ts";
 import { limits } from "../../base/limit.ts";
 import { freePort } from "../../daemon/test/world.ts";
@@ -108,7 +108,7 @@ function told(): string {
 async function startManagers(): Promise<readonly Manager[]> {
   const started: Manager[] = [];
   for (let number = 1; number <= managersCount; number += 1) started.push(await startManager(`m${number}`));
-  const first = present(started[0], "the first manager");
+  const first = assertPresent(started[0], "the first manager");
   await first.rest.must("POST", "/swarm/init", {});
   // The cast holds because our own API answers so.
   const { JoinTokens } = (await first.rest.must("GET", "/swarm")) as { JoinTokens: { Manager: string } };
@@ -159,7 +159,7 @@ async function write({ rest }: Manager, config: object, path = "/configs/create"
     if (status >= 300) count(`${status} ${message}`);
     return ID;
   } catch (error) {
-    count(messageOf(error));
+    count(getErrorMessage(error));
     return undefined;
   } finally {
     waits.push(performance.now() - begun);
@@ -168,7 +168,7 @@ async function write({ rest }: Manager, config: object, path = "/configs/create"
 
 /** Creates a config or a secret just under the size limit, and removes it again. */
 async function writePayload(): Promise<void> {
-  const manager = present(managers[Math.floor(Math.random() * managersCount)], "any manager");
+  const manager = assertPresent(managers[Math.floor(Math.random() * managersCount)], "any manager");
   const [kind, bytes] =
     Math.random() < 0.5 ? (["configs", limits.configBytesMax] as const) : (["secrets", limits.secretBytesMax] as const);
   const id = await write(manager, payload(bytes - 1), `/${kind}/create`);

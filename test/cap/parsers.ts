@@ -1,8 +1,8 @@
-import { nanosOf } from "../../base/duration.ts";
+import { parseDurationNanos } from "../../base/duration.ts";
 import { isIpAddress } from "../../base/ip/address.ts";
 import { bitsOfRange } from "../../base/ip/range.ts";
 import { limits } from "../../base/limit.ts";
-import { bytesOf } from "../../base/size.ts";
+import { parseSize } from "../../base/size.ts";
 import { attachmentOf, legsOf } from "../../manager/api/engine/container-legs.ts";
 import { inOlderWords } from "../../manager/api/engine/older-engine.ts";
 import { filtersOf, hasLabels } from "../../manager/api/filters.ts";
@@ -45,8 +45,8 @@ const longLength = 100_000;
 
 /** The parsers of what managers, workers and skeind read and others wrote. Whoever adds a parser adds its line here. */
 export const hardCases: readonly HardCase[] = [
-  { name: "duration", length: limits.quantityLengthMax, parse: nanosOf },
-  { name: "size", length: limits.quantityLengthMax, parse: bytesOf },
+  { name: "duration", length: limits.quantityLengthMax, parse: parseDurationNanos },
+  { name: "size", length: limits.quantityLengthMax, parse: parseSize },
   {
     name: "template",
     length: limits.templateLengthMax,

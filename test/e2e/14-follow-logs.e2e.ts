@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import {
   docker,
   emptied,
@@ -52,7 +52,7 @@ test("a followed log has every line once after a worker and the leader were part
   const placement = ["--mode=global", "--constraint=node.role==worker", "--stop-grace-period=0s"];
   await docker("m1", "service", "create", "--detach", "--name=counting", ...placement, "busybox", "sh", "-c", script);
   const first = await leader();
-  const follower = present(
+  const follower = assertPresent(
     managerNames.find((host) => host !== first),
     "a follower",
   );

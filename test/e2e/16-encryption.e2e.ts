@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import { router } from "../../deploy/lab/plan.ts";
 import { run } from "../../deploy/tools/command.ts";
 import { parseDump, type WireguardConfig } from "../../overlay-net/wireguard-config.ts";
@@ -39,7 +39,7 @@ networks:
 type Network = "closed" | "open";
 type Task = Readonly<Record<"id" | "pid" | Network, string>>;
 const tasks = new Map<string, Task>();
-const taskOn = (host: string): Task => present(tasks.get(host), `the task on ${host}`);
+const taskOn = (host: string): Task => assertPresent(tasks.get(host), `the task on ${host}`);
 
 async function sh(host: string, script: string): Promise<string> {
   return (await run(lab.inside(host, ["sh", "-ec", script]))).stdout.trim();

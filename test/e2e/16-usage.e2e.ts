@@ -3,7 +3,7 @@ import { connect } from "node:net";
 import { buffer } from "node:stream/consumers";
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import { openDashboard } from "../../dashboard/dashboard.ts";
 import { findPages } from "../../dashboard/pages.ts";
 import { createEngine } from "../../manager/api/engine/engine.ts";
@@ -33,7 +33,7 @@ beforeAll(async () => {
   const leads = await leader();
   asked = managerNames.find((name) => name !== leads) ?? "";
   const api = { connect: connectApi, headers: {} };
-  const dashboard = await openDashboard({ pages: present(findPages(), "built pages"), api, secret: randomUUID });
+  const dashboard = await openDashboard({ pages: assertPresent(findPages(), "built pages"), api, secret: randomUUID });
   const browser = await startBrowser();
   page = await browser.newPage();
   await page.goto(dashboard.link);

@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
-import { messageOf } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import { callOnce } from "../../manager/io/rpc.ts";
 import { Trust } from "../../manager/io/trust.ts";
-import { redirectOf } from "../../proto/grpc-error.ts";
+import { getRedirect } from "../../proto/grpc-error.ts";
 import { managers } from "../../proto/rpc.ts";
 
 /*
@@ -21,6 +21,6 @@ console.log(
   // Only managers may request a read index. A follower's redirect shows just as well that the caller was admitted.
   await callOnce(managers.readPoint, {}, settings).then(
     () => "admitted",
-    (error: unknown) => (redirectOf(error) === undefined ? messageOf(error) : "admitted"),
+    (error: unknown) => (getRedirect(error) === undefined ? getErrorMessage(error) : "admitted"),
   ),
 );

@@ -1,5 +1,5 @@
 import { globSync, readFileSync } from "node:fs";
-import { messageOf } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import { containerdEngine, newerEngine } from "../../deploy/setup/newer-engine.ts";
 import { needsRoot, type Outcome, root, runSteps, type Step } from "../runner/step.ts";
 import { formerCommit, formerSkeind, hasFormerCommit } from "./upgrade/former-version.ts";
@@ -142,7 +142,7 @@ function suite(name: string, what: string, { config, files, env, download }: Sui
       await download?.();
       return undefined;
     } catch (error) {
-      return `download failed: ${messageOf(error)}`;
+      return `download failed: ${getErrorMessage(error)}`;
     }
   };
   return {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import { asId } from "../../base/id.ts";
 import { explainService } from "../../manager/plan/explain.ts";
 import { networkSpec, serviceSpec } from "../../manager/plan/scenario/spec.ts";
@@ -47,7 +47,7 @@ test("a node whose resources cannot be read gets nothing, keeps what it has, and
   expect(placesOf(leader, "web")).toEqual(["w2 assigned", "w2 assigned", "w3 assigned", "w3 assigned"]);
   const why = "node w1 is set aside: description.genericResources is not a list";
   expect(leader.state.node(asId("w1"))?.status).toMatchObject({ state: "ready", message: why });
-  expect(explainService(leader.state, present(leader.state.serviceByName("web"), "web"))).toMatchObject([
+  expect(explainService(leader.state, assertPresent(leader.state.serviceByName("web"), "web"))).toMatchObject([
     { hostname: "m1" },
     { hostname: "w1", reasons: [why] },
     { hostname: "w2", reasons: [] },
@@ -97,7 +97,7 @@ test("what one node says of its ports stops nobody from publishing one", () => {
 test("a service whose row cannot be planned is left as it is and says why, until it is another", () => {
   const world = cluster();
   for (const name of ["bad", "good"]) world.must({ kind: "createService", spec: serviceSpec(name, ["replicas=2"]) });
-  const { id } = present(world.state.serviceByName("bad"), "bad");
+  const { id } = assertPresent(world.state.serviceByName("bad"), "bad");
   const spec = { TaskTemplate: { Placement: { Constraints: 5 } } };
   const leader = new Leader(spoilt(rowsOf(world), "service", id, { spec, specVersion: 2 }), world.now);
   const before = placesOf(leader, "bad");
@@ -106,7 +106,7 @@ test("a service whose row cannot be planned is left as it is and says why, until
   const [why = ""] = leader.log;
   expect(why).toMatch(/^service bad is set aside: /);
   expect(placesOf(leader, "bad")).toEqual(before.map((place) => `${place} (${why})`));
-  const service = present(leader.state.service(id), "bad");
+  const service = assertPresent(leader.state.service(id), "bad");
   expect(explainService(leader.state, service).map(({ reasons }) => reasons)).toEqual([[why], [why], [why], [why]]);
   leader.must({ kind: "createService", spec: serviceSpec("another", ["replicas=2"]) });
   expect(placesOf(leader, "another")).toHaveLength(2);

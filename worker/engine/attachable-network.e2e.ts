@@ -1,11 +1,14 @@
 import { afterAll, expect, test } from "vitest";
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import { DockerHttp } from "../../base/io/docker-client.ts";
 import type { EngineNetwork } from "../../model/dataplane.ts";
 import { DockerEngine } from "./docker.ts";
 import type { CreateAnswer, NetworkAnswer } from "./docker-shapes.ts";
 
-const socketPath = present(process.env["SKEIN_ENGINE_SOCKET"], "SKEIN_ENGINE_SOCKET: the socket of a Docker Engine");
+const socketPath = assertPresent(
+  process.env["SKEIN_ENGINE_SOCKET"],
+  "SKEIN_ENGINE_SOCKET: the socket of a Docker Engine",
+);
 const [engine, http] = [new DockerEngine(socketPath), new DockerHttp(socketPath)];
 const owner = "skein.attachable-test";
 const network: EngineNetwork = {

@@ -1,6 +1,6 @@
 import { request } from "node:http";
 import { afterAll, afterEach, expect, test } from "vitest";
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import { DockerEngine } from "./docker.ts";
 import { isEngineError } from "./engine.ts";
 import { type FieldCase, fieldCases, kernelCases, unstartedCases } from "./test/container-fields.ts";
@@ -10,7 +10,7 @@ import { type FieldCase, fieldCases, kernelCases, unstartedCases } from "./test/
  * is created through DockerEngine and started; `inspect` must then show the requested values.
  */
 
-const socketPath = present(
+const socketPath = assertPresent(
   process.env["SKEIN_ENGINE_SOCKET"],
   "SKEIN_ENGINE_SOCKET: the socket of a Docker Engine to try on",
 );

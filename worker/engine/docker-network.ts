@@ -1,4 +1,4 @@
-import { messageOf } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import type { DockerHttp } from "../../base/io/docker-client.ts";
 import { poolsOf } from "../../model/addressing.ts";
 import type { EngineNetwork } from "../../model/dataplane.ts";
@@ -56,7 +56,7 @@ async function inspect(http: DockerHttp, name: string): Promise<NetworkAnswer | 
     const found = (await http.call({ path: `/networks/${encodeURIComponent(name)}` })) as NetworkAnswer; // The Docker API's answer.
     return found.Name === name ? found : undefined;
   } catch (error) {
-    if (isEngineError(error, "absent") || /based on ID prefix/.test(messageOf(error))) return undefined;
+    if (isEngineError(error, "absent") || /based on ID prefix/.test(getErrorMessage(error))) return undefined;
     throw error;
   }
 }

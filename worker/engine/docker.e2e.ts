@@ -1,5 +1,5 @@
 import { request } from "node:http";
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import { engineContract } from "./contract.ts";
 import { DockerEngine } from "./docker.ts";
 
@@ -8,7 +8,7 @@ import { DockerEngine } from "./docker.ts";
  * SKEIN_ENGINE_IMAGE (by default busybox:latest) must have a shell. The test removes everything that it created.
  */
 
-const socketPath = present(
+const socketPath = assertPresent(
   process.env["SKEIN_ENGINE_SOCKET"],
   "SKEIN_ENGINE_SOCKET: the socket of a Docker Engine to try on",
 );

@@ -1,5 +1,5 @@
 import { afterAll, afterEach, expect, test } from "vitest";
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import { DockerEngine } from "./docker.ts";
 import { isEngineError } from "./engine.ts";
 import { type BoundCase, refusedCases, takenCases } from "./test/field-bounds.ts";
@@ -11,7 +11,7 @@ import { parsedCase } from "./test/parsed-case.ts";
  */
 
 const engine = new DockerEngine(
-  present(process.env["SKEIN_ENGINE_SOCKET"], "SKEIN_ENGINE_SOCKET: the socket of a Docker Engine to try on"),
+  assertPresent(process.env["SKEIN_ENGINE_SOCKET"], "SKEIN_ENGINE_SOCKET: the socket of a Docker Engine to try on"),
 );
 const name = "skein-bounds";
 

@@ -1,6 +1,6 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
-import { messageOf } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import { EngineError } from "./engine.ts";
 
 /**
@@ -12,7 +12,7 @@ export async function relabel(paths: readonly string[], mountLabel: string): Pro
   try {
     await promisify(execFile)("chcon", ["--", mountLabel, ...paths]);
   } catch (error) {
-    const reason = messageOf(error).trim().split("\n").at(-1);
+    const reason = getErrorMessage(error).trim().split("\n").at(-1);
     const message = `failed to set the SELinux label ${mountLabel} on the task's secrets and configs with chcon: ${reason}`;
     throw new EngineError("refused", message, error);
   }

@@ -1,5 +1,5 @@
 import type { Clock, MonotonicTime } from "../../base/clock.ts";
-import { messageOf } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import type { TaskId } from "../../base/id.ts";
 import { abortable } from "../../base/io/abortable.ts";
 import { wait } from "../../base/io/wait.ts";
@@ -97,7 +97,7 @@ export class DataPath {
         this.#notify();
         onChange(before);
       } catch (error) {
-        this.#error = messageOf(error);
+        this.#error = getErrorMessage(error);
         log("warn", "the data path is not as assigned; trying again", { error: this.#error });
         onChange(this.#applied);
         failures += 1;

@@ -1,6 +1,6 @@
 import type { Clock, MonotonicTime } from "../../base/clock.ts";
-import { messageOf, SkeinError } from "../../base/error.ts";
-import { waitAbout } from "../../base/io/coalesced-wait.ts";
+import { getErrorMessage, SkeinError } from "../../base/error.ts";
+import { waitCoalesced } from "../../base/io/coalesced-wait.ts";
 import type { Assignments, TaskItem } from "../../model/assignment.ts";
 import type { ContainerNetworking, SandboxState } from "../../model/dataplane.ts";
 import type { ContainerNetwork } from "../container.ts";
@@ -63,7 +63,7 @@ export class EndpointMonitor {
 
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      await waitAbout(periodMs, signal).catch(() => undefined); // Rejects only on the signal, which ends the loop.
+      await waitCoalesced(periodMs, signal).catch(() => undefined); // Rejects only on the signal, which ends the loop.
       await this.check(signal);
     }
   }
@@ -77,7 +77,10 @@ export class EndpointMonitor {
         if (isEngineError(error, "away")) return;
         // A SkeinError means that the assignments are still incomplete.
         const level = error instanceof SkeinError ? "debug" : "warn";
-        this.#options.log(level, "failed to check network endpoints", { task: record.id, reason: messageOf(error) });
+        this.#options.log(level, "failed to check network endpoints", {
+          task: record.id,
+          reason: getErrorMessage(error),
+        });
       }
     }
   }
@@ -138,7 +141,7 @@ export class EndpointMonitor {
       log("warn", "reconnected a task to its networks", { task: task.id, reason });
     } catch (error) {
       if (isEngineError(error, "away")) throw error;
-      this.#failed(record, `${reason}, and reconnecting it failed: ${messageOf(error)}`, "reconnect");
+      this.#failed(record, `${reason}, and reconnecting it failed: ${getErrorMessage(error)}`, "reconnect");
       return;
     }
     // The attempt counts as failed until the next check finds the endpoints: the engine may have kept a stale one.

@@ -1,5 +1,5 @@
 import { type Clock, never, type Random } from "../../base/clock.ts";
-import { messageOf, SkeinError } from "../../base/error.ts";
+import { getErrorMessage, SkeinError } from "../../base/error.ts";
 import type { TaskId } from "../../base/id.ts";
 import { limits } from "../../base/limit.ts";
 import type { TaskItem, TaskReport } from "../../model/assignment.ts";
@@ -232,7 +232,7 @@ export class Executor {
     if (signal.aborted) return;
     if (error instanceof VolumeAwaited) return record.learn({ awaitsVolume: true });
     const now = clock.monotonic();
-    const reason = messageOf(error);
+    const reason = getErrorMessage(error);
     if (this.#isPassing(record, deed, error, now)) {
       const isThere = !isEngineError(error, "away") || (deed.do === "signal" && (await answers(this.#options.engine)));
       if (deed.do === "signal" && isThere) this.#resisted(record, now);
@@ -265,7 +265,8 @@ export class Executor {
     if (isEngineError(error, "away") || deed.do === "signal" || deed.do === "remove") return true;
     if (deed.do !== "create") return false;
     // A network of that name is being replaced. The timeout starts when the containers on the old network have used their stop grace period.
-    if (messageOf(error).includes("active endpoints") && this.#hasStoppingContainer(now)) record.failingSince = now;
+    if (getErrorMessage(error).includes("active endpoints") && this.#hasStoppingContainer(now))
+      record.failingSince = now;
     const known = now - (record.failingSince ?? now) < pathPatienceMs;
     if (isEngineError(error, "conflict")) return known;
     // The assignments are still incomplete; the missing ones are on their way.

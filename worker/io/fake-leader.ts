@@ -1,5 +1,5 @@
 import * as grpc from "@grpc/grpc-js";
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import { type AssignmentItem, keyOf, type TaskReport } from "../../model/assignment.ts";
 import { shelfOf } from "../../model/shelf.ts";
 import type { TaskState } from "../../model/task.ts";
@@ -134,7 +134,7 @@ export class FakeLeader {
     } else if (heartbeat != null && this.answers) call.write({ heartbeat: { heartbeatMs: this.heartbeatMs } });
     else if (reports != null) {
       for (const bytes of reports.reports ?? []) this.reports.push(JSON.parse(Buffer.from(bytes).toString()));
-      call.write({ reportsTaken: { sequence: present(reports.sequence, "a sequence") } });
+      call.write({ reportsTaken: { sequence: assertPresent(reports.sequence, "a sequence") } });
     }
   }
 

@@ -1,5 +1,5 @@
 import type { Instant } from "../../base/clock.ts";
-import { messageOf } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import { wait } from "../../base/io/wait.ts";
 import { type Engine, isEngineError } from "../engine/engine.ts";
 import type { Log } from "./log.ts";
@@ -44,8 +44,8 @@ export class ImageCleaner {
         await this.clean();
       } catch (error) {
         // Not fatal: the next try is in a minute. The same error is logged only once.
-        const isNew = messageOf(error) !== trouble && !isEngineError(error, "away");
-        trouble = messageOf(error);
+        const isNew = getErrorMessage(error) !== trouble && !isEngineError(error, "away");
+        trouble = getErrorMessage(error);
         if (isNew) this.#options.log("warn", "images that no task needs may stay", { reason: trouble });
       }
       await wait(periodMs, signal).catch(() => undefined); // Rejects only on the signal, which ends the loop.

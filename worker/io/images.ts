@@ -1,6 +1,6 @@
 import type { Clock, Instant } from "../../base/clock.ts";
-import { waitText } from "../../base/duration.ts";
-import { messageOf } from "../../base/error.ts";
+import { formatWaitTime } from "../../base/duration.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import type { ServiceId } from "../../base/id.ts";
 import { wait } from "../../base/io/wait.ts";
 import type { TaskItem } from "../../model/assignment.ts";
@@ -110,7 +110,7 @@ export class Images {
   async #awaitBackoff({ task, signal, onStatus }: PullContext): Promise<void> {
     for (let backoff = this.#puller.backoffFor(task); backoff; backoff = this.#puller.backoffFor(task)) {
       onStatus({
-        warning: `registry rate limit, retrying the pull after ${waitText(backoff.delayMs)}: ${backoff.reason}`,
+        warning: `registry rate limit, retrying the pull after ${formatWaitTime(backoff.delayMs)}: ${backoff.reason}`,
       });
       await wait(Math.ceil(backoff.until - performance.now()), signal);
     }
@@ -162,15 +162,15 @@ export class Images {
 
 /** Starts with Docker's own message, which clients match on. */
 function describeMissing(task: TaskItem, error: unknown): string {
-  return `No such image: ${task.spec.ContainerSpec.Image} (pull: ${messageOf(error)})${hintFor(task, error)}`;
+  return `No such image: ${task.spec.ContainerSpec.Image} (pull: ${getErrorMessage(error)})${hintFor(task, error)}`;
 }
 
 /** The outcome comes first, because the docker CLI truncates a task's error. */
 function describeFallback(task: TaskItem, cached: string, error: unknown): string {
-  return `pull failed, using cached image ${cached}: ${messageOf(error)}${hintFor(task, error)}`;
+  return `pull failed, using cached image ${cached}: ${getErrorMessage(error)}${hintFor(task, error)}`;
 }
 
 function hintFor({ registryAuth }: TaskItem, error: unknown): string {
-  const hint = credentialsHint(messageOf(error));
+  const hint = credentialsHint(getErrorMessage(error));
   return registryAuth === undefined && hint !== undefined ? ` - ${hint}` : "";
 }

@@ -1,6 +1,6 @@
 import * as grpc from "@grpc/grpc-js";
-import { messageOf } from "../../base/error.ts";
-import { endDueWaits } from "../../base/io/coalesced-wait.ts";
+import { getErrorMessage } from "../../base/error.ts";
+import { finishDueWaits } from "../../base/io/coalesced-wait.ts";
 import { enableWindowScaling } from "../../base/io/http2-window.ts";
 import { limits } from "../../base/limit.ts";
 import type { TaskReport } from "../../model/assignment.ts";
@@ -185,7 +185,7 @@ export class LeaderStream {
         if (bytes !== undefined) this.#dispatch(dispatcher.session.responseDeserialize(bytes));
       }
     } catch (error) {
-      this.close(`a message from the leader cannot be used: ${messageOf(error)}`);
+      this.close(`a message from the leader cannot be used: ${getErrorMessage(error)}`);
     }
   }
 
@@ -236,7 +236,7 @@ export class LeaderStream {
     this.#send({ heartbeat: {} });
     this.#beatEvery(periodMs);
     if (this.isInDoubt) this.#listener.onDoubt();
-    endDueWaits();
+    finishDueWaits();
   }
 }
 

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import * as grpc from "@grpc/grpc-js";
-import { messageOf } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import { asId, type TaskId } from "../../base/id.ts";
 import { wait } from "../../base/io/wait.ts";
 import type { skein } from "../../proto/gen/skein.js";
@@ -44,7 +44,7 @@ export async function publishLog(
     writer.close();
   } catch (error) {
     if (stop.aborted) call.cancel();
-    else writer.close(messageOf(error));
+    else writer.close(getErrorMessage(error));
   }
 }
 

@@ -1,4 +1,4 @@
-import { messageOf } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import { wait } from "../../base/io/wait.ts";
 import { limits } from "../../base/limit.ts";
 import { type Engine, isEngineError } from "../engine/engine.ts";
@@ -18,7 +18,7 @@ export async function removeContainers(engine: Engine, log: Log): Promise<void> 
   const failures: string[] = [];
   await Promise.all(
     ours.map(({ id }) =>
-      slots.run(() => remove(engine, id)).catch((error: unknown) => failures.push(messageOf(error))),
+      slots.run(() => remove(engine, id)).catch((error: unknown) => failures.push(getErrorMessage(error))),
     ),
   );
   if (failures.length > 0) throw new Error(`containers could not be removed: ${failures.join("; ")}`);

@@ -1,4 +1,4 @@
-import { messageOf } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import { limits } from "../../base/limit.ts";
 import type { skein } from "../../proto/gen/skein.js";
 
@@ -22,6 +22,6 @@ export async function replyTo(
     if (reply.length > replyBytesMax) return { id, error: `the reply is too large: ${reply.length} bytes` };
     return { id, body: reply };
   } catch (error) {
-    return { id, error: messageOf(error) };
+    return { id, error: getErrorMessage(error) };
   }
 }

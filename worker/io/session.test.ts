@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import type { Random } from "../../base/clock.ts";
 import { asId } from "../../base/id.ts";
-import { endDueWaits } from "../../base/io/coalesced-wait.ts";
+import { finishDueWaits } from "../../base/io/coalesced-wait.ts";
 import { realRandom } from "../../base/io/real.ts";
 import { MemoryEngine } from "../engine/memory.ts";
 import { label } from "../naming.ts";
@@ -149,11 +149,11 @@ test("a leader that falls silent is left", async () => {
 });
 
 test("regular work is done together with heartbeats", async () => {
-  vi.mocked(endDueWaits).mockClear();
+  vi.mocked(finishDueWaits).mockClear();
   world.leader.heartbeatMs = 50;
   await world.start();
   await until("three heartbeats", () => world.leader.heartbeats >= 3);
-  expect(vi.mocked(endDueWaits).mock.calls.length).toBeGreaterThanOrEqual(3);
+  expect(vi.mocked(finishDueWaits).mock.calls.length).toBeGreaterThanOrEqual(3);
 });
 
 test.each([1, 2])("a task that runs is reported although %i other starts do not end", async (others) => {

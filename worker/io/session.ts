@@ -1,10 +1,10 @@
 import type * as grpc from "@grpc/grpc-js";
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import { never, type Random } from "../../base/clock.ts";
-import { messageOf } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import type { TaskId } from "../../base/id.ts";
 import { abortable } from "../../base/io/abortable.ts";
-import { waitAbout } from "../../base/io/coalesced-wait.ts";
+import { waitCoalesced } from "../../base/io/coalesced-wait.ts";
 import { wait } from "../../base/io/wait.ts";
 import { limits } from "../../base/limit.ts";
 import type { Assignments, TaskReport } from "../../model/assignment.ts";
@@ -215,7 +215,8 @@ export class Session {
     const description = this.#unable === undefined ? this.#described?.description : undefined;
     const attempt: Attempt = { address, client, stream, description, over: new AbortController() };
     this.#attempts.set(address, attempt);
-    if (description === undefined) stream.helloUnable(present(this.#unable, "why there is nothing to describe").reason);
+    if (description === undefined)
+      stream.helloUnable(assertPresent(this.#unable, "why there is nothing to describe").reason);
     else stream.hello(description, dataPathAddress, shelves(held));
     void stream.ended.then((end) => this.#over(attempt, end));
   }
@@ -331,7 +332,7 @@ export class Session {
     while (!signal.aborted) {
       this.#sendDescription();
       const age = performance.now() - (this.#described?.at ?? 0);
-      await waitAbout(Math.max(0, describeMs - age), signal).catch(() => undefined); // Rejects when the session ends.
+      await waitCoalesced(Math.max(0, describeMs - age), signal).catch(() => undefined); // Rejects when the session ends.
       if (signal.aborted) return;
       await this.#describe();
     }
@@ -353,7 +354,7 @@ export class Session {
       description = await this.#options.describe();
     } catch (error) {
       description = this.#described?.description;
-      this.#options.log("debug", "the node cannot be described now", { reason: messageOf(error) });
+      this.#options.log("debug", "the node cannot be described now", { reason: getErrorMessage(error) });
     }
     // The time is updated after a failure, too, so that the next try waits as long.
     if (description !== undefined) this.#described = { description, at: performance.now() };

@@ -1,4 +1,4 @@
-import { digestOf, digestOfJson } from "../../base/io/digest.ts";
+import { digestJson, digestStrings } from "../../base/io/digest.ts";
 import type { Assignments } from "../../model/assignment.ts";
 import { isOwnBucket, type Shelf, shelfOf } from "../../model/shelf.ts";
 
@@ -15,7 +15,7 @@ export function shelvesOf(assignments: Assignments): readonly Shelf[] {
 /** The digests of shared buckets, tasks, secrets and configs. The leader sends again what exceeds `inventoryLengthMax`. */
 export function inventoryOf(assignments: Assignments): readonly Shelf[] {
   const own = [...assignments].filter(([, item]) => isOwnBucket(item));
-  const buckets = own.map(([name, item]) => ({ name, digest: digestOfJson(item) }));
+  const buckets = own.map(([name, item]) => ({ name, digest: digestJson(item) }));
   return [...buckets, ...shelvesOf(assignments)].slice(0, inventoryLengthMax);
 }
 
@@ -34,5 +34,5 @@ function reckon(assignments: Assignments): readonly Shelf[] {
     shelf.push(JSON.stringify(item));
     texts.set(name, shelf);
   }
-  return [...texts].map(([name, items]) => ({ name, digest: digestOf(items) }));
+  return [...texts].map(([name, items]) => ({ name, digest: digestStrings(items) }));
 }

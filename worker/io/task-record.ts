@@ -1,6 +1,6 @@
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import type { MonotonicTime } from "../../base/clock.ts";
-import { messageOf } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import type { TaskId } from "../../base/id.ts";
 import { CoalescedJob } from "../../base/io/coalesced-job.ts";
 import type { TaskItem } from "../../model/assignment.ts";
@@ -82,11 +82,11 @@ export class TaskRecord {
   }
 
   item(): TaskItem {
-    return present(this.facts.item, "the item of a task that is worked on");
+    return assertPresent(this.facts.item, "the item of a task that is worked on");
   }
 
   requireContainer(): string {
-    return present(this.containerId, "the container of a task that has one");
+    return assertPresent(this.containerId, "the container of a task that has one");
   }
 
   succeeded(): void {
@@ -134,7 +134,7 @@ export class TaskRecord {
       if (this.facts.item !== undefined && connectedContainer(this.facts.item.spec) === id)
         return this.facts.container ?? statusOf({ id, labels: {}, state: "created", health: "none" });
       if (listed === undefined) return undefined;
-      const reason = messageOf(error);
+      const reason = getErrorMessage(error);
       const isBusy = isEngineError(error, "away");
       if (listed.state !== "running" && !isBusy) return { ...statusOf(listed), state: "exited", error: reason };
       log("warn", "the engine does not say how a container is", { task: this.id, state: listed.state, reason });

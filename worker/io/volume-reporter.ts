@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { messageOf } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import { wait } from "../../base/io/wait.ts";
 import { type ReportedVolume, type VolumeInventory, type VolumeUsage, volumesPerNodeMax } from "../../model/volume.ts";
 import { type Engine, isEngineError } from "../engine/engine.ts";
@@ -58,7 +58,7 @@ export class VolumeReporter {
           logged = undefined;
         }
       } catch (error) {
-        const reason = messageOf(error);
+        const reason = getErrorMessage(error);
         const isNew = !signal.aborted && !isEngineError(error, "away") && reason !== logged;
         if (isNew) log("warn", "failed to list volumes", { reason });
         logged = reason;

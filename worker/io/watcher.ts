@@ -1,9 +1,9 @@
 import type { Clock, Random } from "../../base/clock.ts";
-import { messageOf } from "../../base/error.ts";
+import { getErrorMessage } from "../../base/error.ts";
 import type { NodeId, TaskId } from "../../base/id.ts";
 import { asId } from "../../base/id.ts";
 import { CoalescedJob } from "../../base/io/coalesced-job.ts";
-import { waitAbout } from "../../base/io/coalesced-wait.ts";
+import { waitCoalesced } from "../../base/io/coalesced-wait.ts";
 import { wait } from "../../base/io/wait.ts";
 import { limits } from "../../base/limit.ts";
 import type { Labels } from "../../model/meta.ts";
@@ -117,7 +117,7 @@ export class Watcher {
 
   #failed(error: unknown): void {
     const { watched, clock, log } = this.#options;
-    const reason = messageOf(error);
+    const reason = getErrorMessage(error);
     const isAway = isEngineError(error, "away");
     if (this.#failures === 0)
       log("warn", isAway ? "the engine is away" : "the engine answers what we do not understand", { reason });
@@ -127,7 +127,7 @@ export class Watcher {
 
   async #feelPulse(signal: AbortSignal): Promise<void> {
     for (;;) {
-      await waitAbout(pulseMs, signal);
+      await waitCoalesced(pulseMs, signal);
       await this.#options.engine.ping();
       this.#answered();
     }

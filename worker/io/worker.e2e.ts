@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { present } from "../../base/assert.ts";
+import { assertPresent } from "../../base/assert.ts";
 import type { TaskItem } from "../../model/assignment.ts";
 import type { ContainerSpec } from "../../model/service-spec.ts";
 import { noDataplane } from "../dataplane.ts";
@@ -12,7 +12,7 @@ import { until, World } from "./world.ts";
 
 /* A worker on the real engine that SKEIN_ENGINE_SOCKET names (image SKEIN_ENGINE_IMAGE, by default busybox:latest). */
 
-const socketPath = present(
+const socketPath = assertPresent(
   process.env["SKEIN_ENGINE_SOCKET"],
   "SKEIN_ENGINE_SOCKET: the socket of a Docker Engine to try on",
 );

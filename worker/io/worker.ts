@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type * as grpc from "@grpc/grpc-js";
 import type { Clock, Random } from "../../base/clock.ts";
-import { messageOf, SkeinError } from "../../base/error.ts";
+import { getErrorMessage, SkeinError } from "../../base/error.ts";
 import type { NodeId, TaskId } from "../../base/id.ts";
 import { abortable } from "../../base/io/abortable.ts";
 import type { AssignmentItem, Assignments, TaskItem, TaskReport } from "../../model/assignment.ts";
@@ -315,7 +315,7 @@ class Running implements Worker {
     } catch (error) {
       this.#options.log("debug", "container state will be reported later", {
         task: record.id,
-        reason: messageOf(error),
+        reason: getErrorMessage(error),
       });
     }
   }
@@ -517,14 +517,14 @@ class Running implements Worker {
   async #logSaveFailure(saving: Promise<void>): Promise<void> {
     await saving.catch((error: unknown) => {
       // A full disk must prevent neither traffic nor a restart or a leave; the next change tries again.
-      this.#options.log("error", "failed to save worker state", { reason: messageOf(error) });
+      this.#options.log("error", "failed to save worker state", { reason: getErrorMessage(error) });
     });
   }
 
   /** Only logs errors, for work that is repeated later anyway. */
   #quietly(work: Promise<void>): void {
     work.catch((error: unknown) => {
-      const reason = messageOf(error);
+      const reason = getErrorMessage(error);
       if (isEngineError(error, "away") || reason === this.#untidy) return;
       this.#untidy = reason; // Logged once: it is tried several times a minute.
       this.#options.log("warn", "tidying up failed", { reason });

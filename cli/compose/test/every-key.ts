@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { parse } from "yaml";
-import { messageOf } from "../../../base/error.ts";
+import { getErrorMessage } from "../../../base/error.ts";
 import type { ServiceSpec } from "../../api/service-spec.ts";
 import { checkStack } from "../check.ts";
 import { startOrder } from "../depends-on.ts";
@@ -73,7 +73,7 @@ export function sentFor(document: object): Sent {
     });
     return { problems: "", warnings, plan, services, order: startOrder(compose.services ?? {}) };
   } catch (error) {
-    return { problems: messageOf(error), warnings: [], services: [], order: [] };
+    return { problems: getErrorMessage(error), warnings: [], services: [], order: [] };
   }
 }
 

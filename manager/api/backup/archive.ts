@@ -1,7 +1,7 @@
 import { pipeline, Readable } from "node:stream";
 import { createGunzip, createGzip } from "node:zlib";
 import { Decrypter, Encrypter } from "age-encryption";
-import { messageOf, SkeinError } from "../../../base/error.ts";
+import { getErrorMessage, SkeinError } from "../../../base/error.ts";
 import type { BackupHeader } from "../../../model/backup.ts";
 
 /*
@@ -67,7 +67,7 @@ async function decrypted(file: AsyncIterable<Uint8Array>, keys: readonly string[
   try {
     return await decrypter.decrypt(ReadableStream.from(prepended(start, pieces)));
   } catch (error) {
-    if (!messageOf(error).includes("no identity matched")) throw damaged(error);
+    if (!getErrorMessage(error).includes("no identity matched")) throw damaged(error);
     throw badRequest("failed to decrypt the backup: it was encrypted for another key");
   }
 }
@@ -121,7 +121,7 @@ function notBackup(): SkeinError {
 }
 
 function damaged(cause: unknown): SkeinError {
-  return badRequest(`the backup is damaged or truncated (${messageOf(cause)}): restore another copy`);
+  return badRequest(`the backup is damaged or truncated (${getErrorMessage(cause)}): restore another copy`);
 }
 
 function badRequest(reason: string): SkeinError {

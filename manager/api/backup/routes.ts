@@ -1,4 +1,4 @@
-import { present } from "../../../base/assert.ts";
+import { assertPresent } from "../../../base/assert.ts";
 import { SkeinError } from "../../../base/error.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
 import { times } from "../../../base/limit.ts";
@@ -33,7 +33,7 @@ async function backUp(manager: ManagerPort, { query, signal }: Call): Promise<An
   // This commit is also the read barrier: the snapshot contains every write that was acknowledged before the request.
   await withTimeout(times.requestMs, signal, (within) => manager.submit({ kind: "noteBackup", recipients }, within));
   const { index, chunks } = manager.snapshot();
-  const { id: clusterId } = present(manager.view().cluster(), "the cluster");
+  const { id: clusterId } = assertPresent(manager.view().cluster(), "the cluster");
   const createdAt = new Date(manager.now()).toISOString();
   const body = await encrypt({ format: backupFormat, clusterId, index, createdAt, skeinVersion: version }, chunks);
   return { status: 200, headers: { "content-type": backupContentType }, body };

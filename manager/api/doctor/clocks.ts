@@ -1,4 +1,4 @@
-import { waitText } from "../../../base/duration.ts";
+import { formatWaitTime } from "../../../base/duration.ts";
 import type { Node } from "../../../model/node.ts";
 import { nameOf, type Report } from "./report.ts";
 
@@ -21,7 +21,7 @@ export function judgeClocks(readings: readonly ClockReading[], report: Report): 
   for (const { node, aheadMs, errorMs } of readings) {
     const apartMs = Math.abs(aheadMs - median.aheadMs);
     const side = aheadMs > median.aheadMs ? "ahead of" : "behind";
-    const cause = `its clock is ${waitText(Math.round(apartMs / 1_000) * 1_000)} ${side} ${nameOf(median.node)}'s`;
+    const cause = `its clock is ${formatWaitTime(Math.round(apartMs / 1_000) * 1_000)} ${side} ${nameOf(median.node)}'s`;
     report.add("clock", [node], apartMs > toleranceMs + errorMs + median.errorMs ? { cause, remedy } : undefined);
   }
 }

@@ -1,5 +1,5 @@
 import type { Clock, Random } from "../../../base/clock.ts";
-import { messageOf } from "../../../base/error.ts";
+import { getErrorMessage } from "../../../base/error.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
 import {
   type Destination,
@@ -162,7 +162,7 @@ class Run {
     const isSilent = error instanceof Error && error.name === "TimeoutError";
     const problem = isSilent
       ? { cause: "does not answer the leader", remedy: this.#howToConnect() }
-      : { cause: `could not be tested: ${messageOf(error)}`, remedy: "see its skeind's log, and try again" };
+      : { cause: `could not be tested: ${getErrorMessage(error)}`, remedy: "see its skeind's log, and try again" };
     this.report.add("node", [node], problem);
   }
 

@@ -6,7 +6,7 @@ import {
   type RequestOptions,
 } from "node:http";
 import type { Duplex } from "node:stream";
-import { messageOf, SkeinError } from "../../../base/error.ts";
+import { getErrorMessage, SkeinError } from "../../../base/error.ts";
 import type { Answer, Call } from "../call.ts";
 import { minorMax } from "../http/api-version.ts";
 import { inNewerWords } from "./newer-engine.ts";
@@ -122,7 +122,7 @@ class OneEach extends Agent {
 
 export function unreachableEngine(error: unknown): SkeinError {
   if (error instanceof SkeinError) return error; // From another node's engine; it names that node.
-  const reason = `the Docker Engine of this node does not answer: ${messageOf(error)}`;
+  const reason = `the Docker Engine of this node does not answer: ${getErrorMessage(error)}`;
   return new SkeinError("UNAVAILABLE", { reason }, error);
 }
 

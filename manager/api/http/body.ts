@@ -1,4 +1,4 @@
-import { messageOf, SkeinError } from "../../../base/error.ts";
+import { getErrorMessage, SkeinError } from "../../../base/error.ts";
 import { limits } from "../../../base/limit.ts";
 import type { Call } from "../call.ts";
 
@@ -16,7 +16,7 @@ export function readJson(call: Call): unknown {
   try {
     return JSON.parse(text);
   } catch (error) {
-    const reason = messageOf(error);
+    const reason = getErrorMessage(error);
     if (reason.startsWith("Unexpected non-whitespace character after JSON"))
       throw refuse("unexpected content after JSON");
     throw refuse(`invalid JSON: ${reason}`);

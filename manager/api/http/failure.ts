@@ -1,5 +1,5 @@
 import { AssertionError } from "../../../base/assert.ts";
-import { type ErrorCode, messageOf, SkeinError } from "../../../base/error.ts";
+import { type ErrorCode, getErrorMessage, SkeinError } from "../../../base/error.ts";
 import { times } from "../../../base/limit.ts";
 import type { ApiLog } from "../api-log.ts";
 import { type Answer, json } from "../call.ts";
@@ -30,7 +30,7 @@ export function failureAnswer(error: unknown, log: ApiLog, { isRepeatable = fals
   if (error instanceof Error && error.name === "AbortError") return json(503, { message: "the request was cancelled" });
   const status = statusOf(error);
   if (status >= 500) log.error("a request failed", { error: describe(error) });
-  return json(status, { message: messageOf(error) });
+  return json(status, { message: getErrorMessage(error) });
 }
 
 /** Adds HTTP's header for "the same request may well succeed in a moment". */

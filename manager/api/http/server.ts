@@ -2,7 +2,7 @@ import { chmod, mkdir } from "node:fs/promises";
 import { createServer, type IncomingMessage, type Server } from "node:http";
 import { dirname } from "node:path";
 import { type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from "fastify";
-import { present } from "../../../base/assert.ts";
+import { assertPresent } from "../../../base/assert.ts";
 import { SkeinError } from "../../../base/error.ts";
 import { removeStaleSocket } from "../../../base/io/stale-socket.ts";
 import { limits } from "../../../base/limit.ts";
@@ -59,7 +59,7 @@ export interface Edge {
 export function createEdge(options: EdgeOptions): Edge {
   const { routes, engines, refused, log } = options;
   const callers = new WeakMap<IncomingMessage, Caller>();
-  const callerIn = (request: IncomingMessage): Caller => present(callers.get(request), "the caller of a request");
+  const callerIn = (request: IncomingMessage): Caller => assertPresent(callers.get(request), "the caller of a request");
   const failed = (request: IncomingMessage, error: unknown): Answer => {
     refused.note(callerIn(request), request, error);
     return failureAnswer(error, log);

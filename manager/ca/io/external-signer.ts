@@ -1,5 +1,5 @@
 import { X509Certificate } from "node:crypto";
-import { messageOf, SkeinError } from "../../../base/error.ts";
+import { getErrorMessage, SkeinError } from "../../../base/error.ts";
 import type { ExternalCa } from "../../../model/cluster.ts";
 import { commonServerName, unitOf, workerIdentityOf } from "../identity.ts";
 import { serverCommonName } from "./certificate.ts";
@@ -41,7 +41,7 @@ export class ExternalSigner implements Signer {
       const answer = await postJson(service.URL.replace(/[^/]*$/, "info"), { label: "" }, postOptions(options));
       return certificateIn(answer);
     } catch (error) {
-      const why = `external CA: ${service.URL} does not tell its root certificate: ${messageOf(error)}`;
+      const why = `external CA: ${service.URL} does not tell its root certificate: ${getErrorMessage(error)}`;
       throw new SkeinError("UNAVAILABLE", { reason: `${why}. Give it with cacert=FILE` }, error);
     }
   }
@@ -100,7 +100,7 @@ export class ExternalSigner implements Signer {
         if (wrong === undefined) return leaf.toString();
         why = `${service.URL} sent a certificate that cannot be used: ${wrong}`;
       } catch (error) {
-        why = `${service.URL} did not sign: ${messageOf(error)}`;
+        why = `${service.URL} did not sign: ${getErrorMessage(error)}`;
       }
     }
     throw new SkeinError("UNAVAILABLE", { reason: `external CA: ${why}` });

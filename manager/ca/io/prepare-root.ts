@@ -1,5 +1,5 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
-import { invalid, messageOf, SkeinError } from "../../../base/error.ts";
+import { getErrorMessage, invalid, SkeinError } from "../../../base/error.ts";
 import { asId } from "../../../base/id.ts";
 import type { CaConfig, Cluster, NextRoot, RootCa } from "../../../model/cluster.ts";
 import { externalCasOf, isSamePem, type PreparedCa } from "../../../model/root.ts";
@@ -104,7 +104,7 @@ function read<Result>(attempt: () => Result, failure: (why: string, cause: unkno
   try {
     return attempt();
   } catch (error) {
-    throw failure(messageOf(error), error);
+    throw failure(getErrorMessage(error), error);
   }
 }
 

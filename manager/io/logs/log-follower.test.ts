@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
-import { present } from "../../../base/assert.ts";
+import { assertPresent } from "../../../base/assert.ts";
 import { asId } from "../../../base/id.ts";
 import type { Task, TaskState } from "../../../model/task.ts";
 import { sampleNode, sampleTask } from "../../../scheduler/sample.ts";
@@ -56,7 +56,7 @@ function setUp(more: Partial<LogsRequest> = {}) {
     port,
   ).start();
   onTestFinished(() => reader.close());
-  const source = (): LogSource => present([...sources.values()].at(-1), "an open request");
+  const source = (): LogSource => assertPresent([...sources.values()].at(-1), "an open request");
   return {
     requests,
     node,

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { present } from "../../../base/assert.ts";
+import { assertPresent } from "../../../base/assert.ts";
 import { asId } from "../../../base/id.ts";
 import { draftOf } from "../../store/draft.ts";
 import type { Culprit } from "../fault/unplannable.ts";
@@ -13,7 +13,7 @@ function scene() {
   const script = new Script();
   for (const line of ["nodes w1", "create web replicas=3 max=1", "work"]) script.run(line);
   const { state } = script.world;
-  const service = present(state.serviceByName("web"), "web");
+  const service = assertPresent(state.serviceByName("web"), "web");
   const aside = new Aside();
   const culprit = (cause: string): Culprit => ({ table: "service", id: service.id, cause: new Error(cause) });
   const sees = (): boolean => aside.cover(draftOf(state)).service(service.id) !== undefined;

@@ -1,7 +1,7 @@
 import { type Instant, never } from "../../../base/clock.ts";
-import { messageOf } from "../../../base/error.ts";
-import { least } from "../../../base/extremes.ts";
-import { printable } from "../../../base/printable.ts";
+import { getErrorMessage } from "../../../base/error.ts";
+import { minOf } from "../../../base/extremes.ts";
+import { toPrintable } from "../../../base/printable.ts";
 import { hostnameOf } from "../../../model/description.ts";
 import type { Node } from "../../../model/node.ts";
 import { isLive, type Task } from "../../../model/task.ts";
@@ -85,7 +85,7 @@ export class Aside implements Cover {
       const before = this.#entries[table].get(id);
       const delayMs = before === undefined ? delayMsMin : Math.min(2 * before.delayMs, delayMsMax);
       const until = isLasting ? never : now + delayMs;
-      const why = printable(`${nameOf(view, table, id)} is set aside: ${messageOf(cause)}`);
+      const why = toPrintable(`${nameOf(view, table, id)} is set aside: ${getErrorMessage(cause)}`);
       this.#entries[table].set(id, { why, delayMs, until, isCovered: true, isNew: true });
       return before?.why === why ? [] : [why];
     });
@@ -98,7 +98,7 @@ export class Aside implements Cover {
 
   /** When a node or service is to be tried again next. */
   get next(): Instant {
-    return least(this.#all().map(({ isCovered, until }) => (isCovered ? until : never)));
+    return minOf(this.#all().map(({ isCovered, until }) => (isCovered ? until : never)));
   }
 
   /** Writes into the rows that users see what is set aside and why, and removes reasons that no longer hold. */

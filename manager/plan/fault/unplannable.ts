@@ -1,4 +1,4 @@
-import { messageOf } from "../../../base/error.ts";
+import { getErrorMessage } from "../../../base/error.ts";
 
 /** A row for which planning fails, because of a bug or of what is in the row. */
 export interface Culprit {
@@ -22,7 +22,7 @@ export class UnplannableError extends Error {
 
   constructor(culprits: readonly Culprit[], { cause, isOld = false }: { cause: unknown; isOld?: boolean }) {
     super(
-      `${culprits.map(({ table, id }) => `${table} ${id}`).join(", ") || "the cluster"} cannot be planned: ${messageOf(cause)}`,
+      `${culprits.map(({ table, id }) => `${table} ${id}`).join(", ") || "the cluster"} cannot be planned: ${getErrorMessage(cause)}`,
       {
         cause,
       },

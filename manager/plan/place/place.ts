@@ -1,4 +1,4 @@
-import { present } from "../../../base/assert.ts";
+import { assertPresent } from "../../../base/assert.ts";
 import type { ServiceId, TaskId } from "../../../base/id.ts";
 import { networkNeedsOf } from "../../../model/network-needs.ts";
 import type { GenericResource, PortConfig } from "../../../model/service-spec.ts";
@@ -118,7 +118,7 @@ function findVirtualAddress(
   id: ServiceId,
   full: Set<string>,
 ): boolean {
-  const service = present(draft.service(id), "a service without an address");
+  const service = assertPresent(draft.service(id), "a service without an address");
   const lacked = lackedBy(service).filter((network) => isAddressed(draft, network));
   if (lacked.length === 0) clusterIndex.unaddressed.forget(id);
   if (lacked.every((network) => full.has(network))) return true;
@@ -158,7 +158,7 @@ class Placer {
     this.#draft = draft;
     this.#turn = turn;
     this.#group = group;
-    this.#meshPool = present(draft.cluster(), "the cluster's row").meshPool;
+    this.#meshPool = assertPresent(draft.cluster(), "the cluster's row").meshPool;
   }
 
   /** False if the budget ended. */
@@ -184,7 +184,7 @@ class Placer {
     let why: Explanation | undefined;
     const homes = this.#homesOf(first);
     for (const { id } of this.#group.inOrder()) {
-      const waiting = present(this.#draft.task(id), "a waiting task");
+      const waiting = assertPresent(this.#draft.task(id), "a waiting task");
       const task = homes === undefined ? waiting : this.#followVolumes(waiting, homes, { group, serviceLoad });
       if (!write(this.#draft, this.#turn, waiting, task, first)) return false;
       if (task.nodeId !== undefined || this.#awaitingVolumes.has(id)) continue;
@@ -193,7 +193,8 @@ class Placer {
         this.refusal = new Refusal(askOf(group, serviceLoad), this.#turn.clusterIndex.fleet);
         why = this.refusal.why;
       }
-      const next = host === undefined ? explained(task, present(why, "a reason")) : this.#assigned(task, host, chosen);
+      const next =
+        host === undefined ? explained(task, assertPresent(why, "a reason")) : this.#assigned(task, host, chosen);
       if (!write(this.#draft, this.#turn, task, next, first)) return false;
       if (host !== undefined) placing.taken();
     }
@@ -231,7 +232,7 @@ class Placer {
     const group = this.#like(first);
     for (const { id } of this.#group.inOrder()) {
       if (!this.#group.open.has(id)) continue;
-      const task = present(this.#draft.task(id), "a waiting task");
+      const task = assertPresent(this.#draft.task(id), "a waiting task");
       const host = task.nodeId === undefined ? undefined : this.#turn.clusterIndex.fleet.get(task.nodeId);
       if (host !== undefined) {
         const asked = withPredecessor(group, this.#turn.clusterIndex.predecessorOf(task));
@@ -249,7 +250,10 @@ class Placer {
   }
 
   #first(): Task {
-    return present(this.#draft.task(present(this.#group.first(), "a waiting group's first").id), "a waiting task");
+    return assertPresent(
+      this.#draft.task(assertPresent(this.#group.first(), "a waiting group's first").id),
+      "a waiting task",
+    );
   }
 
   /** What all tasks of the group ask of a node. */
@@ -259,7 +263,7 @@ class Placer {
     );
     const first = networkNeeds.length > 0 ? { ...task, networkNeeds } : task;
     if (!this.#turn.clusterIndex.affinities.concern(first)) return first;
-    const service = present(this.#draft.service(first.serviceId), "a waiting task's service");
+    const service = assertPresent(this.#draft.service(first.serviceId), "a waiting task's service");
     const neighbours = neighboursOf(service, this.#turn.clusterIndex.around(this.#draft));
     return neighbours === undefined ? first : { ...first, neighbours };
   }

@@ -1,5 +1,5 @@
 import { type Instant, never } from "../../../base/clock.ts";
-import { least } from "../../../base/extremes.ts";
+import { minOf } from "../../../base/extremes.ts";
 import type { NodeId, TaskId } from "../../../base/id.ts";
 import type { JobRuns } from "../../../model/job-run.ts";
 import type { RebalanceStatus } from "../../../model/rebalance.ts";
@@ -53,7 +53,7 @@ export const nothing: Verdict = { actions: [], wakeAt: never };
 export function merge(verdicts: readonly Verdict[]): Verdict {
   return {
     actions: verdicts.flatMap((verdict) => verdict.actions),
-    wakeAt: least(verdicts.map((verdict) => verdict.wakeAt)),
+    wakeAt: minOf(verdicts.map((verdict) => verdict.wakeAt)),
   };
 }
 

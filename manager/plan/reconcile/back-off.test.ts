@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { present } from "../../../base/assert.ts";
+import { assertPresent } from "../../../base/assert.ts";
 import type { Task } from "../../../model/task.ts";
 import { apply } from "../../store/state.ts";
 import { Script } from "../scenario/script.ts";
@@ -9,7 +9,7 @@ function restartedWith(fields: Partial<Task>): Script {
   const script = new Script();
   for (const line of ["create web restart=any:0", "work", "report web.1a=failed:1"]) script.run(line);
   const { state, now } = script.world;
-  const row = { ...present(script.print.task("web.1b"), "the second task"), ...fields };
+  const row = { ...assertPresent(script.print.task("web.1b"), "the second task"), ...fields };
   apply(state, { index: state.index + 1, nowMs: now, changes: [{ table: "task", id: row.id, row }] });
   return script;
 }

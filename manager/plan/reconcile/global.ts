@@ -1,4 +1,4 @@
-import { least } from "../../../base/extremes.ts";
+import { minOf } from "../../../base/extremes.ts";
 import { exhaustedDirectoriesOf } from "../../../model/full-disk.ts";
 import { isDownOrLocked, type Node } from "../../../model/node.ts";
 import type { Service } from "../../../model/service.ts";
@@ -43,7 +43,7 @@ export function reconcileGlobal(
       now,
       allowance,
     }),
-    { actions, wakeAt: least(repairs.map(({ wakeAt }) => wakeAt)) },
+    { actions, wakeAt: minOf(repairs.map(({ wakeAt }) => wakeAt)) },
   ]);
 }
 

@@ -1,5 +1,5 @@
 import { never } from "../../../base/clock.ts";
-import { greatest, least } from "../../../base/extremes.ts";
+import { maxOf, minOf } from "../../../base/extremes.ts";
 import type { RunEnd } from "../../../model/job-run.ts";
 import type { Node } from "../../../model/node.ts";
 import { isLive, type Task } from "../../../model/task.ts";
@@ -73,7 +73,7 @@ function advance(input: JobInput, slots: readonly Slot[]): Verdict {
   // A lost node may report later that its task has ended well, when there is a replacement already.
   const surplus = done.flatMap((slot) => wantAll(slot.wanted.filter(hasNotDoneIt), "shutdown"));
   const actions = [...surplus, ...repairs.flatMap((one) => one.actions)];
-  const wakeAt = least(repairs.map((one) => one.wakeAt));
+  const wakeAt = minOf(repairs.map((one) => one.wakeAt));
   return merge([{ actions, wakeAt }, promote(steady, input.tasks, input, "complete")]);
 }
 
@@ -89,7 +89,7 @@ function hasNotDoneIt({ status }: Task): boolean {
 function endOf(slots: readonly Slot[]): Pick<JobVerdict, "ended"> {
   if (!slots.every(isGivenUp)) return {};
   const last = slots.flatMap(({ tasks }) => tasks.find(({ status }) => status.state === "complete") ?? tasks.slice(-1));
-  const endedAt = Math.max(0, greatest(last.map((task) => task.status.timestamp)));
+  const endedAt = Math.max(0, maxOf(last.map((task) => task.status.timestamp)));
   const failed = last.find((task) => task.status.state !== "complete")?.status;
   if (failed === undefined) return { ended: { outcome: "complete", endedAt } };
   return { ended: { outcome: "failed", endedAt, ...(failed.error !== undefined && { error: failed.error }) } };

@@ -1,5 +1,5 @@
 import { type Instant, nanosPerMs, never } from "../../../base/clock.ts";
-import { least } from "../../../base/extremes.ts";
+import { minOf } from "../../../base/extremes.ts";
 import type { ServiceId, TaskId } from "../../../base/id.ts";
 import { times } from "../../../base/limit.ts";
 import { networkNeedsOf } from "../../../model/network-needs.ts";
@@ -78,7 +78,7 @@ function proceed(service: Service, status: RebalanceStatus, scene: Scene): Verdi
   const room = Parallelism === 0 ? moves.length : Math.max(0, Parallelism - busy.length);
   // New tasks are placed later in the turn: whether a node was found for them is looked up a little later.
   const lookAt = made.some(isUnplaced) ? now + times.rebalanceLookMs : never;
-  return { actions: moves.slice(0, room).map(start), wakeAt: least([lookAt, ...busy]) };
+  return { actions: moves.slice(0, room).map(start), wakeAt: minOf([lookAt, ...busy]) };
 }
 
 function start({ task, to }: Move): Action {

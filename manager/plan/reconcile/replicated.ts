@@ -1,4 +1,4 @@
-import { least } from "../../../base/extremes.ts";
+import { minOf } from "../../../base/extremes.ts";
 import type { NodeId } from "../../../base/id.ts";
 import type { Service } from "../../../model/service.ts";
 import type { Task } from "../../../model/task.ts";
@@ -44,7 +44,7 @@ export function reconcileReplicated(
   return merge([
     promote(steady, tasks, input, "running"), // Comes first: an update may stop one of these tasks in the same turn.
     updateSlots({ service, slots: kept, steady: updatable, leaving, vacant: vacant.length, view, now, allowance }),
-    { actions, wakeAt: least(repairs.map(({ wakeAt }) => wakeAt)) },
+    { actions, wakeAt: minOf(repairs.map(({ wakeAt }) => wakeAt)) },
   ]);
 }
 

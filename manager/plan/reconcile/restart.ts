@@ -1,5 +1,5 @@
 import { type Instant, nanosPerMs, never } from "../../../base/clock.ts";
-import { greatest } from "../../../base/extremes.ts";
+import { maxOf } from "../../../base/extremes.ts";
 import type { Service } from "../../../model/service.ts";
 import { isAssigned, isLive, isTerminal, type Task } from "../../../model/task.ts";
 import { placeOf, type Slot } from "../index/slot.ts";
@@ -82,7 +82,7 @@ export function shouldRestart(task: Task, siblings: readonly Task[]): boolean {
   // For a spec that a rollback brought back, only attempts after the last task of another spec count.
   const others = siblings.filter((one) => one.specVersion !== task.specVersion);
   const left = others.map(({ meta }) => meta.createdAt).filter((at) => at <= task.meta.createdAt);
-  const since = greatest([Window === 0 ? 0 : task.status.timestamp - Window / nanosPerMs, ...left]);
+  const since = maxOf([Window === 0 ? 0 : task.status.timestamp - Window / nanosPerMs, ...left]);
   // Only restarts set startAfter: neither the slot's first task nor one made by an update counts as an attempt.
   const attempts = siblings.filter(
     (one) => one.specVersion === task.specVersion && one.startAfter !== undefined && one.meta.createdAt >= since,
@@ -133,7 +133,7 @@ function startOf(task: Task, stopping: readonly Task[], moment: Moment): Instant
   if (old !== undefined && isLive(old) && isAwaited(task, old, moment)) return never; // The old task is still wanted.
   if (old !== undefined && sharesWith(task, old)) return never; // The old task's worker will end it in any case.
   const awaited = old === undefined ? stopping : [...stopping, old];
-  return greatest([delayedUntil, ...awaited.map((one) => overAt(one, moment, task.homeId))]);
+  return maxOf([delayedUntil, ...awaited.map((one) => overAt(one, moment, task.homeId))]);
 }
 
 /**

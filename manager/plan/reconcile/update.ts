@@ -1,5 +1,5 @@
 import { type Instant, nanosPerMs, never } from "../../../base/clock.ts";
-import { greatest } from "../../../base/extremes.ts";
+import { maxOf } from "../../../base/extremes.ts";
 import { times } from "../../../base/limit.ts";
 import { orderOf } from "../../../model/move-first.ts";
 import type { Service, UpdateStatus } from "../../../model/service.ts";
@@ -288,7 +288,7 @@ function completion(input: UpdateInput, status: UpdateStatus, made: readonly Tas
     (task) => task.meta.createdAt >= status.startedAt && compareStates(task.status.state, "running") < 0,
   );
   if (outdated || starting) return nothing;
-  const dueAt = Math.max(0, greatest(made.map((task) => settledAt(task) + monitorMs(config))));
+  const dueAt = Math.max(0, maxOf(made.map((task) => settledAt(task) + monitorMs(config))));
   if (dueAt > now) return { actions: [], wakeAt: dueAt };
   const rollback = status.state === "rollback_started";
   const done: UpdateStatus = {

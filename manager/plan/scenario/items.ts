@@ -1,4 +1,4 @@
-import { present } from "../../../base/assert.ts";
+import { assertPresent } from "../../../base/assert.ts";
 import type { NodeId } from "../../../base/id.ts";
 import type { AssignmentItem, Assignments } from "../../../model/assignment.ts";
 import { Assigner, type Wanted } from "../../assign/assigner.ts";
@@ -13,7 +13,7 @@ export function itemsFor(state: State, node: NodeId): Assignments {
 export function flat(wanted: Wanted | undefined): Assignments {
   const items = new Map<string, AssignmentItem>();
   for (const part of wanted?.shared ?? []) {
-    for (const key of part.keys()) items.set(key, present(part.get(key), "what stands under a key").item);
+    for (const key of part.keys()) items.set(key, assertPresent(part.get(key), "what stands under a key").item);
   }
   for (const [key, item] of wanted?.own ?? []) items.set(key, item);
   return items;

@@ -1,4 +1,4 @@
-import { present } from "../../../base/assert.ts";
+import { assertPresent } from "../../../base/assert.ts";
 import { SkeinError } from "../../../base/error.ts";
 import { asId, type NodeId } from "../../../base/id.ts";
 import type { Command } from "../../../model/command.ts";
@@ -146,7 +146,7 @@ export class Script {
 
   #node(name: string, part: Partial<NodeSpec>): readonly string[] {
     const id = asId<"node">(name);
-    const { spec } = present(this.world.state.node(id), `node ${name}`);
+    const { spec } = assertPresent(this.world.state.node(id), `node ${name}`);
     const version = versionOf(this.world.state, "node", id);
     return this.#command({ kind: "updateNode", id, version, spec: { ...spec, ...part } });
   }
@@ -154,7 +154,10 @@ export class Script {
   /** The node reports another description: cpus=2, named=gpu:a,b, counted=disk:3, full=/var/lib/docker, at=192.168.1.9. */
   #describe(name: string, words: readonly string[]): readonly string[] {
     const id = asId<"node">(name);
-    const before = present(present(this.world.state.node(id), `node ${name}`).description, "its description");
+    const before = assertPresent(
+      assertPresent(this.world.state.node(id), `node ${name}`).description,
+      "its description",
+    );
     const description = words.reduce((now, word) => described(now, word), before);
     const at = words.find((word) => word.startsWith("at="))?.slice("at=".length);
     const status = { ...nodeStatus(id, "ready"), description, ...(at === undefined ? {} : { dataPathAddress: at }) };
@@ -162,7 +165,7 @@ export class Script {
   }
 
   #history(limit: number): readonly string[] {
-    const cluster = present(this.world.state.cluster(), "cluster");
+    const cluster = assertPresent(this.world.state.cluster(), "cluster");
     const spec = { ...cluster.spec, Orchestration: { TaskHistoryRetentionLimit: limit } };
     return this.#command({ kind: "updateCluster", version: cluster.meta.version, spec });
   }
@@ -206,7 +209,7 @@ export class Script {
 
   /** One task ends. */
   end(task: Task, state: "complete" | "failed"): void {
-    this.world.observe(this.#reportOf(present(task.nodeId, "its node"), task, state));
+    this.world.observe(this.#reportOf(assertPresent(task.nodeId, "its node"), task, state));
   }
 
   #due(names: readonly string[]) {
@@ -224,10 +227,10 @@ export class Script {
   #report(pairs: readonly string[], trouble?: string): readonly string[] {
     const observations = pairs.map((pair) => {
       const [alias = "", state = "", exitCode] = pair.split(/[=:]/);
-      const task = present(this.print.task(alias), `task ${alias}`);
+      const task = assertPresent(this.print.task(alias), `task ${alias}`);
       const error = exitCode === undefined ? trouble : `task: non-zero exit (${exitCode})`;
       const more = error === undefined ? {} : { error };
-      return this.#reportOf(present(task.nodeId, `node of ${alias}`), task, state as TaskState, more); // The file says which.
+      return this.#reportOf(assertPresent(task.nodeId, `node of ${alias}`), task, state as TaskState, more); // The file says which.
     });
     return this.#show(this.world.observe(...observations));
   }
@@ -283,13 +286,13 @@ export class Script {
   }
 
   #service(name: string) {
-    return present(this.world.state.serviceByName(name), `service ${name}`);
+    return assertPresent(this.world.state.serviceByName(name), `service ${name}`);
   }
   #network(name: string) {
-    return present(this.world.state.networkByName(name), `network ${name}`);
+    return assertPresent(this.world.state.networkByName(name), `network ${name}`);
   }
   #secret(name: string) {
-    return present(
+    return assertPresent(
       [...this.world.state.secrets()].find((row) => row.spec.Name === name),
       `secret ${name}`,
     ).id;

@@ -1,4 +1,4 @@
-import { present } from "../../../base/assert.ts";
+import { assertPresent } from "../../../base/assert.ts";
 import { asId } from "../../../base/id.ts";
 import type { Command } from "../../../model/command.ts";
 import type { Observation } from "../../../model/observation.ts";
@@ -8,7 +8,7 @@ import type { World } from "./world.ts";
 /** The node opens a session as a version that reports volumes. */
 export function storeStatus(world: World, name: string, host: { storeId: string; hostname: string }): Observation {
   const nodeId = asId<"node">(name);
-  const before = present(world.state.node(nodeId)?.description, `the description of ${name}`);
+  const before = assertPresent(world.state.node(nodeId)?.description, `the description of ${name}`);
   const description = { ...before, hostname: host.hostname, engineLabels: { [volumeStoreLabel]: host.storeId } };
   return { kind: "nodeStatus", nodeId, state: "ready", message: "", description };
 }

@@ -1,4 +1,4 @@
-import { assert, present } from "../../../base/assert.ts";
+import { assert, assertPresent } from "../../../base/assert.ts";
 import { type Instant, never } from "../../../base/clock.ts";
 import { SkeinError } from "../../../base/error.ts";
 import { asId, type Id, type NodeId } from "../../../base/id.ts";
@@ -199,7 +199,7 @@ export function joining(
 
 /** The version that an update has to name. */
 export function versionOf(state: State, table: "service" | "node" | "cluster", id: string): number {
-  return present(state.get(table, id), `${table} ${id}`).meta.version;
+  return assertPresent(state.get(table, id), `${table} ${id}`).meta.version;
 }
 
 export function nodeStatus(nodeId: NodeId, state: "ready" | "down" | "unknown", message = ""): Observation {

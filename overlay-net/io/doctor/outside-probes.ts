@@ -1,6 +1,6 @@
 import { lookup } from "node:dns/promises";
 import { networkInterfaces } from "node:os";
-import { present } from "../../../base/assert.ts";
+import { assertPresent } from "../../../base/assert.ts";
 import { abortable } from "../../../base/io/abortable.ts";
 import { type IpFamily, isIpAddress, isIpv4, isIpv6 } from "../../../base/ip/address.ts";
 import type { Destination, ProbeResult } from "../../../model/doctor.ts";
@@ -48,7 +48,7 @@ async function probeTarget(target: Destination, namespace: string, family: IpFam
     return await attempt({ kind: "taskEgress", subject }, () => connectTo({ host, port }, namespace));
   if (six !== undefined && six.failure === undefined)
     return { kind: "ipv6Egress", subject, failure: four?.failure ?? "no address" };
-  return present(six ?? four, "a try in one of the families");
+  return assertPresent(six ?? four, "a try in one of the families");
 }
 
 async function addressOf(name: string, family: IpFamily): Promise<string> {

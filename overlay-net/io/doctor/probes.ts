@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { createSocket, type Socket as Datagrams } from "node:dgram";
 import { Socket } from "node:net";
-import { messageOf } from "../../../base/error.ts";
+import { getErrorMessage } from "../../../base/error.ts";
 import { type Destination, type ProbeResult, probeFailures } from "../../../model/doctor.ts";
 import { headerBytes, recordTypes } from "../../dns-message.ts";
 import { boundSocket, inside } from "../kernel/foreign.ts";
@@ -24,7 +24,7 @@ export async function attempt(probe: Omit<ProbeResult, "failure">, work: () => P
 
 function failureOf(error: unknown): string {
   const code = error instanceof Error && "syscall" in error && "code" in error ? String(error.code) : undefined;
-  return code === "ECONNREFUSED" ? probeFailures.refused : (code ?? messageOf(error).slice(0, 300));
+  return code === "ECONNREFUSED" ? probeFailures.refused : (code ?? getErrorMessage(error).slice(0, 300));
 }
 
 /** Opens a TCP connection and closes it. */

@@ -1,5 +1,5 @@
 import { createInterface } from "node:readline";
-import { messageOf } from "../../../base/error.ts";
+import { getErrorMessage } from "../../../base/error.ts";
 import { type AssignmentItem, keyOf } from "../../../model/assignment.ts";
 import type { DoctorStep, ProbeResult } from "../../../model/doctor.ts";
 import { createDataplane } from "../dataplane.ts";
@@ -33,7 +33,7 @@ for await (const line of createInterface({ input: process.stdin })) {
   const start = performance.now();
   const outcome = await carryOut(order).then(
     (results) => results && { results },
-    (reason: unknown) => ({ error: messageOf(reason) }),
+    (reason: unknown) => ({ error: getErrorMessage(reason) }),
   );
   say({ ...outcome, elapsedMs: performance.now() - start });
   if (order.kind === "stop" || order.kind === "teardown") break;

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { present } from "../../../base/assert.ts";
+import { assertPresent } from "../../../base/assert.ts";
 import { freePort } from "../../../daemon/test/world.ts";
 import { until } from "../../../deploy/tools/until.ts";
 import { Worker } from "../../../raft/bench/ipc.ts";
@@ -135,7 +135,7 @@ export class Cluster {
    */
   async kill(): Promise<{ readonly managers: readonly BenchManager[]; readonly lost: ReadonlySet<string> }> {
     const leader = await this.leader();
-    await Promise.all([leader.process.kill(), present(this.#crews[0], "the first crew").process.kill()]);
+    await Promise.all([leader.process.kill(), assertPresent(this.#crews[0], "the first crew").process.kill()]);
     this.#managers.splice(this.#managers.indexOf(leader), 1);
     return { managers: this.#managers, lost: this.#doomed };
   }

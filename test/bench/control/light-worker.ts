@@ -1,4 +1,4 @@
-import { present } from "../../../base/assert.ts";
+import { assertPresent } from "../../../base/assert.ts";
 import { never } from "../../../base/clock.ts";
 import { realClock, realRandom } from "../../../base/io/real.ts";
 import { type EnrolRequest, enrol } from "../../../daemon/enrol.ts";
@@ -127,7 +127,7 @@ const joinSeconds = 120;
 const unstarted: Task = { gone: false, imageReady: true, containerReady: true, listens: true, reportedAt: 0 };
 
 function containerOf({ container, item }: Task): ContainerStatus {
-  return container ?? fresh(present(item, "the item of a task that is made"));
+  return container ?? fresh(assertPresent(item, "the item of a task that is made"));
 }
 
 function fresh({ id, serviceName, slot }: TaskItem): ContainerStatus {

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { messageOf } from "../../../base/error.ts";
+import { getErrorMessage } from "../../../base/error.ts";
 import { processorSeconds } from "../process-cost.ts";
 import type { Cluster, Part } from "./cluster.ts";
 import { inTime } from "./in-time.ts";
@@ -51,7 +51,7 @@ export class Phases {
       const left = this.#options.secondsMax + graceSeconds - seconds;
       return await inTime(left, this.#measured(name, work));
     } catch (error) {
-      return this.#failed(name, messageOf(error));
+      return this.#failed(name, getErrorMessage(error));
     } finally {
       stopTelling();
     }
@@ -108,7 +108,7 @@ function tellProgress(name: string, progress: () => Promise<string>): () => void
   const timer = setInterval(() => {
     const seconds = ((performance.now() - started) / 1000).toFixed(0);
     const say = (text: string): boolean => process.stderr.write(`  … ${name}, ${seconds} s ${text}\n`);
-    progress().then(say, (error: unknown) => say(messageOf(error)));
+    progress().then(say, (error: unknown) => say(getErrorMessage(error)));
   }, tellEveryMs);
   return () => clearInterval(timer);
 }

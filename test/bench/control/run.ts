@@ -1,6 +1,6 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { messageOf } from "../../../base/error.ts";
+import { getErrorMessage } from "../../../base/error.ts";
 import { describeMachine } from "../../../raft/bench/machine.ts";
 import { exitOnSignals, Workshop } from "../../../raft/test/workshop.ts";
 import { Cluster } from "./cluster.ts";
@@ -78,7 +78,7 @@ async function measure(workers: number): Promise<boolean> {
     failures = phases.failures;
   } catch (error) {
     failures = 1;
-    process.stdout.write(`failed: ${messageOf(error)}\n`);
+    process.stdout.write(`failed: ${getErrorMessage(error)}\n`);
   }
   await cluster.close();
   return failures === 0;

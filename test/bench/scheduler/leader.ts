@@ -1,4 +1,4 @@
-import { type Id, idFrom } from "../../../base/id.ts";
+import { type Id, idFromBytes } from "../../../base/id.ts";
 import type { Context } from "../../../manager/control/context.ts";
 import { Planning } from "../../../manager/io/planning.ts";
 import type { Store } from "../../../manager/io/store.ts";
@@ -86,6 +86,6 @@ export class Leader {
     this.#minted += 1;
     const bytes = new Uint8Array(25);
     new DataView(bytes.buffer).setUint32(21, this.#minted * 2_654_435_761);
-    return idFrom(bytes);
+    return idFromBytes(bytes);
   };
 }

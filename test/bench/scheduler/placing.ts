@@ -1,4 +1,4 @@
-import { present } from "../../../base/assert.ts";
+import { assertPresent } from "../../../base/assert.ts";
 import { addToCount } from "../../../base/count.ts";
 import type { Store } from "../../../manager/io/store.ts";
 import { type Shape, storeOf, zoneOf } from "./cluster.ts";
@@ -77,7 +77,7 @@ const replicas = 100;
 /** The median run by processor time. */
 function middle<Run extends Times>(runs: readonly Run[]): Run {
   const ordered = runs.toSorted((left, right) => left.cpuSeconds - right.cpuSeconds);
-  return present(ordered[runs.length >> 1], "at least one run");
+  return assertPresent(ordered[runs.length >> 1], "at least one run");
 }
 
 /**

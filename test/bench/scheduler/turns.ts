@@ -1,6 +1,6 @@
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { present } from "../../../base/assert.ts";
+import { assertPresent } from "../../../base/assert.ts";
 import { asId } from "../../../base/id.ts";
 import type { Store } from "../../../manager/io/store.ts";
 import type { Input } from "../../../manager/io/turn.ts";
@@ -112,7 +112,7 @@ export class Bench {
 
   async fail(number: number): Promise<void> {
     const { id } = this.#service(number);
-    const task = present(
+    const task = assertPresent(
       this.#store.state.tasksOfService(id).find((one) => one.status.state === "running"),
       "a task to fail",
     );
@@ -178,7 +178,7 @@ export class Bench {
   }
 
   #service(number: number): Service {
-    return present(this.#store.state.serviceByName(`service-${String(number).padStart(6, "0")}`), "a service");
+    return assertPresent(this.#store.state.serviceByName(`service-${String(number).padStart(6, "0")}`), "a service");
   }
 }
 
@@ -197,6 +197,6 @@ function targetOf(task: Task): TaskState | undefined {
 }
 
 function reportOf(task: Task, state: TaskState): Observation {
-  const nodeId = present(task.nodeId, "the task's node");
+  const nodeId = assertPresent(task.nodeId, "the task's node");
   return { kind: "reports", nodeId, reports: [{ taskId: task.id, state, timestamp: 0, message: state }] };
 }

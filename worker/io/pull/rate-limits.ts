@@ -1,4 +1,4 @@
-import { messageOf } from "../../../base/error.ts";
+import { getErrorMessage } from "../../../base/error.ts";
 
 const backoffMs = { first: 10_000, max: 5 * 60_000 } as const;
 
@@ -27,7 +27,7 @@ export class RateLimits {
     for (const [other, { until }] of this.#backoffs) if (now > until + backoffMs.max) this.#backoffs.delete(other);
     const previousMs = this.#backoffs.get(key)?.delayMs;
     const delayMs = previousMs === undefined ? backoffMs.first : Math.min(previousMs * 2, backoffMs.max);
-    this.#backoffs.set(key, { until: now + delayMs, delayMs, reason: messageOf(error) });
+    this.#backoffs.set(key, { until: now + delayMs, delayMs, reason: getErrorMessage(error) });
   }
 
   recordSuccess(key: string): void {
@@ -37,5 +37,5 @@ export class RateLimits {
 
 /** The engine passes on neither the registry's status code nor its Retry-After header, only a message. */
 export function isRateLimit(error: unknown): boolean {
-  return /toomanyrequests|too many requests|(?:HTTP|status(?: code)?:?) 429\b/i.test(messageOf(error));
+  return /toomanyrequests|too many requests|(?:HTTP|status(?: code)?:?) 429\b/i.test(getErrorMessage(error));
 }

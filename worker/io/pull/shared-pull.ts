@@ -1,4 +1,4 @@
-import { waitText } from "../../../base/duration.ts";
+import { formatWaitTime } from "../../../base/duration.ts";
 import { abortable } from "../../../base/io/abortable.ts";
 import type { PullEvent, PullRequest } from "../../engine/engine.ts";
 import { PullProgress } from "./progress.ts";
@@ -40,7 +40,7 @@ export class SharedPull {
 
   constructor({ run, stallMs }: SharedPullOptions) {
     const { signal } = this.#cancel;
-    const stall = (): void => this.#abort(new PullTimeout(`no progress for ${waitText(stallMs)}`));
+    const stall = (): void => this.#abort(new PullTimeout(`no progress for ${formatWaitTime(stallMs)}`));
     this.#stallTimer = setTimeout(stall, stallMs).unref();
     this.#reportTimer = setTimeout(() => this.#report(), reportMs.first).unref();
     this.done = abortable(run({ signal, onProgress: (event) => this.#record(event) }), signal).finally(() => {
@@ -64,7 +64,7 @@ export class SharedPull {
     const timeout = Promise.withResolvers<never>();
     const expire = (): void => {
       if (!this.#hasResponse)
-        timeout.reject(new PullTimeout(`no response from the registry in ${waitText(timeoutMs ?? 0)}`));
+        timeout.reject(new PullTimeout(`no response from the registry in ${formatWaitTime(timeoutMs ?? 0)}`));
     };
     const timer = timeoutMs === undefined ? undefined : setTimeout(expire, timeoutMs);
     clearTimeout(this.#abandonTimer);

@@ -1,5 +1,5 @@
-import { messageOf } from "../../../base/error.ts";
-import { waitAbout } from "../../../base/io/coalesced-wait.ts";
+import { getErrorMessage } from "../../../base/error.ts";
+import { waitCoalesced } from "../../../base/io/coalesced-wait.ts";
 import type { NodeDescription } from "../../../model/node.ts";
 import type { Log } from "../log.ts";
 import { diskSpaceOf, isExhausted } from "./disk-space.ts";
@@ -39,7 +39,7 @@ export class DiskMonitor {
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       await this.check();
-      await waitAbout(periodMs, signal).catch(() => undefined); // Rejects only on the signal, which ends the loop.
+      await waitCoalesced(periodMs, signal).catch(() => undefined); // Rejects only on the signal, which ends the loop.
     }
   }
 
@@ -69,7 +69,7 @@ export class DiskMonitor {
     } catch (error) {
       // For example, skeind runs in a container that does not see the engine's directory. The node must stay usable.
       const isFirst = this.#checks === 1;
-      if (isFirst) log("debug", "failed to measure free disk space", { directory, reason: messageOf(error) });
+      if (isFirst) log("debug", "failed to measure free disk space", { directory, reason: getErrorMessage(error) });
       return false;
     }
   }

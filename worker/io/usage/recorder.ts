@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Clock, Instant } from "../../../base/clock.ts";
-import { messageOf } from "../../../base/error.ts";
+import { getErrorMessage } from "../../../base/error.ts";
 import { replaceFile } from "../../../base/io/replace-file.ts";
 import { wait } from "../../../base/io/wait.ts";
 import type { NodeDescription } from "../../../model/node.ts";
@@ -140,7 +140,7 @@ export class UsageRecorder {
         .map(({ folder }) => folder);
     };
     this.#disksChecked ??= check()
-      .catch((error: unknown) => log("debug", "the disks cannot be measured now", { reason: messageOf(error) }))
+      .catch((error: unknown) => log("debug", "the disks cannot be measured now", { reason: getErrorMessage(error) }))
       .finally(() => {
         this.#disksChecked = undefined;
       });
@@ -159,7 +159,7 @@ export class UsageRecorder {
   async #save(): Promise<void> {
     this.#unsaved = 0;
     await replaceFile(this.#path, JSON.stringify(this.#history.pack(0))).catch((error: unknown) => {
-      this.#options.log("warn", "the history of use could not be saved", { reason: messageOf(error) });
+      this.#options.log("warn", "the history of use could not be saved", { reason: getErrorMessage(error) });
     });
   }
 }
