@@ -1,6 +1,6 @@
+import { AdaptiveDebounce } from "../../base/adaptive-debounce.ts";
 import { SkeinError } from "../../base/error.ts";
 import type { NodeId } from "../../base/id.ts";
-import { AdaptiveDebounce } from "../../base/rising-pause.ts";
 import type { CommittedChange } from "../api/port.ts";
 import type { Assigner } from "../assign/assigner.ts";
 import { Broadcast } from "./broadcast.ts";

@@ -1,7 +1,7 @@
 import { mkdirSync, watch } from "node:fs";
 import { basename, dirname } from "node:path";
+import { AdaptiveDebounce } from "../../base/adaptive-debounce.ts";
 import { wait } from "../../base/io/wait.ts";
-import { AdaptiveDebounce } from "../../base/rising-pause.ts";
 import { isStaleInContainer, losesBackend, onlyGains } from "../udp-flow.ts";
 import { deleteVipTable6, familiesOf, type VirtualService, vipTable6 } from "../vip-rules.ts";
 import { NetworkStack } from "./kernel/network-stack.ts";

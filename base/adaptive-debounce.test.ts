@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { AdaptiveDebounce } from "./rising-pause.ts";
+import { AdaptiveDebounce } from "./adaptive-debounce.ts";
 
 test("doubles the delay while events keep arriving, and resets it after a quiet period", () => {
   const debounce = new AdaptiveDebounce({ firstMs: 100, mostMs: 1_000 });
