@@ -1,3 +1,4 @@
+import { backoffDelay, withJitter } from "../base/backoff.ts";
 import type { Random } from "../base/clock.ts";
 import { never } from "../base/clock.ts";
 
@@ -89,7 +90,7 @@ export class Candidates {
     if (address === this.#hint) this.#hint = undefined;
     this.#certain = undefined;
     return {
-      dial: { address, patienceMs: Math.min(this.#patienceMs * 2 ** standing.silences, patienceMs.most) },
+      dial: { address, patienceMs: backoffDelay({ first: this.#patienceMs, max: patienceMs.most }, standing.silences) },
       wakeAt: now,
     };
   }
@@ -144,7 +145,10 @@ export class Candidates {
     // At first retries are frequent, because a new leader takes a node that comes too late for dead. Later they are
     // rarer, to spare the managers.
     const most = now - this.#since < urgentMs ? retryMs.urgent : retryMs.most;
-    const pause = Math.min(retryMs.first * 2 ** standing.failures, most) * (0.5 + this.#random.fraction());
+    const pause = withJitter(
+      backoffDelay({ first: retryMs.first, max: most }, standing.failures),
+      this.#random.fraction(),
+    );
     Object.assign(standing, { busy: false, endedAt: now, readyAt: now + pause, failures: standing.failures + 1 });
   }
 

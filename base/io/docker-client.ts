@@ -1,7 +1,7 @@
 import { Agent, type ClientRequest, type IncomingHttpHeaders, type IncomingMessage, request } from "node:http";
-import { EngineError, type EngineFailure } from "../../worker/engine/engine.ts";
 import { engineMinorMin, spokenMinor } from "../docker/api-version.ts";
 import { brokenCall } from "../docker/broken-call.ts";
+import { EngineError, type EngineFailure } from "../docker/error.ts";
 import { getErrorMessage } from "../error.ts";
 
 /** How long an engine may be silent before it counts as away. */

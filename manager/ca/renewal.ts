@@ -1,3 +1,4 @@
+import { backoffDelay } from "../../base/backoff.ts";
 import type { Instant } from "../../base/clock.ts";
 
 export const dayMs = 24 * 3_600_000;
@@ -23,7 +24,7 @@ export function renewAt({ notBefore, notAfter }: Validity, fraction: number): In
 
 /** The pause after failed attempts; `failures` is 0 after the first one. */
 export function renewalRetryMs(failures: number): number {
-  return Math.min(firstRetryMs * 2 ** failures, lastRetryMs);
+  return backoffDelay({ first: firstRetryMs, max: lastRetryMs }, failures);
 }
 
 /** The validity of a node's certificate that is signed now. `expiryNanos` is the cluster's setting; 0 means the default. */

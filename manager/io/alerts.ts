@@ -1,3 +1,4 @@
+import { nextBackoffDelay } from "../../base/backoff.ts";
 import type { Clock } from "../../base/clock.ts";
 import { getErrorMessage } from "../../base/error.ts";
 import type { AlertId } from "../../base/id.ts";
@@ -81,7 +82,7 @@ export class Alerts {
       if (signal.aborted) return;
       failure = getErrorMessage(error);
       // A webhook that has taken some messages only limits their rate.
-      const ms = pause === undefined || told !== alert.told ? periodMs : Math.min(pause.ms * 2, retryMsMax);
+      const ms = nextBackoffDelay({ first: periodMs, max: retryMsMax }, told === alert.told ? pause?.ms : undefined);
       this.#pauses.set(alert.id, { until: now + ms, ms });
     }
     const isSame = told === alert.told && isGreeted === alert.isGreeted && failure === alert.failure;

@@ -72,6 +72,6 @@ test("so are the swarm's networks with the engine's own drivers, but not the use
 
 test("an engine that does not tell its version is not ready", async () => {
   newest = undefined;
-  await expect(removeEngineNetworks(socket)).rejects.toThrow("it is not ready");
+  await expect(removeEngineNetworks(socket)).rejects.toThrow("is not ready");
   expect(asked).toEqual([]);
 });

@@ -1,5 +1,5 @@
-import { type IncomingHttpHeaders, request } from "node:http";
-import { spokenMinor } from "../../base/docker/api-version.ts";
+import { isEngineError } from "../../base/docker/error.ts";
+import { DockerHttp, type HttpRequest } from "../../base/io/docker-client.ts";
 import { managedLabel } from "../../model/attachment-label.ts";
 import { driverName, networkOption } from "../container-networking.ts";
 
@@ -13,17 +13,18 @@ interface EngineNetworkRow {
   >;
 }
 
+const timeoutMs = 20_000;
 const ofDriver = { driver: [driverName] };
 /** Also finds the swarm's macvlan, ipvlan and bridge networks. */
 const ofSwarm = { label: [managedLabel, networkOption.network] };
 
 /** The engine's networks that pass the filter; without one, those of driver `skein`. For one that is being removed, only the id may be set. */
 export async function* engineNetworks(socketPath: string, filter: object = ofDriver): AsyncGenerator<EngineNetworkRow> {
-  const ask = await engineAt(socketPath);
-  const filters = encodeURIComponent(JSON.stringify(filter));
-  const rows = JSON.parse(await ask("GET", `/networks?filters=${filters}`)) as readonly EngineNetworkRow[]; // The Engine API's shape.
+  using engine = connect(socketPath);
+  const query = { filters: JSON.stringify(filter) };
+  const rows = (await engine.call({ path: "/networks", query })) as readonly EngineNetworkRow[]; // Engine API schema.
   for (const { Id } of rows) {
-    yield { ...(JSON.parse(await ask("GET", `/networks/${Id}`)) as EngineNetworkRow), Id }; // As above.
+    yield { ...((await engine.call({ path: `/networks/${Id}` })) as EngineNetworkRow), Id }; // Engine API schema.
   }
 }
 
@@ -37,9 +38,8 @@ export interface EngineContainer {
 
 /** Undefined for a container that has ended. */
 export async function engineContainer(socketPath: string, containerId: string): Promise<EngineContainer | undefined> {
-  const ask = await engineAt(socketPath);
-  const answer = await ask("GET", `/containers/${containerId}/json`);
-  const { NetworkSettings } = JSON.parse(answer) as ContainerAnswer; // As above.
+  using engine = connect(socketPath);
+  const { NetworkSettings } = (await engine.call({ path: `/containers/${containerId}/json` })) as ContainerAnswer;
   const sandbox = NetworkSettings?.SandboxKey ?? "";
   if (sandbox === "") return undefined;
   const networks = Object.values(NetworkSettings?.Networks ?? {});
@@ -57,50 +57,30 @@ interface ContainerAnswer {
 
 /** Removes all of Skein's networks from the engine, after it has disconnected their containers. */
 export async function removeEngineNetworks(socketPath: string): Promise<void> {
-  const ask = await engineAt(socketPath);
+  using engine = connect(socketPath);
   for (const filter of [ofDriver, ofSwarm]) {
     for await (const { Id, Containers = {} } of engineNetworks(socketPath, filter)) {
       for (const Container of Object.keys(Containers)) {
-        await ask("POST", `/networks/${Id}/disconnect`, { Container, Force: true });
+        await engine.call({ method: "POST", path: `/networks/${Id}/disconnect`, body: { Container, Force: true } });
       }
-      await ask("DELETE", `/networks/${Id}`);
+      await engine.call({ method: "DELETE", path: `/networks/${Id}` });
     }
   }
 }
 
-type Ask = (method: string, path: string, body?: unknown) => Promise<string>;
-
-/** Sends requests to the engine in a version of its API that it speaks, and returns the text of its answers. */
-async function engineAt(socketPath: string): Promise<Ask> {
-  const { headers } = await call(socketPath, "GET", "/_ping");
-  const minor = spokenMinor(headers["api-version"]);
-  if (minor === undefined) throw new Error("the Docker Engine does not tell its API version: it is not ready");
-  return async (method, path, body) => (await call(socketPath, method, `/v1.${minor}${path}`, body)).text;
+interface EngineConnection extends Disposable {
+  /** Returns an empty object when the network or container has already been removed. */
+  call(request: HttpRequest): Promise<unknown>;
 }
 
-interface Reply {
-  readonly headers: IncomingHttpHeaders;
-  readonly text: string;
-}
-
-function call(socketPath: string, method: string, path: string, body?: unknown): Promise<Reply> {
-  return new Promise((resolve, reject) => {
-    const headers = body === undefined ? {} : { "content-type": "application/json" };
-    const signal = AbortSignal.timeout(20_000);
-    const sent = request({ socketPath, method, path, headers, signal, agent: false }, (response) => {
-      let text = "";
-      response.setEncoding("utf8").on("data", (chunk: string) => {
-        text += chunk;
-      });
-      response.on("error", reject);
-      response.on("end", () => {
-        // 404: it is already removed.
-        if ((response.statusCode ?? 500) < 300 || response.statusCode === 404)
-          resolve({ headers: response.headers, text });
-        else reject(new Error(`${method} ${path}: ${response.statusCode}: ${text.trim()}`));
-      });
-    });
-    sent.on("error", reject);
-    sent.end(body === undefined ? undefined : JSON.stringify(body));
-  });
+function connect(socketPath: string): EngineConnection {
+  const client = new DockerHttp(socketPath, { pingMs: timeoutMs, callMs: timeoutMs });
+  return {
+    call: (request) =>
+      client.call(request).catch((error: unknown) => {
+        if (isEngineError(error, "absent")) return {};
+        throw error;
+      }),
+    [Symbol.dispose]: () => client.close(),
+  };
 }

@@ -1,3 +1,4 @@
+import { EngineError } from "../../base/docker/error.ts";
 import { parseDurationNanos } from "../../base/duration.ts";
 import { isIpAddress } from "../../base/ip/address.ts";
 import { bitsOfRange } from "../../base/ip/range.ts";
@@ -34,7 +35,6 @@ import { isSameRegistry } from "../../model/registry-auth.ts";
 import { scheduleLabels, validateSchedule } from "../../model/schedule.ts";
 import { expandText } from "../../model/template/expand.ts";
 import { parseConstraints } from "../../scheduler/constraint.ts";
-import { EngineError } from "../../worker/engine/engine.ts";
 import { pullQuery } from "../../worker/engine/image-reference.ts";
 import { jsonLines } from "../../worker/engine/json-lines.ts";
 import { LogFrames } from "../../worker/engine/log-frames.ts";

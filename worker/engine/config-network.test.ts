@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
+import { EngineError } from "../../base/docker/error.ts";
 import { ensureDockerNetwork } from "./docker-network.ts";
-import { EngineError } from "./engine.ts";
 
 const IPAM = { Config: [{ Subnet: "192.0.2.0/24", IPRange: "192.0.2.16/28" }] };
 const lan = { name: "lan", driver: "macvlan", configFrom: "config", subnet: "", gateway: "", options: {}, labels: {} };

@@ -1,8 +1,8 @@
 import { request } from "node:http";
 import { afterAll, afterEach, expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
+import { isEngineError } from "../../base/docker/error.ts";
 import { DockerEngine } from "./docker.ts";
-import { isEngineError } from "./engine.ts";
 import { type FieldCase, fieldCases, kernelCases, unstartedCases } from "./test/container-fields.ts";
 
 /*

@@ -1,8 +1,9 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { EngineError } from "../../base/docker/error.ts";
 import type { EngineNetwork } from "../../model/dataplane.ts";
 import type { ContainerSpec, Healthcheck } from "../../model/service-spec.ts";
 import type { ContainerStatus } from "../container.ts";
-import { type ContainerEvent, type Engine, EngineError, type LogLine } from "./engine.ts";
+import type { ContainerEvent, Engine, LogLine } from "./engine.ts";
 import type { ContainerPlan } from "./plan.ts";
 
 /** An engine to test, and how the suite makes its containers do things. */

@@ -1,6 +1,7 @@
+import { EngineError } from "../../base/docker/error.ts";
 import type { DockerHttp } from "../../base/io/docker-client.ts";
 import { repositoryOf } from "../../model/registry-auth.ts";
-import { EngineError, type PullRequest } from "./engine.ts";
+import type { PullRequest } from "./engine.ts";
 import { pullQuery } from "./image-reference.ts";
 import { jsonLines } from "./json-lines.ts";
 

@@ -1,10 +1,10 @@
+import { EngineError, isEngineError } from "../../base/docker/error.ts";
 import { getErrorMessage } from "../../base/error.ts";
 import type { DockerHttp } from "../../base/io/docker-client.ts";
 import { poolsOf } from "../../model/addressing.ts";
 import type { EngineNetwork } from "../../model/dataplane.ts";
 import { localDrivers } from "../../model/local-network.ts";
 import type { NetworkAnswer } from "./docker-shapes.ts";
-import { EngineError, isEngineError } from "./engine.ts";
 import { explained, withConfig } from "./local-network.ts";
 
 /**

@@ -1,13 +1,13 @@
 import { createHash } from "node:crypto";
 import { lstat, opendir, stat } from "node:fs/promises";
 import { join } from "node:path";
+import { EngineError } from "../../base/docker/error.ts";
 import type { DockerHttp } from "../../base/io/docker-client.ts";
 import { stackLabel } from "../../model/affinity.ts";
 import type { Labels } from "../../model/meta.ts";
 import { isAnonymousName, type ReportedVolume, type VolumeContent } from "../../model/volume.ts";
 import { isLocalVolume } from "../../model/volume-affinity.ts";
 import type { EventAnswer, VolumeAnswer } from "./docker-shapes.ts";
-import { EngineError } from "./engine.ts";
 import { jsonLines } from "./json-lines.ts";
 import type { VolumeStore } from "./volume-store.ts";
 

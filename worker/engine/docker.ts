@@ -1,3 +1,4 @@
+import { EngineError, type EngineFailure, isEngineError } from "../../base/docker/error.ts";
 import { awayError, DockerHttp, type SilenceMax } from "../../base/io/docker-client.ts";
 import type { EngineAttachment, EngineNetwork } from "../../model/dataplane.ts";
 import type { ContainerStatus } from "../container.ts";
@@ -19,19 +20,16 @@ import {
   type VolumeAnswer,
 } from "./docker-shapes.ts";
 import { DockerVolumeStore, storeIdOf } from "./docker-volume-store.ts";
-import {
-  type ContainerEvent,
-  type ContainerListing,
-  type Engine,
-  EngineError,
-  type EngineFailure,
-  type EngineInfo,
-  type EngineVolume,
-  isEngineError,
-  type LogLine,
-  type LogRequest,
-  type NetworkListing,
-  type PullRequest,
+import type {
+  ContainerEvent,
+  ContainerListing,
+  Engine,
+  EngineInfo,
+  EngineVolume,
+  LogLine,
+  LogRequest,
+  NetworkListing,
+  PullRequest,
 } from "./engine.ts";
 import { imageDirectory, type StoreAnswer } from "./image-directory.ts";
 import { withInterfaceSysctls } from "./interface-sysctls.ts";

@@ -1,7 +1,7 @@
 import { afterAll, afterEach, expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
+import { isEngineError } from "../../base/docker/error.ts";
 import { DockerEngine } from "./docker.ts";
-import { isEngineError } from "./engine.ts";
 import { type BoundCase, refusedCases, takenCases } from "./test/field-bounds.ts";
 import { parsedCase } from "./test/parsed-case.ts";
 

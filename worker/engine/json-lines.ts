@@ -1,6 +1,6 @@
+import { EngineError } from "../../base/docker/error.ts";
 import { awayError } from "../../base/io/docker-client.ts";
 import { limits } from "../../base/limit.ts";
-import { EngineError } from "./engine.ts";
 
 /**
  * Parses a stream of JSON lines, and yields each value when its line is complete. Throws EngineError "away" when the

@@ -1,7 +1,7 @@
+import { EngineError } from "../../base/docker/error.ts";
 import type { EngineNetwork } from "../../model/dataplane.ts";
 import { localDrivers } from "../../model/local-network.ts";
 import type { NetworkAnswer } from "./docker-shapes.ts";
-import { EngineError } from "./engine.ts";
 
 /**
  * The request for a network with the settings of its config-only network, if it names one. They are copied, because

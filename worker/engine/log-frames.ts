@@ -1,5 +1,6 @@
+import { EngineError } from "../../base/docker/error.ts";
 import { limits } from "../../base/limit.ts";
-import { EngineError, type LogLine } from "./engine.ts";
+import type { LogLine } from "./engine.ts";
 
 /**
  * Splits the engine's log stream, requested with timestamps, into lines. The log of a terminal (`tty`) has no frames,

@@ -1,5 +1,6 @@
+import { isEngineError } from "../../base/docker/error.ts";
 import type { DockerHttp } from "../../base/io/docker-client.ts";
-import { type EngineInfo, isEngineError } from "./engine.ts";
+import type { EngineInfo } from "./engine.ts";
 
 /** An item of `GET /plugins`. A type is such as "docker.volumedriver/1.0". */
 interface PluginAnswer {

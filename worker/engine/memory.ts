@@ -1,19 +1,19 @@
+import { EngineError } from "../../base/docker/error.ts";
 import { parseSince, timestampNanos } from "../../base/log-position.ts";
 import type { EngineAttachment, EngineNetwork } from "../../model/dataplane.ts";
 import type { Mount } from "../../model/service-spec.ts";
 import { isLocalVolume } from "../../model/volume-affinity.ts";
 import type { ContainerStatus, Health } from "../container.ts";
-import {
-  type ContainerEvent,
-  type ContainerListing,
-  type Engine,
-  EngineError,
-  type EngineInfo,
-  type EngineVolume,
-  type LogLine,
-  type LogRequest,
-  type NetworkListing,
-  type PullRequest,
+import type {
+  ContainerEvent,
+  ContainerListing,
+  Engine,
+  EngineInfo,
+  EngineVolume,
+  LogLine,
+  LogRequest,
+  NetworkListing,
+  PullRequest,
 } from "./engine.ts";
 import { Feed } from "./feed.ts";
 import { MemoryVolumeStore } from "./memory-volume-store.ts";

@@ -1,7 +1,7 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
+import { EngineError } from "../../base/docker/error.ts";
 import { getErrorMessage } from "../../base/error.ts";
-import { EngineError } from "./engine.ts";
 
 /**
  * Gives files the SELinux label of one container, as Swarm does with secrets and configs. The engine relabels only the sources of `Binds`, whose

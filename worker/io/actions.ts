@@ -1,4 +1,5 @@
 import type { Clock } from "../../base/clock.ts";
+import { isEngineError } from "../../base/docker/error.ts";
 import { SkeinError } from "../../base/error.ts";
 import type { NodeId, TaskId } from "../../base/id.ts";
 import type { Assignments, TaskItem } from "../../model/assignment.ts";
@@ -10,7 +11,7 @@ import { discardedFields } from "../../model/unsupported-limits.ts";
 import type { ContainerStatus } from "../container.ts";
 import type { Dataplane } from "../dataplane.ts";
 import { withDockerSocket } from "../docker-socket.ts";
-import { type Engine, type FileOwner, isEngineError } from "../engine/engine.ts";
+import type { Engine, FileOwner } from "../engine/engine.ts";
 import { hostsFile, needsHostsFile } from "../engine/hosts-file.ts";
 import type { ContainerPlan } from "../engine/plan.ts";
 import { publishedWithoutNetwork } from "../late-ports.ts";

@@ -1,11 +1,11 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { EngineError } from "../../base/docker/error.ts";
 import { asId } from "../../base/id.ts";
 import type { TaskItem } from "../../model/assignment.ts";
 import type { ContainerNetworking, EngineAttachment, SandboxState } from "../../model/dataplane.ts";
 import type { ContainerNetwork } from "../container.ts";
-import { EngineError } from "../engine/engine.ts";
 import { MemoryEngine } from "../engine/memory.ts";
 import { aContainer, aTask, taskWith } from "../sample.ts";
 import { step } from "../step.ts";

@@ -1,11 +1,11 @@
 import type { Clock, MonotonicTime } from "../../base/clock.ts";
+import { isEngineError } from "../../base/docker/error.ts";
 import { getErrorMessage, SkeinError } from "../../base/error.ts";
 import { waitCoalesced } from "../../base/io/coalesced-wait.ts";
 import type { Assignments, TaskItem } from "../../model/assignment.ts";
 import type { ContainerNetworking, SandboxState } from "../../model/dataplane.ts";
 import type { ContainerNetwork } from "../container.ts";
 import type { Dataplane } from "../dataplane.ts";
-import { isEngineError } from "../engine/engine.ts";
 import { findInterfaceFault, reconnectionsOf, requiredNetworks } from "../task-endpoints.ts";
 import type { Actions } from "./actions.ts";
 import type { Executor } from "./executor.ts";

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { EngineError } from "../../base/docker/error.ts";
 import { realRandom } from "../../base/io/real.ts";
 import { limits, times } from "../../base/limit.ts";
-import { EngineError } from "../engine/engine.ts";
 import { MemoryEngine } from "../engine/memory.ts";
 import { aTask } from "../sample.ts";
 import { unkillable } from "../step.ts";

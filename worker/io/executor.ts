@@ -1,10 +1,12 @@
+import { backoffDelay, withJitter } from "../../base/backoff.ts";
 import { type Clock, never, type Random } from "../../base/clock.ts";
+import { EngineError, isEngineError } from "../../base/docker/error.ts";
 import { getErrorMessage, SkeinError } from "../../base/error.ts";
 import type { TaskId } from "../../base/id.ts";
 import { limits } from "../../base/limit.ts";
 import type { TaskItem, TaskReport } from "../../model/assignment.ts";
 import type { AwaitedPorts } from "../awaited-ports.ts";
-import { type Engine, EngineError, isEngineError } from "../engine/engine.ts";
+import type { Engine } from "../engine/engine.ts";
 import { failure, type NewReport, pathPatienceMs, resisted, type Step, step, type TaskFacts } from "../step.ts";
 import type { Actions } from "./actions.ts";
 import { answers } from "./answers.ts";
@@ -34,7 +36,7 @@ export interface ExecutorOptions {
 
 type Deed = Exclude<Step, { readonly do: "report" | "note" | "wait" | "forget" }>;
 
-const retryMs = { first: 100, most: 5_000 } as const;
+const retryMs = { first: 100, max: 5_000 } as const;
 const failuresToSay = 5;
 
 /**
@@ -236,10 +238,7 @@ export class Executor {
     if (this.#isPassing(record, deed, error, now)) {
       const isThere = !isEngineError(error, "away") || (deed.do === "signal" && (await answers(this.#options.engine)));
       if (deed.do === "signal" && isThere) this.#resisted(record, now);
-      record.failed(
-        now,
-        Math.min(retryMs.first * 2 ** record.failures, retryMs.most) * (0.5 + this.#options.random.fraction()),
-      );
+      record.failed(now, withJitter(backoffDelay(retryMs, record.failures), this.#options.random.fraction()));
       // Logged once, because no state of the task shows the problem, and somebody may have to help.
       if (record.failures === failuresToSay)
         log("warn", `${deed.do} fails again and again`, { task: record.id, reason });

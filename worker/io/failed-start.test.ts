@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from "vitest";
-import { EngineError } from "../engine/engine.ts";
+import { EngineError } from "../../base/docker/error.ts";
 import { MemoryEngine } from "../engine/memory.ts";
 import { aTask } from "../sample.ts";
 import { RecordingPath } from "./recording-path.ts";

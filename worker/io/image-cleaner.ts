@@ -1,7 +1,8 @@
 import type { Instant } from "../../base/clock.ts";
+import { isEngineError } from "../../base/docker/error.ts";
 import { getErrorMessage } from "../../base/error.ts";
 import { wait } from "../../base/io/wait.ts";
-import { type Engine, isEngineError } from "../engine/engine.ts";
+import type { Engine } from "../engine/engine.ts";
 import type { Log } from "./log.ts";
 import { diskSpaceOf } from "./usage/disk-space.ts";
 

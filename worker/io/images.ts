@@ -1,4 +1,6 @@
+import { backoffDelay } from "../../base/backoff.ts";
 import type { Clock, Instant } from "../../base/clock.ts";
+import { EngineError, isEngineError } from "../../base/docker/error.ts";
 import { formatWaitTime } from "../../base/duration.ts";
 import { getErrorMessage } from "../../base/error.ts";
 import type { ServiceId } from "../../base/id.ts";
@@ -8,7 +10,7 @@ import { credentialsHint, registryOf } from "../../model/registry-auth.ts";
 import { isSame } from "../../model/same.ts";
 import { pullLabel } from "../../model/service-label.ts";
 import type { TaskSpec } from "../../model/service-spec.ts";
-import { type Engine, EngineError, isEngineError } from "../engine/engine.ts";
+import type { Engine } from "../engine/engine.ts";
 import { Puller } from "./pull/puller.ts";
 import { isRateLimit } from "./pull/rate-limits.ts";
 import { PullTimeout } from "./pull/shared-pull.ts";
@@ -92,7 +94,7 @@ export class Images {
         await this.#puller.pull(task, undefined, {
           signal,
           responseTimeoutMs: undefined,
-          stallMs: Math.min(stallMs.first * 2 ** stalls, stallMs.max),
+          stallMs: backoffDelay(stallMs, stalls),
           onProgress: (progress) => onStatus({ ...retry, progress }),
         });
         return this.#recordCheck(task, false);

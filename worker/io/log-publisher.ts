@@ -1,11 +1,12 @@
 import { once } from "node:events";
 import * as grpc from "@grpc/grpc-js";
+import { isEngineError } from "../../base/docker/error.ts";
 import { getErrorMessage } from "../../base/error.ts";
 import { asId, type TaskId } from "../../base/id.ts";
 import { wait } from "../../base/io/wait.ts";
 import type { skein } from "../../proto/gen/skein.js";
 import { dispatcher } from "../../proto/rpc.ts";
-import { type Engine, isEngineError, type LogLine, type LogRequest } from "../engine/engine.ts";
+import type { Engine, LogLine, LogRequest } from "../engine/engine.ts";
 import { answers } from "./answers.ts";
 import { splitLogLines } from "./log-lines.ts";
 

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { nanosPerMs } from "../../base/clock.ts";
-import { EngineError } from "../engine/engine.ts";
+import { EngineError } from "../../base/docker/error.ts";
 import { MemoryEngine } from "../engine/memory.ts";
 import { aTask, taskWith } from "../sample.ts";
 import { pathPatienceMs } from "../step.ts";

@@ -1,5 +1,5 @@
 import { expect, test, vi } from "vitest";
-import { EngineError } from "../engine/engine.ts";
+import { EngineError } from "../../base/docker/error.ts";
 import { MemoryEngine } from "../engine/memory.ts";
 import { Networks } from "./networks.ts";
 import { sampleNetwork } from "./recording-path.ts";

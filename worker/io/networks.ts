@@ -1,5 +1,6 @@
+import { isEngineError } from "../../base/docker/error.ts";
 import type { EngineNetwork } from "../../model/dataplane.ts";
-import { type Engine, isEngineError } from "../engine/engine.ts";
+import type { Engine } from "../engine/engine.ts";
 import { label } from "../naming.ts";
 
 /** Creates and removes networks on the engine, as tasks need them; one operation at a time for each network. */

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { EngineError } from "../../base/docker/error.ts";
 import { asId } from "../../base/id.ts";
 import { limits } from "../../base/limit.ts";
-import { EngineError } from "../engine/engine.ts";
 import { MemoryEngine } from "../engine/memory.ts";
 import { containerLabels, label } from "../naming.ts";
 import { aTask } from "../sample.ts";

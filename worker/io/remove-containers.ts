@@ -1,7 +1,8 @@
+import { isEngineError } from "../../base/docker/error.ts";
 import { getErrorMessage } from "../../base/error.ts";
 import { wait } from "../../base/io/wait.ts";
 import { limits } from "../../base/limit.ts";
-import { type Engine, isEngineError } from "../engine/engine.ts";
+import type { Engine } from "../engine/engine.ts";
 import { attachmentIn, label } from "../naming.ts";
 import type { Log } from "./log.ts";
 import { Slots } from "./slots.ts";

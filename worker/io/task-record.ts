@@ -1,12 +1,13 @@
 import { assertPresent } from "../../base/assert.ts";
 import type { MonotonicTime } from "../../base/clock.ts";
+import { isEngineError } from "../../base/docker/error.ts";
 import { getErrorMessage } from "../../base/error.ts";
 import type { TaskId } from "../../base/id.ts";
 import { CoalescedJob } from "../../base/io/coalesced-job.ts";
 import type { TaskItem } from "../../model/assignment.ts";
 import { connectedContainer } from "../../model/attachment-label.ts";
 import type { ContainerStatus } from "../container.ts";
-import { type ContainerEvent, type ContainerListing, type Engine, isEngineError } from "../engine/engine.ts";
+import type { ContainerEvent, ContainerListing, Engine } from "../engine/engine.ts";
 import { label } from "../naming.ts";
 import type { TaskFacts } from "../step.ts";
 import type { Log } from "./log.ts";

@@ -1,7 +1,8 @@
+import { EngineError } from "../../base/docker/error.ts";
 import { SkeinError } from "../../base/error.ts";
 import type { Assignments, TaskItem } from "../../model/assignment.ts";
 import { nodeVolumeSources } from "../../model/volume-affinity.ts";
-import { type Engine, EngineError, type EngineVolume, type VolumeUser } from "../engine/engine.ts";
+import type { Engine, EngineVolume, VolumeUser } from "../engine/engine.ts";
 import type { ContainerPlan } from "../engine/plan.ts";
 import { label } from "../naming.ts";
 import { askedOf, isPointer, suits, volumeText } from "../volume-options.ts";

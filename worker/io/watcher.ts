@@ -1,4 +1,6 @@
+import { backoffDelay, withJitter } from "../../base/backoff.ts";
 import type { Clock, Random } from "../../base/clock.ts";
+import { isEngineError } from "../../base/docker/error.ts";
 import { getErrorMessage } from "../../base/error.ts";
 import type { NodeId, TaskId } from "../../base/id.ts";
 import { asId } from "../../base/id.ts";
@@ -8,7 +10,7 @@ import { wait } from "../../base/io/wait.ts";
 import { limits } from "../../base/limit.ts";
 import type { Labels } from "../../model/meta.ts";
 import type { ContainerStatus } from "../container.ts";
-import { type ContainerEvent, type ContainerListing, type Engine, isEngineError } from "../engine/engine.ts";
+import type { ContainerEvent, ContainerListing, Engine } from "../engine/engine.ts";
 import { attachmentIn, label } from "../naming.ts";
 import type { Log } from "./log.ts";
 import { Slots } from "./slots.ts";
@@ -45,7 +47,7 @@ export interface WatcherOptions {
 const relistMs = 15_000;
 /** Engines lose events in bursts. After this many checks without any event, only every `every`th one is made. */
 const calm = { after: 2, every: 4 } as const;
-const retryMs = { first: 100, most: 2_000 } as const;
+const retryMs = { first: 100, max: 2_000 } as const;
 /** How often the engine is pinged, because one that hangs keeps its event stream open. */
 const pulseMs = 5_000;
 /**
@@ -86,7 +88,7 @@ export class Watcher {
       } finally {
         episode.abort();
       }
-      const pause = Math.min(retryMs.first * 2 ** this.#failures, retryMs.most) * (0.5 + random.fraction());
+      const pause = withJitter(backoffDelay(retryMs, this.#failures), random.fraction());
       this.#failures += 1;
       await wait(pause, signal).catch(() => undefined); // Rejects only when the worker stops, which ends the loop.
     }

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type * as grpc from "@grpc/grpc-js";
 import type { Clock, Random } from "../../base/clock.ts";
+import { isEngineError } from "../../base/docker/error.ts";
 import { getErrorMessage, SkeinError } from "../../base/error.ts";
 import type { NodeId, TaskId } from "../../base/id.ts";
 import { abortable } from "../../base/io/abortable.ts";
@@ -10,7 +11,7 @@ import type { NodeDescription } from "../../model/node.ts";
 import type { PortConfig } from "../../model/service-spec.ts";
 import { isTerminal } from "../../model/task.ts";
 import type { Dataplane } from "../dataplane.ts";
-import { type Engine, isEngineError } from "../engine/engine.ts";
+import type { Engine } from "../engine/engine.ts";
 import { Actions } from "./actions.ts";
 import { type AwaitedChange, ConnectedContainers, hasChange, isTaskOf } from "./connected-containers.ts";
 import { DataPath } from "./data-path.ts";

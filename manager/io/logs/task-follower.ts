@@ -1,3 +1,4 @@
+import { backoffDelay } from "../../../base/backoff.ts";
 import { type Instant, nanosPerMs } from "../../../base/clock.ts";
 import {
   advancePosition,
@@ -129,7 +130,7 @@ export class TaskFollower {
     if (isAbandoned || (end.kind === "complete" && isDrained)) this.#finish();
     else if (end.kind === "complete" && this.#isTerminal()) this.connect();
     else {
-      this.#retryInTicks = Math.min(2 ** this.#retries, retryTicksMax);
+      this.#retryInTicks = backoffDelay({ first: 1, max: retryTicksMax }, this.#retries);
       this.#retries += 1;
     }
   }

@@ -1,3 +1,4 @@
+import { nextBackoffDelay } from "../../../base/backoff.ts";
 import { type Instant, never } from "../../../base/clock.ts";
 import { getErrorMessage } from "../../../base/error.ts";
 import { minOf } from "../../../base/extremes.ts";
@@ -83,7 +84,7 @@ export class Aside implements Cover {
     this.#base = undefined;
     return open.flatMap(({ table, id, cause, isLasting }) => {
       const before = this.#entries[table].get(id);
-      const delayMs = before === undefined ? delayMsMin : Math.min(2 * before.delayMs, delayMsMax);
+      const delayMs = nextBackoffDelay({ first: delayMsMin, max: delayMsMax }, before?.delayMs);
       const until = isLasting ? never : now + delayMs;
       const why = toPrintable(`${nameOf(view, table, id)} is set aside: ${getErrorMessage(cause)}`);
       this.#entries[table].set(id, { why, delayMs, until, isCovered: true, isNew: true });

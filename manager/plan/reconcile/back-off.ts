@@ -1,3 +1,4 @@
+import { backoffDelay } from "../../../base/backoff.ts";
 import { type Instant, nanosPerMs } from "../../../base/clock.ts";
 import { times } from "../../../base/limit.ts";
 import type { Service } from "../../../model/service.ts";
@@ -34,7 +35,7 @@ const errorLengthMax = 256;
 
 /** The delay after several failures. The limit never makes it shorter than the policy's own delay. */
 function lengthened(delayMs: number, attempt: number, { maxDelayMs }: BackOff): number {
-  return Math.max(delayMs, Math.min(delayMs * 2 ** Math.min(attempt - 1, doublingsMax), maxDelayMs));
+  return Math.max(delayMs, backoffDelay({ first: delayMs, max: maxDelayMs }, Math.min(attempt - 1, doublingsMax)));
 }
 
 /** Enough to take one nanosecond beyond any limit. From 1,024 on the factor is infinite, and zero times that is NaN. */

@@ -1,8 +1,9 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { EngineError } from "../../../base/docker/error.ts";
 import { abortable } from "../../../base/io/abortable.ts";
 import type { TaskItem } from "../../../model/assignment.ts";
 import { findRegistryDigest } from "../../engine/docker-images.ts";
-import { EngineError, type PullRequest } from "../../engine/engine.ts";
+import type { PullRequest } from "../../engine/engine.ts";
 import { MemoryEngine } from "../../engine/memory.ts";
 import { taskWith } from "../../sample.ts";
 import { Images, type PullStatus } from "../images.ts";

@@ -1,3 +1,4 @@
+import { nextBackoffDelay } from "../../../base/backoff.ts";
 import { getErrorMessage } from "../../../base/error.ts";
 
 const backoffMs = { first: 10_000, max: 5 * 60_000 } as const;
@@ -26,7 +27,7 @@ export class RateLimits {
     const now = performance.now();
     for (const [other, { until }] of this.#backoffs) if (now > until + backoffMs.max) this.#backoffs.delete(other);
     const previousMs = this.#backoffs.get(key)?.delayMs;
-    const delayMs = previousMs === undefined ? backoffMs.first : Math.min(previousMs * 2, backoffMs.max);
+    const delayMs = nextBackoffDelay(backoffMs, previousMs);
     this.#backoffs.set(key, { until: now + delayMs, delayMs, reason: getErrorMessage(error) });
   }
 
