@@ -1,57 +1,20 @@
+import { type LogFrame, LogFrameDecoder } from "../../base/docker/log-frames.ts";
 import { CliFailure } from "../failure.ts";
 
-const headerBytes = 8;
-/** Far more bytes than engines put into one frame: they cut lines at sixteen thousand. */
-const frameBytesMax = 16 * 1024 * 1024;
 const detailsLengthMax = 64 * 1024;
+const textDecoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 export interface Frame {
-  readonly stream: "stdout" | "stderr" | "system";
+  readonly stream: LogFrame["stream"];
   readonly text: string;
 }
 
-interface Split {
-  readonly frames: readonly Frame[];
-  /** The start of a frame whose rest has not come yet. */
-  readonly rest: Buffer;
-}
-
-/** Cuts multiplexed log bytes into frames: one byte of stream, three of nothing, four of length, the text. */
-function splitFrames(bytes: Buffer): Split {
-  const frames: Frame[] = [];
-  let at = 0;
-  while (bytes.length - at >= headerBytes) {
-    const kind = bytes.readUInt8(at);
-    const length = bytes.readUInt32BE(at + 4);
-    if (kind > 3 || length > frameBytesMax)
-      throw new CliFailure("the log stream is not in Docker's multiplexed format");
-    const end = at + headerBytes + length;
-    if (end > bytes.length) break;
-    const stream = kind === 2 ? "stderr" : kind === 3 ? "system" : "stdout";
-    frames.push({ stream, text: bytes.toString("utf8", at + headerBytes, end) });
-    at = end;
-  }
-  return { frames, rest: bytes.subarray(at) };
-}
-
-/**
- * Cuts a stream into frames as its chunks come. Bytes are joined only when a whole frame is there, however small chunks
- * are.
- */
+/** Returns a function that takes the next chunk of a log stream and returns the frames that the chunk completes. */
 export function frameReader(): (chunk: Buffer) => readonly Frame[] {
-  let waiting: Buffer[] = [];
-  let length = 0;
-  let wanted = headerBytes;
-  return (chunk) => {
-    waiting.push(chunk);
-    length += chunk.length;
-    if (length < wanted) return [];
-    const { frames, rest } = splitFrames(Buffer.concat(waiting));
-    waiting = [rest];
-    length = rest.length;
-    wanted = headerBytes + (length < headerBytes ? 0 : rest.readUInt32BE(4));
-    return frames;
-  };
+  const frames = new LogFrameDecoder({
+    createError: () => new CliFailure("the log stream is not in Docker's multiplexed format"),
+  });
+  return (chunk) => frames.push(chunk).map(({ stream, payload }) => ({ stream, text: textDecoder.decode(payload) }));
 }
 
 export interface LogLine {

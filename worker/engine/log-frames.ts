@@ -1,95 +1,74 @@
 import { EngineError } from "../../base/docker/error.ts";
+import { concatBytes, LogFrameDecoder } from "../../base/docker/log-frames.ts";
 import { limits } from "../../base/limit.ts";
 import type { LogLine } from "./engine.ts";
 
+const textDecoder = new TextDecoder();
+const lineFeed = 10;
+const space = 32;
+
 /**
- * Splits the engine's log stream, requested with timestamps, into lines. The log of a terminal (`tty`) has no frames,
- * and only stdout.
+ * Splits a container's log stream, requested with timestamps, into lines. The log of a container with a TTY has no
+ * frames and no stderr.
  */
 export class LogFrames {
   readonly #tty: boolean;
-  /**
-   * Received bytes without a complete line. They are joined only when a line is complete, because a long one comes in
-   * many chunks.
-   */
+  readonly #frames = new LogFrameDecoder({
+    maxLength: limits.engineLineMax,
+    createError: (length) =>
+      new EngineError("refused", `failed to read logs: Docker Engine sent a log line of ${length} bytes`),
+  });
+  /** TTY output that does not form a complete line yet. */
   #chunks: Uint8Array[] = [];
-  #length = 0;
-  /** The number of received bytes that completes the next line. */
-  #lengthNeeded = 0;
-  /** The timestamp of a terminal's long line whose first part was already returned. */
+  #bufferedLength = 0;
+  /** The timestamp of a long TTY line whose first part has already been returned. */
   #timestamp: string | undefined;
 
   constructor(tty: boolean) {
     this.#tty = tty;
   }
 
-  /** Returns the lines that are complete now. Throws EngineError "refused" for an impossibly long frame. */
+  /** Returns the lines that the chunk completes. Throws EngineError "refused" for an oversized frame. */
   push(chunk: Uint8Array): readonly LogLine[] {
+    if (this.#tty) return this.#pushTty(chunk);
+    return this.#frames
+      .push(chunk)
+      .map(({ stream, payload }) => parseLine(stream === "stderr" ? stream : "stdout", payload));
+  }
+
+  #pushTty(chunk: Uint8Array): readonly LogLine[] {
     this.#chunks.push(chunk);
-    this.#length += chunk.length;
-    if (this.#length < this.#lengthNeeded && !(this.#tty && chunk.includes(lineFeed))) return [];
-    const bytes = this.#chunks.length === 1 ? chunk : joined(this.#chunks, this.#length);
+    this.#bufferedLength += chunk.length;
+    if (this.#bufferedLength < limits.logLineBytesMax && !chunk.includes(lineFeed)) return [];
+    let bytes = concatBytes(this.#chunks);
     const lines: LogLine[] = [];
-    let at = 0;
-    let end = this.#endOf(bytes, at);
-    for (; end <= bytes.length; end = this.#endOf(bytes, at)) {
-      lines.push(this.#tty ? this.#terminalLine(bytes.subarray(at, end)) : lineOfFrame(bytes.subarray(at, end)));
-      at = end;
+    for (let end = findLineEnd(bytes); end <= bytes.length; end = findLineEnd(bytes)) {
+      lines.push(this.#parseTtyLine(bytes.subarray(0, end)));
+      bytes = bytes.subarray(end);
     }
-    this.#chunks = at === bytes.length ? [] : [bytes.subarray(at)];
-    this.#length = bytes.length - at;
-    this.#lengthNeeded = end - at;
+    this.#chunks = bytes.length === 0 ? [] : [bytes];
+    this.#bufferedLength = bytes.length;
     return lines;
   }
 
-  /** The end of the line that begins at `start`. If the line is incomplete, that is beyond the received bytes. */
-  #endOf(bytes: Uint8Array, start: number): number {
-    if (!this.#tty) return endOfFrame(bytes, start);
-    const end = bytes.indexOf(lineFeed, start) + 1;
-    // A program that draws on a terminal may never end its line, so a long line is returned in parts.
-    const last = start + limits.logLineBytesMax;
-    return end === 0 ? last : Math.min(end, last);
-  }
-
-  #terminalLine(bytes: Uint8Array): LogLine {
-    const begun = this.#timestamp;
-    const line =
-      begun === undefined ? lineOf("stdout", bytes) : ({ stream: "stdout", timestamp: begun, text: bytes } as const);
+  #parseTtyLine(bytes: Uint8Array): LogLine {
+    const timestamp = this.#timestamp;
+    const line: LogLine =
+      timestamp === undefined ? parseLine("stdout", bytes) : { stream: "stdout", timestamp, text: bytes };
     this.#timestamp = bytes.at(-1) === lineFeed ? undefined : line.timestamp;
     return line;
   }
 }
 
-/** A frame has a header of eight bytes (stream, 0, 0, 0, length), then a line. */
-function endOfFrame(bytes: Uint8Array, start: number): number {
-  if (bytes.length - start < headLength) return start + headLength;
-  const length = new DataView(bytes.buffer, bytes.byteOffset + start).getUint32(4);
-  if (length <= limits.engineLineMax) return start + headLength + length;
-  throw new EngineError("refused", `the engine sent a log line of ${length} bytes: its log cannot be read`);
+/** A full-screen terminal application may never write a newline, so long lines are split at the size limit. */
+function findLineEnd(bytes: Uint8Array): number {
+  const end = bytes.indexOf(lineFeed) + 1;
+  return end === 0 ? limits.logLineBytesMax : Math.min(end, limits.logLineBytesMax);
 }
-
-function lineOfFrame(frame: Uint8Array): LogLine {
-  return lineOf(frame[0] === 2 ? "stderr" : "stdout", frame.subarray(headLength));
-}
-
-const decoder = new TextDecoder();
-const headLength = 8;
-const lineFeed = 10;
-const space = 32;
 
 /** Parses "TIMESTAMP text". */
-function lineOf(stream: LogLine["stream"], bytes: Uint8Array): LogLine {
-  const at = bytes.indexOf(space);
-  const timestamp = decoder.decode(bytes.subarray(0, Math.max(at, 0)));
-  return { stream, timestamp, text: bytes.subarray(at + 1) };
-}
-
-function joined(chunks: readonly Uint8Array[], length: number): Uint8Array {
-  const all = new Uint8Array(length);
-  let at = 0;
-  for (const chunk of chunks) {
-    all.set(chunk, at);
-    at += chunk.length;
-  }
-  return all;
+function parseLine(stream: LogLine["stream"], bytes: Uint8Array): LogLine {
+  const separator = bytes.indexOf(space);
+  const timestamp = textDecoder.decode(bytes.subarray(0, Math.max(separator, 0)));
+  return { stream, timestamp, text: bytes.subarray(separator + 1) };
 }

@@ -1,3 +1,4 @@
+import { concatBytes, LogFrameDecoder } from "../../../base/docker/log-frames.ts";
 import { failureOf } from "./api.ts";
 import { authorization } from "./session.ts";
 
@@ -15,7 +16,6 @@ export interface LogLine {
   readonly node: string;
 }
 
-const headerBytes = 8;
 /** An application that draws on a terminal may never end its line. The line is shown in parts, instead of buffered without limit. */
 const lineBytesMax = 64 * 1024;
 let linesRead = 0;
@@ -30,14 +30,9 @@ export async function* followLogs(path: string, signal: AbortSignal): AsyncGener
   if (!response.ok || response.body === null) throw await failureOf(response);
   const hasFrames = !(response.headers.get("content-type") ?? "").includes("raw-stream");
   const reader = response.body.getReader();
-  let rest = new Uint8Array();
+  const decode = hasFrames ? createFrameReader() : createLineReader();
   for (let part = await reader.read(); !part.done; part = await reader.read()) {
-    const bytes = new Uint8Array(rest.length + part.value.length);
-    bytes.set(rest);
-    bytes.set(part.value, rest.length);
-    const { frames, used } = hasFrames ? framesOf(bytes) : linesOf(bytes);
-    rest = bytes.slice(used);
-    yield frames.map((frame) => ({ ...lineOf(frame), key: linesRead++ }));
+    yield decode(part.value).map((frame) => ({ ...lineOf(frame), key: linesRead++ }));
   }
 }
 
@@ -53,18 +48,25 @@ interface Frames {
 
 const decoder = new TextDecoder();
 
-function framesOf(bytes: Uint8Array): Frames {
-  const frames: Frame[] = [];
-  const view = new DataView(bytes.buffer, bytes.byteOffset);
-  let at = 0;
-  while (at + headerBytes <= bytes.length) {
-    const end = at + headerBytes + view.getUint32(at + 4);
-    if (end > bytes.length) break;
-    const stream = bytes[at] === 2 ? "stderr" : "stdout";
-    frames.push({ stream, text: decoder.decode(bytes.subarray(at + headerBytes, end)) });
-    at = end;
-  }
-  return { frames, used: at };
+function createFrameReader(): (chunk: Uint8Array) => readonly Frame[] {
+  const frames = new LogFrameDecoder({
+    createError: () => new Error("The log stream is not in Docker's multiplexed format."),
+  });
+  return (chunk) =>
+    frames.push(chunk).map(({ stream, payload }) => ({
+      stream: stream === "stderr" ? stream : "stdout",
+      text: decoder.decode(payload),
+    }));
+}
+
+function createLineReader(): (chunk: Uint8Array) => readonly Frame[] {
+  let rest: Uint8Array = new Uint8Array();
+  return (chunk) => {
+    const bytes = concatBytes([rest, chunk]);
+    const { frames, used } = linesOf(bytes);
+    rest = bytes.slice(used);
+    return frames;
+  };
 }
 
 function linesOf(bytes: Uint8Array): Frames {

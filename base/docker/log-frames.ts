@@ -1,0 +1,71 @@
+const headerLength = 8;
+const streams = ["stdout", "stdout", "stderr", "system"] as const;
+
+export interface LogFrame {
+  /** Docker reports errors of the log driver on "system". Frames for stdin count as stdout, as in the docker CLI. */
+  readonly stream: "stdout" | "stderr" | "system";
+  readonly payload: Uint8Array;
+}
+
+export interface LogFrameOptions {
+  /** The largest accepted payload, in bytes. Defaults to 16 MiB, far more than the 16 KiB at which Docker splits lines. */
+  readonly maxLength?: number;
+  /** Creates the error for a header with an unknown stream or an oversized payload. */
+  readonly createError: (length: number) => Error;
+}
+
+/**
+ * Decodes Docker's multiplexed log stream. Each frame has an 8-byte header (the stream, three zero bytes and the payload
+ * length), followed by the payload.
+ */
+export class LogFrameDecoder {
+  readonly #maxLength: number;
+  readonly #createError: LogFrameOptions["createError"];
+  /** Chunks are only concatenated once a frame is complete, so that many small chunks do not take quadratic time. */
+  #chunks: Uint8Array[] = [];
+  #bufferedLength = 0;
+  #requiredLength = headerLength;
+
+  constructor({ maxLength = 16 * 1024 * 1024, createError }: LogFrameOptions) {
+    this.#maxLength = maxLength;
+    this.#createError = createError;
+  }
+
+  /** Adds a chunk of the stream and returns the frames that it completes. */
+  push(chunk: Uint8Array): readonly LogFrame[] {
+    this.#chunks.push(chunk);
+    this.#bufferedLength += chunk.length;
+    if (this.#bufferedLength < this.#requiredLength) return [];
+    let bytes = concatBytes(this.#chunks);
+    const frames: LogFrame[] = [];
+    this.#requiredLength = headerLength;
+    while (bytes.length >= headerLength) {
+      const header = new DataView(bytes.buffer, bytes.byteOffset, headerLength);
+      const stream = streams[header.getUint8(0)];
+      const length = header.getUint32(4);
+      if (stream === undefined || length > this.#maxLength) throw this.#createError(length);
+      const end = headerLength + length;
+      if (end > bytes.length) {
+        this.#requiredLength = end;
+        break;
+      }
+      frames.push({ stream, payload: bytes.subarray(headerLength, end) });
+      bytes = bytes.subarray(end);
+    }
+    this.#chunks = bytes.length === 0 ? [] : [bytes];
+    this.#bufferedLength = bytes.length;
+    return frames;
+  }
+}
+
+/** Like `Buffer.concat`, but also available in browsers. A single chunk is returned without copying. */
+export function concatBytes(chunks: readonly Uint8Array[]): Uint8Array {
+  if (chunks.length === 1 && chunks[0] !== undefined) return chunks[0];
+  const result = new Uint8Array(chunks.reduce((length, chunk) => length + chunk.length, 0));
+  let offset = 0;
+  for (const chunk of chunks) {
+    result.set(chunk, offset);
+    offset += chunk.length;
+  }
+  return result;
+}
