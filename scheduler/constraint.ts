@@ -1,5 +1,5 @@
 import { SkeinError } from "../base/error.ts";
-import { bitsOfRange, isInRange } from "../base/ip/range.ts";
+import { type IpRange, isInRange, parseIpRange } from "../base/ip/range.ts";
 import type { Labels } from "../model/meta.ts";
 import type { Node } from "../model/node.ts";
 import type { TaskSpec } from "../model/service-spec.ts";
@@ -14,7 +14,7 @@ export interface Constraint {
   /** What the key means, found out once: a reader of nodes, an address, or nothing. */
   readonly read: Reader | "address" | undefined;
   /** The addresses that the value names, where the key means an address. */
-  readonly range: string | undefined;
+  readonly range: IpRange | undefined;
 }
 
 /**
@@ -56,7 +56,7 @@ function parseConstraint(text: string): Constraint {
   if (!keyPattern.test(key)) throw refused(`key '${key}' is invalid`);
   if (!valuePattern.test(value)) throw refused(`value '${value}' is invalid`);
   const read = key.toLowerCase() === "node.ip" ? "address" : readerOf(key);
-  const range = read === "address" ? bitsOfRange(value) : undefined;
+  const range = read === "address" ? parseIpRange(value) : undefined;
   return { key, equal: operator === "==", value, lowerValue: value.toLowerCase(), read, range };
 }
 

@@ -1,7 +1,7 @@
 import { EngineError } from "../../base/docker/error.ts";
 import { parseDurationNanos } from "../../base/duration.ts";
 import { isIpAddress } from "../../base/ip/address.ts";
-import { bitsOfRange } from "../../base/ip/range.ts";
+import { parseIpRange } from "../../base/ip/range.ts";
 import { limits } from "../../base/limit.ts";
 import { parseSize } from "../../base/size.ts";
 import { attachmentOf, legsOf } from "../../manager/api/engine/container-legs.ts";
@@ -106,7 +106,7 @@ export const hardCases: readonly HardCase[] = [
     parse: (Image) => isSameRegistry(serviceSpec({ Image: "a" }), serviceSpec({ Image })),
   },
   { name: "constraint", length: limits.constraintLengthMax, parse: (text) => parseConstraints([`a==${text}`]) },
-  { name: "range of addresses", length: limits.constraintLengthMax, parse: bitsOfRange },
+  { name: "range of addresses", length: limits.constraintLengthMax, parse: parseIpRange },
   { name: "address", length: limits.textLengthMax, parse: isIpAddress },
   { name: "name", length: limits.textLengthMax, parse: validateName },
   { name: "base64", length: longLength, parse: isBase64 },
