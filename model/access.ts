@@ -2,34 +2,34 @@ import type { Instant } from "../base/clock.ts";
 import type { GrantId } from "../base/id.ts";
 import type { Meta } from "./meta.ts";
 
-/** From the least rights to the most: each role may do what the ones before it may. */
+/** Ordered from least to most privileged. Each role includes the permissions of the roles before it. */
 export const accessRoles = ["view", "deploy", "admin"] as const;
 export type AccessRole = (typeof accessRoles)[number];
 
 export interface Rights {
   readonly role: AccessRole;
-  /** If given, the rights are for these stacks alone. */
+  /** If set, the permissions apply only to these stacks. */
   readonly stacks?: readonly string[];
-  /** With the role "deploy": services may ask for what gives root on their nodes, such as host mounts. */
+  /** For the "deploy" role: allows service settings that give root access to a node, such as host mounts. */
   readonly privileged?: boolean;
 }
 
-/** Who sends a request to the API. */
+/** The authenticated sender of an API request. */
 export interface Caller extends Rights {
   /** The grant's name, or the Unix user on the local socket. */
   readonly name: string;
-  /** Where the caller sits, such as an address. */
+  /** The origin of the request, such as the client's IP address. */
   readonly from?: string;
-  /** Absent on the local socket, and for clients that another CA has certified. */
+  /** Absent on the local socket and for client certificates signed by an external CA. */
   readonly grantId?: GrantId;
 }
 
-/** Rights that were given to somebody who calls the API over the network. */
+/** Permissions granted to a remote API client. */
 export interface Grant extends Rights {
   readonly id: GrantId;
   readonly meta: Meta;
   readonly name: string;
-  /** What the caller shows: a certificate with this public key, or this token. Only the SHA-256 is kept, in hexadecimal. */
+  /** Identifies the caller by certificate public key or by token. Only the hex-encoded SHA-256 digest is stored. */
   readonly credential: { readonly kind: "key" | "token"; readonly digest: string };
   readonly expiresAt?: Instant;
 }

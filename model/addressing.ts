@@ -1,35 +1,35 @@
 import { familyOf, type IpFamily } from "../base/ip/address.ts";
 import type { NetworkSpec } from "./network.ts";
 
-/** One subnet of a network, such as "10.0.1.0/24", with its gateway, which has no prefix length. */
+/** A network's subnet, such as "10.0.1.0/24", and its gateway address (without a prefix length). */
 export interface Pool {
   readonly subnet: string;
   readonly gateway: string;
 }
 
 export interface Ipv6Pool extends Pool {
-  /** The counterpart of the lowest address of the first IPv4 subnet: see overlay-net/dual-stack.ts. */
+  /** The IPv6 address that maps to the lowest address of the first IPv4 subnet. See overlay-net/dual-stack.ts. */
   readonly first: string;
 }
 
-/** The subnets that a network may have besides its first IPv4 subnet. */
+/** A network's optional subnets, in addition to its first IPv4 subnet. */
 export interface MoreSubnets {
-  /** Further IPv4 subnets. Each is used when those before it are full. */
+  /** Additional IPv4 subnets. Each subnet is used once the previous subnets are full. */
   readonly morePools?: readonly Pool[];
   readonly ipv6?: Ipv6Pool;
 }
 
 export type Addressing = Pool & MoreSubnets;
 
-/** The kernel takes IPv6 away from an interface with a smaller MTU. */
+/** The kernel disables IPv6 on an interface with a smaller MTU. */
 export const ipv6MtuMin = 1_280;
 
-/** Empty for a network whose addresses the engines choose. */
+/** Returns an empty list if the network's addresses are assigned by each Docker Engine. */
 export function ipv4PoolsOf({ subnet, gateway, morePools = [] }: Addressing): readonly Pool[] {
   return subnet === "" ? [] : [{ subnet, gateway }, ...morePools];
 }
 
-/** The pools of both families, those of IPv4 first. */
+/** Returns the IPv4 pools, followed by the IPv6 pool. */
 export function poolsOf(network: Addressing): readonly Pool[] {
   return [...ipv4PoolsOf(network), ...(network.ipv6 === undefined ? [] : [network.ipv6])];
 }
@@ -42,12 +42,12 @@ export function moreSubnetsOf({ morePools, ipv6 }: MoreSubnets): MoreSubnets {
   return { ...(morePools !== undefined && { morePools }), ...(ipv6 !== undefined && { ipv6 }) };
 }
 
-/** The entries of IPAM.Config that are about one family, in the order of the network's pools. */
+/** Returns the IPAM.Config entries for one address family, in the same order as the network's pools. */
 export function configsOf({ IPAM }: NetworkSpec, family: IpFamily): NetworkSpec["IPAM"]["Config"] {
   return IPAM.Config.filter(({ Subnet = "" }) => familyOf(Subnet) === family);
 }
 
-/** An IPv6 subnet is enough, because `docker stack deploy` has no way to send EnableIPv6. */
+/** An IPv6 subnet implies IPv6, because `docker stack deploy` cannot send EnableIPv6. */
 export function asksForIpv6(spec: NetworkSpec): boolean {
   return spec.EnableIPv6 || configsOf(spec, 6).length > 0;
 }

@@ -3,45 +3,47 @@ import { limits } from "../base/limit.ts";
 import type { Labels } from "./meta.ts";
 import type { ServiceSpec } from "./service-spec.ts";
 
-/** Which services' tasks a service's tasks should run beside, and which not, according to its labels. */
+/** A service's affinity and anti-affinity rules, parsed from its labels. */
 export interface Affinity {
-  /** Must hold when a task is placed. */
+  /** Hard constraints that must be met to place a task. */
   readonly needs: readonly Term[];
-  /** Should hold: used to choose between nodes that fit. */
+  /** Soft preferences, used to rank the eligible nodes. */
   readonly prefers: readonly Term[];
-  /** Nodes are compared by the share that is reserved first, and then by the number of tasks. */
+  /** Rank nodes by the fraction of reserved resources first, then by task count. */
   readonly byReserved: boolean;
 }
 
-/** `service==db`: on nodes where a task of db runs; `service!=db`: on nodes where none does. */
+/** `service==db` matches nodes that run a task of db. `service!=db` matches nodes that do not. */
 export interface Term {
-  /** The possible names of the service, the likelier first: within a stack the stack's name may be left out. */
+  /** Candidate service names, most likely first. The stack prefix is optional within a stack. */
   readonly names: readonly string[];
   readonly isTogether: boolean;
 }
 
-/** The affinity in the labels, if there is any. Throws INVALID, naming the label. */
+/** Parses the affinity labels, if present. Throws INVALID with the name of the offending label. */
 export function affinityOf(labels: Labels): Affinity | undefined {
   if (affinityLabels.every((label) => labels[label] === undefined)) return undefined;
   const rank = labels[rankLabel] ?? "tasks";
   if (rank !== "tasks" && rank !== "reserved")
-    throw invalid(`label ${rankLabel}: '${rank}' is none of tasks, reserved`);
+    throw invalid(`label ${rankLabel}: '${rank}' must be one of tasks, reserved`);
   return { needs: termsOf(labels, needLabel), prefers: termsOf(labels, preferLabel), byReserved: rank === "reserved" };
 }
 
-/** Throws INVALID, naming the label, if the labels can never be met. */
+/** Throws INVALID with the name of the offending label if the affinity rules can never be satisfied. */
 export function validateAffinity({ Name, Labels }: Pick<ServiceSpec, "Name" | "Labels">): void {
   const { needs = [], prefers = [] } = affinityOf(Labels) ?? {};
   if (Math.max(needs.length, prefers.length) > limits.affinityTermsMax) {
     const label = needs.length > prefers.length ? needLabel : preferLabel;
-    throw invalid(`label ${label}: at most ${limits.affinityTermsMax} services can be named`);
+    throw invalid(`label ${label}: at most ${limits.affinityTermsMax} services can be listed`);
   }
   const own = needs.find((term) => term.isTogether && term.names.includes(Name));
   if (own !== undefined)
-    throw invalid(`label ${needLabel}: service==${Name} is the service itself, which waits for ever`);
+    throw invalid(
+      `label ${needLabel}: service==${Name} refers to the service itself, so its tasks could never be scheduled`,
+    );
 }
 
-/** The names of services beside which none of these tasks may run. */
+/** Returns the names of the services that must not share a node with this service. */
 export function namesApart({ needs }: Affinity): readonly string[] {
   return needs.filter(({ isTogether }) => !isTogether).flatMap(({ names }) => names);
 }
@@ -58,7 +60,8 @@ function termsOf(labels: Labels, label: string): readonly Term[] {
   const texts = labels[label]?.split(",").map((text) => text.replaceAll(/\s/g, "")) ?? [];
   return texts.map((text) => {
     const [, operator, name = ""] = pattern.exec(text) ?? [];
-    if (operator === undefined) throw invalid(`label ${label}: '${text}' is neither service==NAME nor service!=NAME`);
+    if (operator === undefined)
+      throw invalid(`label ${label}: '${text}' must have the form service==NAME or service!=NAME`);
     return { names: stack === undefined ? [name] : [`${stack}_${name}`, name], isTogether: operator === "==" };
   });
 }

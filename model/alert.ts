@@ -4,18 +4,18 @@ import type { Meta } from "./meta.ts";
 export const alertFormats = ["json", "slack", "discord", "ntfy"] as const;
 export type AlertFormat = (typeof alertFormats)[number];
 
-/** A webhook that is told what goes wrong in the cluster. */
+/** A webhook that is notified of cluster problems. */
 export interface Alert {
   readonly id: AlertId;
   readonly meta: Meta;
-  /** Whoever knows it can write there, so it is shown to admins alone. */
+  /** Visible only to admins, because anyone who has the URL can post to the webhook. */
   readonly url: string;
   readonly format: AlertFormat;
-  /** What it was told of and what is not over yet, so that a new leader tells nothing twice. */
+  /** The unresolved problems already sent to the webhook. Stored so that a new leader does not send duplicates. */
   readonly told: readonly ToldProblem[];
-  /** Whether its first message, that it is in use, has arrived. */
+  /** Whether the initial test message was delivered. */
   readonly isGreeted: boolean;
-  /** Why the last message did not arrive. */
+  /** The error from the last failed delivery. */
   readonly failure?: string;
 }
 
@@ -25,7 +25,7 @@ export interface ToldProblem {
   readonly since: number;
 }
 
-/** The format that the service behind an address expects, as its name tells. */
+/** Infers the message format from the webhook's hostname. */
 export function formatFor(url: string): AlertFormat {
   const { hostname } = new URL(url);
   if (hostname === "hooks.slack.com") return "slack";

@@ -11,15 +11,15 @@ import type { EndpointSpec, GenericResource, PortConfig, ServiceSpec, TaskSpec }
 import type { DesiredState, TaskState } from "./task.ts";
 
 /*
- * The API's answers, as JSON. The managers build them (manager/api), and the command `skein` reads them (cli): if a
- * member is renamed or removed here, the compiler finds all code that has to change. Times are RFC 3339.
+ * JSON response types of the API. The managers (manager/api) and the CLI (cli) share them, so the compiler catches any
+ * renamed or removed field. Timestamps are RFC 3339.
  */
 
 interface Version {
   readonly Index: number;
 }
 
-/** The members that every swarm object begins with. */
+/** The fields common to all swarm objects. */
 export interface Meta {
   readonly ID: string;
   readonly Version: Version;
@@ -32,14 +32,14 @@ export interface Service extends Meta {
   readonly PreviousSpec?: ServiceSpec;
   readonly Endpoint: {
     readonly Spec: EndpointSpec;
-    /** The ports of the spec, with the published ports that managers chose. */
+    /** The ports from the spec, including the published ports that the managers allocated. */
     readonly Ports?: readonly PortConfig[];
     readonly VirtualIPs?: readonly { readonly NetworkID: string; readonly Addr: string; readonly IPv6Addr?: string }[];
   };
   readonly UpdateStatus?: UpdateStatus;
-  /** Why managers chose the number of replicas. Not one of Docker's members. */
+  /** The reason for the autoscaler's last change. Skein extension. */
   readonly AutoscaleStatus?: { readonly ChangedAt: string; readonly Message: string };
-  /** Only in lists that a client requests with `status`. */
+  /** Included only when a list request sets `status`. */
   readonly ServiceStatus?: TaskCounts;
   readonly JobStatus?: JobStatus;
 }
@@ -60,7 +60,7 @@ export interface TaskCounts {
 export interface JobStatus {
   readonly JobIteration: Version;
   readonly LastExecution: string;
-  /** When a job with a schedule is due next. Not one of Docker's members. */
+  /** The next run time of a scheduled job. Skein extension. */
   readonly NextExecution?: string;
 }
 
@@ -76,7 +76,7 @@ export interface Task extends Meta {
   readonly NetworksAttachments?: readonly {
     readonly Network: AttachedNetwork;
     readonly Addresses?: readonly string[];
-    /** Not one of Docker's members. Apart from `Addresses`, because proxies connect to what they find there. */
+    /** Skein extension. Kept separate from `Addresses`, because proxies connect to every address listed there. */
     readonly IPv6Addresses?: readonly string[];
   }[];
   readonly GenericResources?: readonly GenericResource[];
@@ -88,13 +88,13 @@ export interface TaskStatus {
   readonly State: TaskState;
   readonly Message: string;
   readonly Err?: string;
-  /** Skein only. `Err` repeats it if the task has no error. */
+  /** Skein extension. Also copied to `Err` if the task has no error. */
   readonly ImageWarning?: string;
   readonly ContainerStatus?: { readonly ContainerID: string; readonly PID: number; readonly ExitCode: number };
   readonly PortStatus: { readonly Ports?: readonly PortConfig[] };
 }
 
-/** A network in the answer about a task. Docker uses another form here than in lists of networks. */
+/** A network as embedded in a task response. Docker uses a different format here than in network lists. */
 export interface AttachedNetwork extends Meta {
   readonly Spec: {
     readonly Name: string;
@@ -116,7 +116,7 @@ export interface AttachedNetwork extends Meta {
 
 export interface Node extends Meta {
   readonly Spec: NodeSpec;
-  /** Empty until the node has described itself, for which it needs its engine. */
+  /** Empty until the node has sent its description, which requires a running Docker Engine. */
   readonly Description: Partial<NodeDescription>;
   readonly Status: { readonly State: StoredNode["status"]["state"]; readonly Message?: string; readonly Addr: string };
   readonly ManagerStatus?: ManagerStatus;
@@ -154,7 +154,7 @@ export interface Network {
   readonly Name: string;
   readonly Id: string;
   readonly Created: string;
-  /** "swarm". Lists also contain networks of the asked node's engine, which have other scopes. */
+  /** Usually "swarm". Network lists also include the responding node's engine networks, which have other scopes. */
   readonly Scope: string;
   readonly Driver: string;
   readonly EnableIPv4: boolean;
@@ -169,18 +169,18 @@ export interface Network {
   readonly Ingress: boolean;
   readonly ConfigFrom: { readonly Network: string };
   readonly ConfigOnly: boolean;
-  /** The containers on the asked node, as its engine shows them. */
+  /** The containers on the responding node, as reported by its Docker Engine. */
   readonly Containers: unknown;
   readonly Options: Labels;
   readonly Labels: Labels;
 }
 
-/** A secret, without its data, or a config. */
+/** A config, or a secret without its data. */
 export interface Stored extends Meta {
   readonly Spec: PayloadSpec;
 }
 
-/** The swarm as `/info` shows it. */
+/** The swarm object in the `/info` response. */
 export interface Cluster extends Meta {
   readonly Spec: SwarmSpec;
   readonly TLSInfo: Partial<TlsInfo>;
@@ -194,7 +194,7 @@ export interface Swarm extends Cluster {
   readonly JoinTokens: { readonly Worker: string; readonly Manager: string };
 }
 
-/** The asked node's engine information, with the node's place in the swarm. */
+/** The responding node's Docker Engine information and swarm membership. */
 export interface Info {
   readonly ID?: string;
   readonly Name?: string;
@@ -212,7 +212,7 @@ export interface Info {
   readonly Swarm: SwarmInfo;
 }
 
-/** Managers that can ask the leader add its `ClusterInfo`. */
+/** Includes `ClusterInfo` if the node is a manager that can reach the leader. */
 export interface SwarmInfo extends Partial<ClusterInfo> {
   readonly NodeID: string;
   readonly NodeAddr: string;
@@ -249,13 +249,13 @@ export interface UnlockKey {
   readonly UnlockKey: string;
 }
 
-/** The answer to changes of services. It has null if there are no warnings, as in Docker. */
+/** The response to a service change. As in Docker, `Warnings` is null if there are none. */
 export interface Warnings {
   readonly Warnings: readonly string[] | null;
 }
 
 export interface ServiceUpdated extends Warnings {
-  /** Skein only: the pinned image that the service keeps, because the requested tag could not be resolved. */
+  /** Skein extension: the pinned image that the service kept because the requested tag could not be resolved. */
   readonly KeptImage?: string;
 }
 
@@ -269,42 +269,42 @@ export interface JobRun {
   readonly Err?: string;
 }
 
-/** `GET /skein/v1/services/{id}/history`: one of the service's specs, former or current. */
+/** `GET /skein/v1/services/{id}/history`: a previous or current spec of the service. */
 export interface Revision {
   readonly Revision: number;
   readonly CreatedAt: string;
-  /** Absent if that is not known, or if managers made the revision by themselves. */
+  /** Absent if the user is unknown or the managers created the revision automatically. */
   readonly By?: string;
   readonly Running: boolean;
   readonly Changes: readonly string[];
   readonly Spec: ServiceSpec;
 }
 
-/** `GET /skein/v1/audit`: a change that somebody asked for. */
+/** `GET /skein/v1/audit`: an audit log entry. */
 export interface AuditedChange {
   readonly Time: string;
   readonly By: string;
   readonly From?: string;
-  /** "service update shop_web". */
+  /** The requested operation, such as "service update shop_web". */
   readonly Asked: string;
-  /** "image web:1 → web:2, env TOKEN". */
+  /** A summary of the change, such as "image web:1 → web:2, env TOKEN". */
   readonly Details: string;
-  /** Why it was refused; absent if the change was made. */
+  /** The reason the request was rejected. Absent if it succeeded. */
   readonly Error?: string;
-  /** How often it was refused since `First`; `Time` is the last time. */
+  /** The number of rejections since `First`. `Time` is the most recent rejection. */
   readonly Count?: number;
   readonly First?: string;
 }
 
-/** `GET /skein/v1/alerts`: a webhook that is told what goes wrong. */
+/** `GET /skein/v1/alerts`: an alert webhook. */
 export interface Alert {
   readonly ID: string;
   readonly URL: string;
   readonly Format: string;
-  /** What it was told of and what is not over yet. */
+  /** The unresolved problems already sent to the webhook. */
   readonly Open: readonly string[];
   readonly Arrives: boolean;
-  /** Why the last message did not arrive. */
+  /** The error from the last failed delivery. */
   readonly Error?: string;
 }
 
@@ -327,11 +327,11 @@ export interface NodeVerdict {
 export interface Outage {
   readonly NodeID: string;
   readonly Hostname: string;
-  /** Whether enough managers would be left to change anything. */
+  /** Whether the remaining managers would still have quorum. */
   readonly KeepsMajority: boolean;
-  /** The other managers that do not count towards quorum now, each with the reason. */
+  /** The other managers that currently do not count towards quorum, each with the reason. */
   readonly UnhealthyManagers?: readonly string[];
-  /** A drain was planned. Leaders of older versions plan a failure, whatever they are asked. */
+  /** Set if a drain was simulated. Older leaders always simulate a failure, regardless of the request. */
   readonly Drain?: true;
   readonly Services: readonly ServiceOutage[];
 }
@@ -346,7 +346,7 @@ export interface ServiceOutage {
 
 /** `GET /skein/v1/services/{id}/rebalance`. */
 export interface Rebalance {
-  /** Missing if the service's tasks were never moved. */
+  /** Absent if the service has never been rebalanced. */
   readonly Status?: {
     readonly State: RebalanceStatus["state"];
     readonly StartedAt: string;
@@ -364,23 +364,23 @@ export interface Move {
   readonly To: string;
 }
 
-/** `GET /skein/v1/access`: what somebody may do who calls the API over the network. */
+/** `GET /skein/v1/access`: the permissions of a remote API client. */
 export interface Grant {
   readonly ID: string;
   readonly Name: string;
   readonly Role: AccessRole;
-  /** Missing if the rights are for all stacks. */
+  /** Absent if the grant applies to all stacks. */
   readonly Stacks?: readonly string[];
   readonly Privileged?: true;
   readonly Credential: CredentialKind;
   readonly CreatedAt: string;
   readonly ExpiresAt?: string;
-  /** By the managers' clock. */
+  /** Determined by the managers' clock. */
   readonly Expired?: true;
 }
 
 export type CredentialKind = "certificate" | "token";
 
-/** `GET /skein/v1/access/whoami`. On the local socket without `Credential`, and with the name of the Unix user. */
+/** `GET /skein/v1/access/whoami`. On the local socket, `Name` is the Unix user and `Credential` is absent. */
 export type Whoami = Pick<Grant, "Name" | "Role" | "Stacks" | "Privileged" | "ExpiresAt"> &
   Partial<Pick<Grant, "Credential">>;

@@ -6,9 +6,9 @@ import type { GenericResource, PortConfig, TaskSpec } from "./service-spec.ts";
 import type { DesiredState, NetworkAttachment, TaskState } from "./task.ts";
 
 /*
- * Everything that one worker has to know, as small items with keys. A change of any kind is sent as a delta of items to
- * put and keys to drop. The leader computes the items from committed rows (manager/assign/assigner.ts); the worker
- * keeps the last set on disk and reconciles against it.
+ * A worker's assignments are a set of small keyed items. Every change is sent as a delta: items to put and keys to
+ * drop. The leader computes the items from committed state (manager/assign/assigner.ts). The worker stores the latest
+ * set on disk and reconciles against it.
  */
 
 export type AssignmentItem =
@@ -21,7 +21,7 @@ export type AssignmentItem =
   | PortItem
   | PayloadItem;
 
-/** The node itself, as the cluster sees it. Key "self". */
+/** The node's own settings. Key "self". */
 export interface SelfItem {
   readonly kind: "self";
   readonly nodeId: NodeId;
@@ -31,23 +31,25 @@ export interface SelfItem {
   readonly meshPool: string;
   readonly dataPathPort: number;
   readonly wantedRole: "worker" | "manager";
-  /** The share of the engine's disk above which unneeded images are removed, if the node has a label for it. */
+  /** The disk usage fraction above which unused images are removed. Set by a node label. */
   readonly imageLimit?: number;
   readonly trust?: TrustItem;
-  /** Absent if the swarm has never encrypted anything, or if a former version leads. */
+  /** Absent if the swarm has never used encryption or the leader runs an older version. */
   readonly encryption?: ClusterEncryption & Pick<PeerEncryption, "translatedTo">;
 }
 
-/** The root certificates (PEM) that the node is to trust. The first is to have issued its own certificate. */
+/**
+ * The root CA certificates (PEM) that the node must trust. The node's certificate should be issued by the first root.
+ */
 export interface TrustItem {
   readonly roots: string;
-  /** The node asks for a new certificate at a random moment within this time, because all others do so, too. */
+  /** The node renews its certificate at a random time within this window, so that nodes do not all renew at once. */
   readonly spreadMs: number;
 }
 
 /**
- * One task of this node. Key "task/<id>". The item stays until the task's row is deleted; then the container is
- * removed.
+ * A task assigned to this node. Key "task/<id>". The item remains until the task is deleted, at which point the worker
+ * removes the container.
  */
 export interface TaskItem {
   readonly kind: "task";
@@ -60,9 +62,9 @@ export interface TaskItem {
   readonly desiredState: DesiredState;
   readonly attachments: readonly NetworkAttachment[];
   readonly gatewayAddress: string;
-  /** Host-mode ports only matter to the node itself; ingress ports come as PortItem. */
+  /** Host-mode ports, which only this node needs. Ingress ports are sent as PortItem. */
   readonly ports: readonly PortConfig[];
-  /** The task's share of the node's generic resources, which the container finds in its environment. */
+  /** The generic resources assigned to the task. They are exposed to the container as environment variables. */
   readonly genericResources?: readonly GenericResource[];
   /** See `Task.volumeStoreId`. */
   readonly volumeStoreId?: string;
@@ -73,8 +75,8 @@ export interface TaskItem {
 }
 
 /**
- * A node of the cluster, which all other nodes reach over the mesh. All nodes get the same peers, themselves included.
- * Key "peer/<nodeId>".
+ * A cluster node that the other nodes reach over the routing mesh. Every node receives the same peer list, including
+ * its own entry. Key "peer/<nodeId>".
  */
 export interface PeerItem {
   readonly kind: "peer";
@@ -84,7 +86,7 @@ export interface PeerItem {
   readonly slice: number;
   readonly dataPathAddress: string;
   readonly wireguard?: PeerEncryption;
-  /** Further addresses that the node's VXLAN packets may come from, because of NAT. */
+  /** Additional source addresses of the node's VXLAN packets when it is behind NAT. */
   readonly sourceAddresses?: readonly string[];
   readonly isManager?: true;
 }
@@ -102,26 +104,26 @@ export interface NetworkItem extends MoreSubnets {
   readonly labels: Labels;
   /** Driver options, e.g. com.docker.network.driver.mtu. */
   readonly options: Labels;
-  /** Set for a network that one of the engine's own drivers makes. */
+  /** Set if the network uses a built-in Docker Engine driver. */
   readonly local?: { readonly driver: string; readonly configFrom?: string };
 }
 
 /**
- * The address of a task, local or remote, on one of this node's networks: the node needs it as a neighbour and
- * forwarding entry. Key "endpoint/<network>/<task>".
+ * The address of a local or remote task on a network that this node uses. The node installs neighbour and forwarding
+ * entries for it. Key "endpoint/<network>/<task>".
  */
 export interface EndpointItem {
   readonly kind: "endpoint";
   readonly networkId: NetworkId;
   readonly taskId: TaskId;
   readonly nodeId: NodeId;
-  /** Without prefix length: "10.0.1.3". The MAC address follows from it: 02:42 and the four bytes. */
+  /** Without a prefix length, such as "10.0.1.3". The MAC address is 02:42 followed by these four bytes. */
   readonly address: string;
   readonly dataPathAddress: string;
 }
 
 /**
- * A service on one of this node's networks, with its names and what load balancing needs. Key
+ * The DNS names and load balancing data of a service on a network that this node uses. Key
  * "service/<network>/<service>".
  */
 export interface ServiceItem {
@@ -130,7 +132,7 @@ export interface ServiceItem {
   readonly serviceId: ServiceId;
   /** The service's name and its aliases on this network, lower case. */
   readonly names: readonly string[];
-  /** Without prefix length. Absent with the endpoint mode dnsrr: then the names resolve to the backends. */
+  /** Without a prefix length. Absent in dnsrr endpoint mode, where the names resolve directly to the backends. */
   readonly virtualIp?: string;
   /** Connections from one client address always reach the same backend. */
   readonly isSticky?: true;
@@ -148,8 +150,7 @@ export interface NamedTask {
 }
 
 /**
- * A published port on which this node answers. Key "port/<protocol>/<published>". A host-mode port is sent to the
- * task's node only.
+ * A port that this node publishes. Key "port/<protocol>/<published>". A host-mode port is sent only to the task's node.
  */
 export interface PortItem {
   readonly kind: "port";
@@ -157,11 +158,14 @@ export interface PortItem {
   readonly publishedPort: number;
   readonly mode: "ingress" | "host";
   readonly serviceId: ServiceId;
-  /** Addresses and subnets of the nodes that answer on the port; absent if all nodes do. */
+  /** Restricts the port to these node addresses and subnets. If absent, the port is published on all nodes. */
   readonly on?: readonly string[];
   /** As in ServiceItem. */
   readonly isSticky?: true;
-  /** How IPv6 clients reach the tasks: by the kernel, or by the relay of skeind. Absent if the service has not asked for either. */
+  /**
+   * How IPv6 clients reach the tasks: directly through the kernel, or through skeind's relay. Absent if the service
+   * uses neither.
+   */
   readonly ipv6?: "direct" | "relay";
   /** Ready tasks only, sorted, each with its address on the gateway network and its target port. */
   readonly backends: readonly {
@@ -172,7 +176,7 @@ export interface PortItem {
   }[];
 }
 
-/** A secret or config that one of this node's tasks uses. Key "secret/<id>" or "config/<id>". */
+/** A secret or config used by a task on this node. Key "secret/<id>" or "config/<id>". */
 export interface PayloadItem {
   readonly kind: "secret" | "config";
   readonly id: string;
@@ -204,17 +208,17 @@ export function keyOf(item: AssignmentItem): string {
   }
 }
 
-/** All that is assigned to one node, by key. */
+/** A node's assignments, by key. */
 export type Assignments = ReadonlyMap<string, AssignmentItem>;
 
-/** A worker's report about one of its tasks. It only counts if it moves the task forward. */
+/** A worker's status report for a task. It is ignored unless it advances the task's state. */
 export interface TaskReport {
   readonly taskId: TaskId;
   readonly state: TaskState;
   readonly timestamp: number;
   readonly message: string;
   readonly error?: string;
-  /** As in TaskStatus. Every report repeats it; a report without it clears it. */
+  /** See TaskStatus. Must be repeated in every report, because a report without it clears the warning. */
   readonly imageWarning?: string;
   readonly containerId?: string;
   readonly pid?: number;

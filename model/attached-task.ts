@@ -1,14 +1,14 @@
 import type { TaskItem } from "./assignment.ts";
 import type { ContainerNetworking } from "./dataplane.ts";
 
-/** A container that was started by hand. */
+/** A standalone container (`docker run`). */
 export interface HandContainer {
   readonly id: string;
-  /** From its label, if it was created on a network of the swarm; otherwise "". */
+  /** The task id from the container's label, or "" if the container was not created on a swarm network. */
   readonly taskId: string;
 }
 
-/** The task that stands for such a container, and how the engine must connect the container. */
+/** The task that represents a standalone container, and the container's network configuration. */
 export interface AttachedTask {
   readonly task: TaskItem;
   readonly networking: ContainerNetworking;

@@ -6,32 +6,30 @@ import type { Labels } from "./meta.ts";
 import { modeOf, type Service } from "./service.ts";
 import type { ServiceSpec } from "./service-spec.ts";
 
-/** Label on a service: the range in which managers choose the number of replicas, such as `2..10`. */
+/** Service label that sets the autoscaler's replica range, such as `2..10`. */
 const autoscaleLabel = "skein.autoscale";
 const cpuLabel = "skein.autoscale.cpu";
 const settleLabel = "skein.autoscale.settle";
 export const autoscaleLabels: readonly string[] = [autoscaleLabel, cpuLabel, settleLabel];
 
-/** How managers scale a service. */
+/** A service's autoscaling settings. */
 export interface Autoscale {
   readonly min: number;
   readonly max: number;
-  /**
-   * The target for a task's processor time, as a share of its CPU reservation, its limit, or one core; 0.8 by default.
-   */
+  /** Target CPU usage per task, as a fraction of its CPU reservation, its limit, or one core. Defaults to 0.8. */
   readonly cpu: number;
-  /** How long fewer replicas must have been enough before any is removed. */
+  /** How long the load must stay low before the service is scaled down. */
   readonly settleMs: number;
 }
 
-/** How an autoscaled service got its number of replicas. Part of the service's row. */
+/** Records how the replica count of an autoscaled service was set. Stored with the service. */
 export interface Scale {
   /**
-   * The number that the user asked for last. Asking for it again, for example with the same compose file, changes
-   * nothing.
+   * The replica count that the user last requested. Requesting it again, such as by redeploying the same compose file,
+   * has no effect.
    */
   readonly asked: number;
-  /** When and why managers chose another number. */
+  /** The time and reason of the autoscaler's last change. */
   readonly chosen?: { readonly at: Instant; readonly reason: string };
 }
 
@@ -43,30 +41,28 @@ export function autoscaleOf({ Labels }: Pick<ServiceSpec, "Labels">): Autoscale 
   return { ...range, cpu, settleMs: parseDurationMs(Labels[settleLabel]) ?? 300_000 };
 }
 
-/** Throws INVALID, naming the label. */
+/** Throws INVALID with the name of the offending label. */
 export function validateAutoscale(spec: Pick<ServiceSpec, "Labels" | "Mode">): void {
   const [label, value] = Object.entries(spec.Labels).find(([name]) => autoscaleLabels.includes(name)) ?? [];
   if (label === undefined) return;
   if (modeOf(spec.Mode).kind !== "replicated") {
-    throw invalid(`label ${label}: only replicated services can be scaled; take the label away`);
+    throw invalid(`label ${label}: only replicated services can be autoscaled; remove the label`);
   }
   const { [autoscaleLabel]: range, [cpuLabel]: cpu = "80%", [settleLabel]: settle = "5m" } = spec.Labels;
-  if (range === undefined)
-    throw invalid(`label ${label}=${value} has no meaning without ${autoscaleLabel}, such as 2..10`);
+  if (range === undefined) throw invalid(`label ${label}=${value} requires the label ${autoscaleLabel}, such as 2..10`);
   if (rangeOf(spec.Labels) === undefined) {
     throw invalid(
-      `label ${autoscaleLabel}: "${range}" is not a range of replicas from 1 to ${limits.serviceTasksMax}, such as 2..10`,
+      `label ${autoscaleLabel}: "${range}" is not a valid replica range; use values from 1 to ${limits.serviceTasksMax}, such as 2..10`,
     );
   }
-  if (!/^[1-9]\d{0,3}%$/.test(cpu)) throw invalid(`label ${cpuLabel}: "${cpu}" is not a share such as 80%`);
+  if (!/^[1-9]\d{0,3}%$/.test(cpu)) throw invalid(`label ${cpuLabel}: "${cpu}" is not a percentage such as 80%`);
   if (parseDurationMs(settle) === undefined)
     throw invalid(`label ${settleLabel}: "${settle}" is not a duration such as 5m`);
 }
 
 /**
- * The spec that a user asked for, with the number of replicas that applies. For an autoscaled service, a number only
- * counts if it differs from the one asked for last and from the current one; a missing number changes nothing.
- * `service` is the service to change.
+ * Returns the requested spec with the effective replica count. For an autoscaled service, a requested count is ignored
+ * if it is missing or equals the previously requested or current count. `service` is the service being updated.
  */
 export function scaledAsAsked(spec: ServiceSpec, service?: Service): Pick<Service, "spec" | "scale"> {
   const range = autoscaleOf(spec);
@@ -75,7 +71,7 @@ export function scaledAsAsked(spec: ServiceSpec, service?: Service): Pick<Servic
   if (range === undefined) return { spec: withReplicas(spec, mode.replicas) };
   const before = service === undefined ? undefined : modeOf(service.spec.Mode);
   const current = before?.kind === "replicated" ? before.replicas : undefined;
-  // The row may still have a `scale` from a time when the service was autoscaled.
+  // The service may have a stale `scale` from when it was last autoscaled.
   const scale = service !== undefined && autoscaleOf(service.spec) !== undefined ? service.scale : undefined;
   const said = spec.Mode.Replicated?.Replicas;
   const isNoWish = current !== undefined && (said === undefined || said === scale?.asked || said === current);
@@ -86,8 +82,8 @@ export function scaledAsAsked(spec: ServiceSpec, service?: Service): Pick<Servic
 }
 
 /**
- * An earlier spec to which the service returns. An autoscaled service keeps its number of replicas, because that is not
- * part of what is undone.
+ * Returns the spec to use for a rollback. An autoscaled service keeps its current replica count, because a rollback
+ * does not undo scaling.
  */
 export function scaledAsNow(spec: ServiceSpec, service: Service): ServiceSpec {
   const range = autoscaleOf(spec);
@@ -100,8 +96,8 @@ export function withReplicas(spec: ServiceSpec, replicas: number): ServiceSpec {
 }
 
 /**
- * 0 stays 0 whatever the range, until a user asks for another number: whoever makes room for a migration wants nothing
- * to run.
+ * A count of 0 is kept regardless of the range until the user changes it, so that a service can be scaled to zero for a
+ * migration.
  */
 function allowed(replicas: number, range: Autoscale): number {
   return replicas === 0 ? 0 : clamp(replicas, range);

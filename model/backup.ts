@@ -17,11 +17,11 @@ export interface RestoreResult {
   readonly Address: string;
   readonly BackupCreatedAt: string;
   readonly Services: number;
-  /** The scheduled jobs that do not run until `skein swarm resume`. */
+  /** The scheduled jobs that are suspended until `skein swarm resume` is run. */
   readonly SuspendedJobs: readonly string[];
-  /** Whether the manager needs the unlock key from the time of the backup after a restart. */
+  /** Whether restarting the manager requires the unlock key that was current when the backup was taken. */
   readonly Autolock: boolean;
-  /** Whether a manager had this address before, so that the other nodes already try it. */
+  /** Whether this address belonged to a manager before, in which case the other nodes reconnect to it automatically. */
   readonly IsKnownAddress: boolean;
   readonly OtherNodes: readonly RestoredNode[];
 }

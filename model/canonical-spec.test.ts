@@ -82,13 +82,13 @@ const different: readonly (readonly [what: string, before: ServiceSpec, after: S
   ["a port published elsewhere", ports(http ?? {}), ports({ ...http, PublishedPort: 8080 })],
 ];
 
-describe("the same", () => {
+describe("equivalent specs", () => {
   test.each(alike)("%s", (_, before, after) => {
     expect(isSameSpec(before, after)).toBe(true);
   });
 });
 
-describe("not the same", () => {
+describe("different specs", () => {
   test.each(different)("%s", (_, before, after) => {
     expect([isSameSpec(before, after), isSameWork(before, after)]).toEqual([false, false]);
   });
@@ -99,7 +99,7 @@ describe("not the same", () => {
     ["replicas", spec({ Mode: { Replicated: { Replicas: 2 } } })],
     ["mode", spec({ Mode: { Global: {} } })],
     ["update settings", spec({ UpdateConfig: { Parallelism: 2 } })],
-  ])("%s, but tasks stay as they are", (_, after) => {
+  ])("%s, without replacing tasks", (_, after) => {
     expect([isSameSpec(spec({}), after), isSameWork(spec({}), after)]).toEqual([false, true]);
   });
 });

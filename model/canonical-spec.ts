@@ -3,15 +3,12 @@ import { times } from "../base/limit.ts";
 import { modeOf } from "./service.ts";
 import type { ContainerSpec, RestartPolicy, ServiceSpec, TaskSpec, UpdateConfig } from "./service-spec.ts";
 
-/**
- * Whether two specs ask for the same, however they are written. `before` is the stored one, `after` comes from a
- * client.
- */
+/** Returns whether two specs are semantically equal. `before` is the stored spec, and `after` comes from a client. */
 export function isSameSpec(before: ServiceSpec, after: ServiceSpec): boolean {
   return isSameWork(before, after) && textOf(frame(before)) === textOf(frame(after));
 }
 
-/** Whether both specs have the same tasks. If only other parts of a spec change, running tasks stay as they are. */
+/** Returns whether both specs produce identical tasks. Changes to other fields do not replace running tasks. */
 export function isSameWork(before: ServiceSpec, after: ServiceSpec): boolean {
   return textOf(work(before, before)) === textOf(work(after, before));
 }
@@ -46,7 +43,7 @@ function work(spec: ServiceSpec, stored: ServiceSpec): unknown {
 
 function task(spec: TaskSpec, stored: TaskSpec): object {
   const { Image } = stored.ContainerSpec;
-  // A client that could not ask the registry sends the name without a digest. That is no wish to unpin the image.
+  // A client that cannot reach the registry sends the image name without a digest. This must not unpin the image.
   const isUnpinned = isTagOf(spec.ContainerSpec.Image, Image);
   const Platforms = set(isUnpinned ? stored.Placement?.Platforms : spec.Placement?.Platforms);
   const { Reservations } = spec.Resources ?? {};
@@ -66,19 +63,21 @@ function task(spec: TaskSpec, stored: TaskSpec): object {
 
 function restart({ TaskTemplate, Mode }: ServiceSpec): RestartPolicy {
   const { Condition = "any", ...policy } = TaskTemplate.RestartPolicy ?? {};
-  // A job's task that has succeeded is never restarted, so `on-failure` and `any` mean the same.
+  // A job's task is never restarted after it succeeds, so `on-failure` and `any` are equivalent.
   const isAny = Condition === "on-failure" && (Mode.ReplicatedJob ?? Mode.GlobalJob) !== undefined;
   const defaults = { Delay: nanos(times.restartDelayMs), MaxAttempts: 0, Window: 0 };
   return { ...defaults, ...policy, Condition: isAny ? "any" : Condition };
 }
 
-/** Sorts the lists whose order has no meaning. The order of arguments, addresses and hosts has one. */
+/**
+ * Sorts the lists whose order is irrelevant. Arguments, addresses and hosts are order-sensitive and are left unsorted.
+ */
 function container(spec: ContainerSpec): object {
   const { Env = [], Mounts, Secrets, Configs, CapabilityAdd, CapabilityDrop, Groups, Ulimits } = spec;
   return {
     StopGracePeriod: nanos(times.stopGraceMs),
     ...spec,
-    // If a variable is set twice, the last value counts. Sorting by name keeps the order of the two.
+    // If an environment variable is set twice, the last value wins. A stable sort by name preserves that order.
     Env: Env.toSorted((left, right) => compare(nameOf(left), nameOf(right))),
     Mounts: set(Mounts),
     Secrets: set(Secrets),
@@ -102,7 +101,7 @@ function update(config: UpdateConfig | undefined): object {
   };
 }
 
-/** Writes out Docker's short names: "nginx" means docker.io/library/nginx:latest. */
+/** Expands Docker's short image names, such as "nginx" to docker.io/library/nginx:latest. */
 function wholeName(image: string): string {
   const [name = "", digest] = image.split("@");
   const path = name.replace(/^(index\.)?docker\.io\//, "").replace(/^library\/(?=[^/]+$)/, "");
@@ -120,7 +119,9 @@ function set(items: readonly unknown[] = []): readonly unknown[] {
   return items.toSorted((left, right) => compare(textOf(left), textOf(right)));
 }
 
-/** JSON with sorted keys and without empty members, because clients write an empty object for nothing. */
+/**
+ * Serializes to JSON with sorted keys. Empty fields are omitted, because clients send empty objects for unset fields.
+ */
 function textOf(value: unknown): string {
   return JSON.stringify(sorted(value)) ?? "";
 }

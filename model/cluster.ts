@@ -3,61 +3,73 @@ import type { ClusterId, NodeId } from "../base/id.ts";
 import type { ClusterEncryption } from "./encryption.ts";
 import type { Labels, Meta } from "./meta.ts";
 
-/** The one row that holds what belongs to the cluster as a whole. */
+/** The singleton object that holds cluster-wide settings and state. */
 export interface Cluster {
   readonly id: ClusterId;
   readonly meta: Meta;
   readonly spec: SwarmSpec;
   readonly rootCa: RootCa;
-  /** The root that nodes are moving to, while the root certificate changes. */
+  /** The new root CA during a CA rotation. */
   readonly nextRoot?: NextRoot;
-  /** Former roots that somebody may still trust, the oldest first. */
+  /** Previous root CAs that nodes or clients may still trust, oldest first. */
   readonly formerRoots?: readonly FormerRoot[];
-  /**
-   * Set since the root certificate was changed for the first time: nodes spread their requests for new certificates over
-   * this time.
-   */
+  /** The window over which nodes spread their certificate renewals. Set by the first CA rotation. */
   readonly rootMoveMs?: number;
   readonly joinTokens: { readonly worker: string; readonly manager: string };
   readonly defaultAddressPool: readonly string[];
   readonly subnetSize: number;
   readonly dataPathPort: number;
-  /** Every node gets a /24 of this /16 for its gateway network. When the /16 is full, the next ones are used. */
+  /**
+   * Each node gets a /24 from this /16 for its gateway network. When the /16 is full, the following /16 blocks are
+   * used.
+   */
   readonly meshPool: string;
   readonly encryption?: ClusterEncryption;
-  /** When the last certificates expire that were issued before the expiry was shortened. Absent if it never was. */
+  /**
+   * The latest expiry of the certificates issued before the certificate lifetime was shortened. Absent if it was never
+   * shortened.
+   */
   readonly olderCertificatesUntil?: Instant;
-  /** Unlock keys, the newest first. Former ones stay, even without autolock, for managers that were away when the key changed. */
+  /**
+   * Unlock keys, newest first. Previous keys are kept, even with autolock off, for managers that were offline during a
+   * rotation.
+   */
   readonly unlockKeys?: readonly string[];
   /**
-   * The newest of them that a user was told. Managers lock their disks with no key that nobody knows: after a power failure, it would be lost
-   * with them. Empty when autolock has ended.
+   * The newest unlock key that was shown to a user. Managers never encrypt their state with a key that no user has
+   * seen, because it would be unrecoverable after a power failure. Empty after autolock is disabled.
    */
   readonly toldUnlockKey?: string;
-  /** Set by a restore, until a user confirms it. No scheduled job starts meanwhile, so that a drill has no side effects. */
+  /**
+   * Set by a restore until a user resumes the schedules. Scheduled jobs are suspended so that a test restore has no
+   * side effects.
+   */
   readonly schedulesSuspendedAt?: Instant;
-  /** Removed nodes, whose certificates are refused until they would have expired. */
+  /** Removed nodes. Their certificates are rejected until they expire. */
   readonly removedNodes: readonly { readonly id: NodeId; readonly until: Instant }[];
 }
 
-/** A root certificate and its key, both PEM. The key is empty if only an external CA has it. */
+/** A root CA certificate and key in PEM format. The key is empty if it is held by an external CA. */
 export interface RootCa {
   readonly certificate: string;
   readonly key: string;
 }
 
 export interface NextRoot extends RootCa {
-  /** Its certificate as the current root has signed it, for nodes and clients that trust only that one. */
+  /**
+   * The new root's certificate cross-signed by the current root, for nodes and clients that trust only the current
+   * root.
+   */
   readonly crossSigned: string;
 }
 
 interface FormerRoot {
   readonly certificate: string;
-  /** The certificate of the root that followed, signed by this one. */
+  /** The next root's certificate, cross-signed by this root. */
   readonly successor: string;
 }
 
-/** The settings that a user makes, with Docker's names; durations are nanoseconds. */
+/** User-configurable cluster settings, using Docker's field names. Durations are in nanoseconds. */
 export interface SwarmSpec {
   readonly Name: string;
   readonly Labels: Labels;
@@ -77,19 +89,19 @@ export interface SwarmSpec {
 
 export interface CaConfig {
   readonly NodeCertExpiry: number;
-  /** Each change asks for a new root certificate. */
+  /** Changing this value triggers a CA rotation. */
   readonly ForceRotate?: number;
   readonly ExternalCAs?: readonly ExternalCa[];
-  /** A root certificate that the user brings, and its key. They are in requests only, never in a row. */
+  /** A user-supplied root CA certificate and key. They appear only in requests and are never stored in the spec. */
   readonly SigningCACert?: string;
   readonly SigningCAKey?: string;
 }
 
-/** A service that signs certificates instead of the managers. */
+/** An external service that signs certificates on behalf of the managers. */
 export interface ExternalCa {
   readonly Protocol: "cfssl";
   readonly URL: string;
   readonly Options?: Labels;
-  /** The root certificate that it signs for; the swarm's current one if absent. */
+  /** The root certificate that the external CA signs for. Defaults to the swarm's current root. */
   readonly CACert?: string;
 }

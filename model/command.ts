@@ -14,15 +14,15 @@ import type { PortBinding } from "./standalone.ts";
 import type { VolumeInventory } from "./volume.ts";
 
 /*
- * What users (through the API) and nodes (through join and certificates) ask of the leader. Specs are parsed. Where
- * Docker lets the server resolve the names of networks and secrets, these are still as the user wrote them.
+ * A request to the leader from a user (through the API) or a node (joining or renewing a certificate). Specs are
+ * already parsed. Network and secret names are still unresolved wherever Docker resolves them on the server.
  */
 
 export type Command = CommandKind & {
   readonly key?: ChangeKey;
-  /** The name of the user who asks for the change; absent for what managers and nodes do by themselves. */
+  /** The name of the requesting user. Absent for commands that managers and nodes issue automatically. */
   readonly by?: string;
-  /** Where that user sat when asking, if it is known. */
+  /** The origin of the user's request, if known. */
   readonly askedFrom?: string;
 };
 
@@ -42,8 +42,8 @@ type CommandKind =
       readonly registryAuthFrom: "spec" | "previous-spec";
       readonly rollback: boolean;
       /**
-       * If false, the update fails instead of replacing what another deploy has changed since the caller looked, unless
-       * both ask for the same.
+       * If false, the update fails when a concurrent deploy has changed the service, unless both deploys request the
+       * same spec.
        */
       readonly overwrite?: boolean;
       /** Runs a job again even if its spec is unchanged. */
@@ -55,7 +55,7 @@ type CommandKind =
   | { readonly kind: "rollBackService"; readonly id: ServiceId; readonly revision: number }
   | { readonly kind: "rebalanceService"; readonly id: ServiceId }
   | {
-      /** Sent by managers for an autoscaled service. Does nothing if the number of replicas is no longer `from`. */
+      /** Sent by the autoscaler. Has no effect if the replica count is no longer `from`. */
       readonly kind: "autoscaleService";
       readonly id: ServiceId;
       readonly from: number;
@@ -65,18 +65,21 @@ type CommandKind =
   | { readonly kind: "restartService"; readonly id: ServiceId }
   | {
       readonly kind: "attach";
-      /** An attachment of the node that is to have these networks instead of its present ones. It keeps its ports. */
+      /** An existing attachment on the node whose networks are replaced. Its ports are kept. */
       readonly id?: ServiceId;
-      /** Set for a new attachment of a container that exists already. */
+      /** Set when attaching an existing container. */
       readonly containerId?: string;
       readonly nodeId: NodeId;
       /** In the container's order, with its aliases on each network. */
       readonly networks: readonly NetworkAttachmentConfig[];
-      /** From nodes of older versions, whose containers keep their ports while they are stopped. */
+      /** Sent by older nodes, whose containers keep their ports while stopped. */
       readonly ports: readonly PortConfig[];
       /** Replaces `ports`. */
       readonly bindings?: readonly PortBinding[];
-      /** "start": the container is about to start. "stopped": it does not run, so conflicts matter only at its next start. */
+      /**
+       * "start": the container is about to start. "stopped": the container is not running, so conflicts are checked at
+       * its next start.
+       */
       readonly phase?: "start" | "stopped";
     }
   | { readonly kind: "createNetwork"; readonly spec: NetworkSpec }
@@ -88,28 +91,31 @@ type CommandKind =
       readonly version: number;
       readonly spec: SwarmSpec;
       /**
-       * New tokens, if the user asked to rotate them. The caller creates them, because random values must come in as
-       * arguments.
+       * New join tokens, if the user requested a rotation. The caller generates them because commands must be
+       * deterministic.
        */
       readonly newTokens?: { readonly worker?: string; readonly manager?: string };
-      /** The unlock key to take if autolock begins with this command, or if the user asked to rotate it. */
+      /** The unlock key to use if this command enables autolock or rotates the key. */
       readonly newUnlockKey?: string;
       readonly rotatesUnlockKey?: boolean;
       readonly root?: RootChange;
     }
   | {
-      /** Nodes have moved to the next root, so that it becomes the only one. Does nothing if it is no longer the next one. */
+      /**
+       * Completes a CA rotation by making the next root the only root. Has no effect if `certificate` is no longer the
+       * next root.
+       */
       readonly kind: "finishRoot";
       readonly certificate: string;
       readonly joinTokens: Cluster["joinTokens"];
     }
   | {
-      /** These nodes are away, and will get a certificate of the current root when they return. */
+      /** Marks offline nodes that will receive a certificate from the current root CA when they reconnect. */
       readonly kind: "expectOnRoot";
       readonly nodes: readonly NodeId[];
       readonly tls: TlsDescription;
     }
-  /** Sent before a user is told that unlock key. */
+  /** Sent before the unlock key is shown to a user. */
   | { readonly kind: "tellUnlockKey"; readonly unlockKey: string }
   | { readonly kind: "createSecret"; readonly spec: PayloadSpec }
   | { readonly kind: "updateSecret"; readonly id: SecretId; readonly version: number; readonly spec: PayloadSpec }
@@ -121,14 +127,14 @@ type CommandKind =
   | { readonly kind: "reportVolumes"; readonly nodeId: NodeId; readonly inventory: VolumeInventory }
   | { readonly kind: "useVolume"; readonly name: string; readonly nodeId: NodeId; readonly allowEmpty: boolean }
   | { readonly kind: "forgetVolume"; readonly name: string; readonly nodeId: NodeId }
-  /** Creates or replaces the grant of that name. */
+  /** Creates the grant, or replaces the existing grant with the same name. */
   | { readonly kind: "putGrant"; readonly grant: Omit<Grant, "id" | "meta"> }
   | { readonly kind: "removeGrant"; readonly id: GrantId }
   | { readonly kind: "addAlert"; readonly alert: Pick<Alert, "url" | "format"> }
   | { readonly kind: "removeAlert"; readonly id: AlertId }
-  /** Sent by managers when a webhook has been told something, or could not be. */
+  /** Records the result of a webhook delivery. */
   | ({ readonly kind: "noteTold"; readonly id: AlertId } & Pick<Alert, "told" | "isGreeted" | "failure">)
-  /** Only notes that the change was asked for, and why it was refused. */
+  /** Records a rejected command and the reason in the audit log, and changes nothing else. */
   | { readonly kind: "noteRefusal"; readonly refused: Command; readonly reason: string }
   | { readonly kind: "noteRefusedRequests"; readonly requests: readonly RefusedRequest[] }
   /** Records a backup in the audit log, and changes nothing else. */
@@ -149,10 +155,7 @@ type CommandKind =
       readonly manager?: { readonly raftId: number; readonly address: string };
     }
   | {
-      /**
-       * The swarm has lost its majority, and this manager goes on alone. The lost managers are workers when they
-       * return.
-       */
+      /** Forces a new single-manager cluster after loss of quorum. The lost managers rejoin as workers. */
       readonly kind: "takeOver";
       readonly nodeId: NodeId;
       readonly manager: { readonly raftId: number; readonly address: string };
@@ -160,7 +163,10 @@ type CommandKind =
     }
   | { readonly kind: "setRole"; readonly nodeId: NodeId; readonly role: Role; readonly issued?: IssuedCertificate };
 
-/** Creates the row of a node that got its certificate, with the id in the certificate. Idempotent for the same id. */
+/**
+ * Creates the node object for a newly issued certificate, using the node id in the certificate. Idempotent for the same
+ * id.
+ */
 export interface JoinCommand {
   readonly kind: "joinNode";
   readonly nodeId: NodeId;
@@ -172,20 +178,20 @@ export interface JoinCommand {
   readonly issued?: IssuedCertificate;
 }
 
-/** The certificate that the node gets with this command. */
+/** The certificate issued to the node by this command. */
 export interface IssuedCertificate {
   readonly record: CertificateRecord;
   readonly tls: TlsDescription;
 }
 
-/** The first command of a new cluster: creates the cluster's row, its ingress network and its first node. */
+/** The first command of a new cluster. Creates the cluster object, the ingress network and the first node. */
 export interface SeedCommand {
   readonly kind: "seedCluster";
   readonly clusterId: ClusterId;
   readonly spec: SwarmSpec;
   readonly rootCa: { readonly certificate: string; readonly key: string };
   readonly joinTokens: { readonly worker: string; readonly manager: string };
-  /** If autolock is on from the beginning. */
+  /** Set if autolock is enabled at init. */
   readonly unlockKey?: string;
   readonly defaultAddressPool: readonly string[];
   readonly subnetSize: number;

@@ -4,23 +4,23 @@ import type { Labels } from "./meta.ts";
 import { isServiceLabel, ours, refuseLongLabel } from "./service-label.ts";
 
 /*
- * Container labels for settings that Docker's API has for containers but not for services. They are part of the task:
- * changing one replaces the tasks, unlike changing a label of the service.
+ * Container labels for settings that Docker's API supports for containers but not for services. They are part of the
+ * task spec, so changing a container label replaces the tasks, whereas changing a service label does not.
  */
 
-/** `true`: the container has all rights on its node, as with `docker run --privileged`. */
+/** `true` runs the container in privileged mode, like `docker run --privileged`. */
 const privilegedLabel = "skein.privileged";
-/** Devices, each as in `docker run --device`, separated by commas. */
+/** A comma-separated list of devices in `docker run --device` format. */
 const devicesLabel = "skein.devices";
-/** Graphics cards, as in `docker run --gpus`: `all`, or how many. */
+/** `all` or a number of GPUs, like `docker run --gpus`. */
 const gpusLabel = "skein.gpus";
-/** `host`: the container sees the processes of its node. */
+/** `host` shares the node's PID namespace with the container. */
 export const pidLabel = "skein.pid";
-/** `host`: the container uses the node's shared memory; `none`: it has none. */
+/** `host` shares the node's IPC namespace with the container. `none` disables shared memory. */
 export const ipcLabel = "skein.ipc";
 /**
- * A mounted Docker socket is replaced by Skein's. `view`: by the one that only reads; `engine`: it stays the engine's
- * own.
+ * By default, a mounted Docker socket is replaced with Skein's socket. `view` selects Skein's read-only socket, and
+ * `engine` keeps the engine's socket.
  */
 const dockerSocketLabel = "skein.docker-socket";
 /** The size of /dev/shm. */
@@ -29,7 +29,7 @@ const shmSizeLabel = "skein.shm-size";
 export interface Device {
   readonly pathOnHost: string;
   readonly pathInContainer: string;
-  /** Letters of r (read), w (write) and m (mknod). */
+  /** Any combination of r (read), w (write) and m (mknod). */
   readonly permissions: string;
 }
 
@@ -42,7 +42,7 @@ export function devicesOf(labels: Labels): readonly Device[] {
   return devices === "" ? [] : devices.split(",").flatMap((device) => deviceOf(device) ?? []);
 }
 
-/** How many graphics cards; -1 for all that the node has. */
+/** Returns the number of GPUs, or -1 for all GPUs on the node. */
 export function gpusOf(labels: Labels): number | undefined {
   const text = labels[gpusLabel] ?? "";
   if (text === "all") return -1;
@@ -61,12 +61,12 @@ export function viewsDockerSocket(labels: Labels): boolean {
   return labels[dockerSocketLabel] === "view";
 }
 
-/** Whether this is the path of the engine's socket on a node, as services mount it. */
+/** Returns whether a mount source is the Docker Engine socket. */
 export function isDockerSocket(path: string | undefined): boolean {
   return path === "/var/run/docker.sock" || path === "/run/docker.sock";
 }
 
-/** Throws INVALID, naming the label, for an invalid value, or for a label that belongs on the service. */
+/** Throws INVALID if a label has an invalid value or belongs on the service instead of the container. */
 export function validateContainerLabels(labels: Labels): void {
   for (const [label, value] of Object.entries(labels)) {
     if (label.startsWith(ours)) refuseLongLabel(`container label ${label}`, value);
@@ -86,11 +86,13 @@ export function validateContainerLabels(labels: Labels): void {
   }
   const wrong = labels[devicesLabel]?.split(",").find((device) => deviceOf(device) === undefined);
   if (wrong !== undefined) {
-    throw invalid(`container label ${devicesLabel}: "${wrong}" is not like /dev/ttyUSB0 or /dev/a:/dev/b:rwm`);
+    throw invalid(
+      `container label ${devicesLabel}: "${wrong}" is not a valid device, such as /dev/ttyUSB0 or /dev/a:/dev/b:rwm`,
+    );
   }
   const gpus = labels[gpusLabel];
   if (gpus !== undefined && gpusOf(labels) === undefined) {
-    throw invalid(`container label ${gpusLabel}: "${gpus}" is not all, or a number of them`);
+    throw invalid(`container label ${gpusLabel}: "${gpus}" must be "all" or a number of GPUs`);
   }
   const size = labels[shmSizeLabel];
   if (size !== undefined && (parseSize(size) ?? 0) === 0) {
@@ -98,7 +100,7 @@ export function validateContainerLabels(labels: Labels): void {
   }
   const misplaced = Object.keys(labels).find(isServiceLabel);
   if (misplaced !== undefined) {
-    throw invalid(`label ${misplaced} means nothing on containers: give it to the service (compose: deploy.labels)`);
+    throw invalid(`label ${misplaced} has no effect on containers; set it on the service (compose: deploy.labels)`);
   }
 }
 

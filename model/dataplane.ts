@@ -11,13 +11,13 @@ export interface EngineNetwork extends MoreSubnets {
   readonly subnet: string;
   readonly gateway: string;
   readonly internal: boolean;
-  /** The config-only network of this engine that has the subnets and options. */
+  /** The config-only network on this engine that provides the subnets and options. */
   readonly configFrom?: string;
 }
 
 /**
- * A container's connection to one network. A task's container is created with the first one; the others are connected
- * before it starts.
+ * A container's attachment to one network. The container is created with its first attachment, and the rest are
+ * connected before it starts.
  */
 export interface EngineAttachment {
   readonly network: EngineNetwork;
@@ -26,27 +26,27 @@ export interface EngineAttachment {
   readonly ipv6Address?: string;
   /** The user's options for the network's driver. */
   readonly driverOptions?: Labels;
-  /** Names that the engine itself resolves to the container. */
+  /** DNS aliases for the container that the engine resolves. */
   readonly aliases?: readonly string[];
 }
 
-/** How the engine must connect a task's container. */
+/** The network configuration to pass to the engine for a task's container. */
 export interface ContainerNetworking {
   readonly attachments: readonly EngineAttachment[];
-  /** The address of the container's own name, if that is not the first attachment's. */
+  /** The address that the container's hostname resolves to, if it differs from the first attachment's address. */
   readonly ownAddress?: string;
   /** DNS servers for HostConfig.Dns. */
   readonly dns: readonly string[];
-  /** Options for HostConfig.DnsOptions, which come before the user's own. */
+  /** Options for HostConfig.DnsOptions. They precede the user's options. */
   readonly dnsOptions?: readonly string[];
   /**
-   * Set for a container on the engine's networks alone: the connection that it needs when one of its ports is published, or
-   * if the engine has no bridge.
+   * Set for a container that uses only engine networks. The container needs this attachment if it publishes a port or
+   * the engine has no bridge.
    */
   readonly gateway?: EngineAttachment;
 }
 
-/** A container's network namespace, as the kernel lists it. */
+/** The state of a container's network namespace, as reported by the kernel. */
 export interface SandboxState {
   readonly interfaces: readonly SandboxInterface[];
   readonly hasDefaultRoute: boolean;

@@ -1,8 +1,8 @@
 import type { Node } from "./node.ts";
 
 /*
- * Safe access to the descriptions of all nodes. Older versions stored them unchecked, so a field may have another type
- * than declared. Such a field is treated as missing.
+ * Safe accessors for node descriptions. Older versions stored descriptions without validation, so a field may have the
+ * wrong type. Such a field is treated as missing.
  */
 
 export function hostnameOf({ description }: Node): string {
@@ -10,12 +10,12 @@ export function hostnameOf({ description }: Node): string {
   return typeof hostname === "string" ? hostname : "";
 }
 
-/** The networks of the node's machine, as strings. The caller has to check whether they are valid. */
+/** Returns the subnets of the node's host. The caller must validate them. */
 export function networksOfMachine({ description }: Node): readonly string[] {
   return listOf(description?.networks).filter((network) => typeof network === "string");
 }
 
-/** Whether the node is up, and a process of its machine listens on that TCP port. */
+/** Returns whether the node is up and a host process is listening on the TCP port. */
 export function isListening({ status, description }: Node, port: number): boolean {
   return status?.state === "ready" && listOf(description?.listening).includes(port);
 }

@@ -1,4 +1,4 @@
-/* What the leader, the nodes and `skein doctor` tell each other. */
+/* Message types exchanged by the leader, the nodes and `skein doctor`. */
 
 export const doctorChecks = [
   "node",
@@ -16,22 +16,25 @@ export const doctorChecks = [
 ] as const;
 export type DoctorCheck = (typeof doctorChecks)[number];
 
-/** How many nodes test each other. A larger swarm is divided into groups, because the number of pairs grows with the square. */
+/**
+ * The maximum number of nodes that probe each other. Larger swarms are split into groups because the number of pairs
+ * grows quadratically.
+ */
 export const doctorGroupMax = 32;
 
-/** The steps of a run. All nodes of a group finish one before any begins the next. */
+/** The steps of a doctor run. All nodes in a group finish a step before any node starts the next step. */
 export type DoctorStep = { readonly step: "prepare" } | ProbeStep | { readonly step: "finish" };
 
 export interface ProbeStep {
   readonly step: "probe";
-  /** The ids of the group's nodes that are prepared. */
+  /** The ids of the nodes in the group that completed the prepare step. */
   readonly nodes: readonly string[];
   readonly managers: readonly (Destination & { readonly id: string })[];
-  /** Without it, the way outside is tested with the node's own nameservers. */
+  /** The destination for the egress check. Defaults to the node's nameservers. */
   readonly egress?: Destination;
-  /** The leader accepts results of the kind `neighbourTable`. Older leaders reject a reply that has one. */
+  /** Set if the leader accepts `neighbourTable` results. Older leaders reject replies that contain them. */
   readonly neighbourTables?: true;
-  /** The same for `conntrackTable`. */
+  /** Set if the leader accepts `conntrackTable` results. */
   readonly conntrackTable?: true;
 }
 
@@ -40,7 +43,7 @@ export interface Destination {
   readonly port: number;
 }
 
-/** What nodes try. Each is part of one check. */
+/** Maps each probe that nodes run to the doctor check that it belongs to. */
 export const probeKinds = {
   manager: "control-port",
   sendData: "data-port",
@@ -68,13 +71,16 @@ export interface ProbeResult {
   readonly kind: ProbeKind;
   /** The id of the other node. */
   readonly peer?: string;
-  /** What was tried, for people: a port, an address, a name. */
+  /** The probe target in human-readable form: a port, an address or a name. */
   readonly subject: string;
-  /** What went wrong; absent if nothing did. */
+  /** The error, or absent if the probe succeeded. */
   readonly failure?: string;
 }
 
-/** The failures that decisions depend on. "filtered" is a packet that reached the machine, but no socket there. */
+/**
+ * Failure values that the leader's diagnosis depends on. Nodes send them verbatim, so they must not change. "filtered"
+ * means that the packet reached the host but was not delivered to a socket.
+ */
 export const probeFailures = {
   silent: "no answer",
   refused: "refused",
@@ -82,15 +88,15 @@ export const probeFailures = {
   clientsOnly: "no answer to forwarded requests",
 } as const;
 
-/** The answer to `POST /skein/v1/doctor`. */
+/** The response to `POST /skein/v1/doctor`. */
 export interface DoctorReport {
-  /** Whether no finding is an error. */
+  /** True if there are no findings with severity "error". */
   readonly Healthy: boolean;
   readonly Nodes: number;
   readonly Groups: number;
   readonly Checks: readonly CheckSummary[];
   readonly Findings: readonly Finding[];
-  /** How many findings are counted, but not listed. */
+  /** The number of findings omitted from the list. */
   readonly Omitted: number;
 }
 
@@ -104,7 +110,7 @@ export interface CheckSummary {
 export interface Finding {
   readonly Check: DoctorCheck;
   readonly Severity: "error" | "warning";
-  /** The name of the node; of the sender, if the finding is about a pair. */
+  /** The node's name. For a finding about a pair of nodes, this is the sender. */
   readonly Node: string;
   readonly To?: string;
   readonly Cause: string;

@@ -1,6 +1,6 @@
 import type { TaskId } from "../base/id.ts";
 
-/** The topic of a DrainRequest. The node replies when its load balancers use none of the tasks. */
+/** The topic of a DrainRequest. The node replies once its load balancers no longer use any of the tasks. */
 export const drainTopic = "drain";
 
 export interface DrainRequest {
@@ -9,5 +9,5 @@ export interface DrainRequest {
 
 /** How long the leader waits for all nodes to confirm that their load balancers no longer use a stopping task. */
 export const drainTimeoutMs = 5_000;
-/** How long the leader waits instead for a node of an older version, which sends no confirmation. */
+/** The fixed delay used for older nodes, which do not send a confirmation. */
 export const drainOlderNodeMs = 2_000;

@@ -5,59 +5,59 @@ import type { Node } from "./node.ts";
 import type { TaskSpec } from "./service-spec.ts";
 import type { View } from "./view.ts";
 
-/** The swarm's settings for encryption. They are labels of its spec, because Docker's clients drop fields that they do not know. */
+/** Swarm-wide encryption settings. They are stored as spec labels because Docker clients drop unknown fields. */
 export const encryptionLabels = {
   /** "true": the mesh and all new networks are encrypted. */
   everything: "skein.encrypt",
   port: "skein.encryption-port",
-  /** A number. When it changes, all keys are replaced. */
+  /** Changing this number rotates all keys. */
   generation: "skein.encryption-generation",
 } as const;
 
-/** What the cluster's row says of encryption, once it has been used. */
+/** The cluster's encryption state. Present once encryption has been used. */
 export interface ClusterEncryption {
-  /** With "mesh", encrypted networks are covered as well. With "nothing", nodes run no WireGuard. */
+  /** "mesh" includes encrypted networks. With "nothing", nodes do not run WireGuard. */
   readonly covers: "nothing" | "networks" | "mesh";
   /** WireGuard's UDP port on every node. */
   readonly port: number;
-  /** Nodes whose key pair is of another generation replace it. */
+  /** Nodes regenerate their key pair if it belongs to a different generation. */
   readonly generation: number;
-  /** A random text that goes into the preshared key of each pair of nodes. Empty where it is withheld. */
+  /** A random secret used to derive the preshared key of each node pair. Empty when redacted. */
   readonly secret: string;
 }
 
-/** What a node says of its own encryption. */
+/** The encryption status that a node reports. */
 export interface NodeEncryption {
-  /** Why the node cannot encrypt, with the remedy; empty if it can. */
+  /** The reason the node cannot encrypt, and how to fix it. Empty if the node can encrypt. */
   readonly problem: string;
   /** Present while the node runs WireGuard. */
   readonly publicKey?: string;
   readonly generation?: number;
 }
 
-/** What other nodes are told of a node's WireGuard. */
+/** A node's WireGuard details, as sent to its peers. */
 export interface PeerEncryption {
   readonly publicKey: string;
-  /** Absent while the node is not ready, so that no rotation waits for it. */
+  /** Absent while the node is not ready, so that key rotation does not wait for it. */
   readonly generation?: number;
-  /** The address that managers see the node at, if it is behind address translation. */
+  /** The node's public address as seen by the managers, if the node is behind NAT. */
   readonly translatedTo?: string;
 }
 
-/** Whether a network's driver options ask for encryption. As with Docker, the option needs no value. */
+/** Returns whether the driver options request encryption. As in Docker, the option does not need a value. */
 export function asksEncryption(options: Labels): boolean {
   return (options["encrypted"] ?? "false") !== "false";
 }
 
 /**
- * Whether a network's row or item is that of an encrypted one. These have their VXLAN identifier negated: versions without encryption
- * would ignore any new field and run the network in clear, but they refuse such a number.
+ * Returns whether the network is encrypted. Encrypted networks have a negated VXLAN identifier. Versions without
+ * encryption reject a negative identifier, whereas they would ignore a new field and run the network unencrypted.
  */
 export function isEncrypted(network: { readonly vni: number } | undefined): boolean {
   return network !== undefined && network.vni < 0;
 }
 
-/** The VXLAN identifier of a network's row or item, encrypted or not. */
+/** Returns the network's actual (positive) VXLAN identifier. */
 export function vniOf(network: { readonly vni: number }): number {
   return isEncrypted(network) ? -network.vni : network.vni;
 }
@@ -66,19 +66,19 @@ export function isMeshEncrypted(holder: Pick<Cluster, "encryption"> | undefined)
   return holder?.encryption?.covers === "mesh";
 }
 
-/** The settings of the cluster's row or of a node's own item, while anything is encrypted. */
+/** Returns the encryption settings of the cluster or SelfItem, or undefined if nothing is encrypted. */
 export function encryptionOf(holder: Pick<Cluster, "encryption"> | undefined): ClusterEncryption | undefined {
   return holder?.encryption?.covers === "nothing" ? undefined : holder?.encryption;
 }
 
-/** The cluster's row or a node's own item, as a disk or a reader may have it. */
+/** Returns a copy of the cluster or SelfItem with the encryption secret redacted, for storage on disk or display. */
 export function withoutSecret<Holder extends Pick<Cluster, "encryption">>(holder: Holder): Holder {
   return holder.encryption === undefined ? holder : { ...holder, encryption: { ...holder.encryption, secret: "" } };
 }
 
-/** The cause and the remedy; undefined for a node that can encrypt. */
+/** Returns the reason the node cannot encrypt and how to fix it, or undefined if the node can encrypt. */
 export function whyCannotEncrypt({ description }: Pick<Node, "description">): string | undefined {
-  const problem = description?.encryption?.problem ?? "its version of Skein has no encryption: upgrade it";
+  const problem = description?.encryption?.problem ?? "its Skein version does not support encryption; upgrade the node";
   return problem === "" ? undefined : problem;
 }
 
@@ -86,13 +86,16 @@ export function isOnEncryptedNetwork({ Networks = [] }: TaskSpec, view: View): b
   return Networks.some(({ Target }) => isEncrypted(view.network(asId(Target))));
 }
 
-/** Whether a task needs a node that can encrypt. With an encrypted mesh all do, because ports are published without new tasks. */
+/**
+ * Returns whether a task needs a node that can encrypt. With an encrypted mesh every task does, because ports can be
+ * published without replacing tasks.
+ */
 export function needsEncryption(spec: TaskSpec, view: View): boolean {
   const cluster = view.cluster();
   return cluster?.encryption !== undefined && (isMeshEncrypted(cluster) || isOnEncryptedNetwork(spec, view));
 }
 
-/** Whether the text is 32 bytes in base64, as WireGuard writes its keys. */
+/** Returns whether the string is a WireGuard key (32 bytes in base64). */
 export function isWireguardKey(text: string): boolean {
   return /^[A-Za-z\d+/]{42}[AEIMQUYcgkosw048]=$/.test(text);
 }

@@ -1,8 +1,8 @@
 import type { ContainerSpec, Mount } from "./service-spec.ts";
 
 /*
- * Fields that engines know only from some version of their API on. An older engine silently ignores them, so the user
- * has to be told.
+ * Fields that require a minimum Docker Engine API version. Older engines silently ignore them, so Skein reports an
+ * error instead.
  */
 
 type Container = Pick<ContainerSpec, "Healthcheck" | "Mounts">;
@@ -28,24 +28,24 @@ function mountField(name: string, minor: number, isSet: (mount: Mount) => boolea
   return { name: `Mounts.${name}`, minor, isSet: ({ Mounts = [] }) => Mounts.some(isSet) };
 }
 
-/** Why an engine that speaks API 1.`spoken` cannot create that container; undefined if it can. */
+/** Returns an error message if the engine's API version is too old for the container, otherwise undefined. */
 export function tooNew(container: Container, spoken: number): string | undefined {
   const field = fields.find(({ minor, isSet }) => spoken < minor && isSet(container));
   return field === undefined ? undefined : engineTooOld(field.name, { minor: field.minor, spoken });
 }
 
-/** The first release of Docker Engine with that minor version of the API. */
+/** Maps each API minor version to the first Docker Engine release that supports it. */
 const releases: Readonly<Record<number, string>> = {
   ...{ 42: "23", 43: "24", 44: "25", 45: "26", 46: "27", 47: "27.2" },
   ...{ 48: "28", 49: "28.1", 50: "28.2", 52: "29" },
 };
 
-/** The error for something that needs API 1.`minor`, on a node whose engine speaks 1.`spoken`. */
+/** Formats the error for a feature that needs a newer API version than the node's engine supports. */
 export function engineTooOld(
   what: string,
   { minor, spoken }: { readonly minor: number; readonly spoken: number },
 ): string {
   const release = releases[minor];
   const engine = release === undefined ? "" : ` (Docker Engine ${release})`;
-  return `${what} needs engine API 1.${minor}${engine}; this node's engine speaks 1.${spoken}`;
+  return `${what} needs engine API 1.${minor}${engine}; this node's engine supports 1.${spoken}`;
 }

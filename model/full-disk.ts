@@ -12,15 +12,15 @@ export function exhaustedDirectoriesOf({ description, fullLogDirectory }: Node):
 
 const none: readonly string[] = [];
 
-/** Names the full directories and the consequences. Undefined if the node has free space. */
+/** Describes the full directories and their impact. Returns undefined if the node has free space. */
 export function fullDiskMessageOf(node: Node): string | undefined {
   const directories = exhaustedDirectoriesOf(node);
   if (directories.length === 0) return undefined;
   const raft = node.fullLogDirectory === undefined ? "" : ", and this manager does not count towards quorum";
-  return `disk full: no space or inodes left in ${directories.join(" and ")}; the node takes no new tasks${raft}`;
+  return `disk full: no space or inodes left in ${directories.join(" and ")}; the node accepts no new tasks${raft}`;
 }
 
-/** The node's status message for users, including a full disk. */
+/** Returns the node's user-facing status message, including any full disk warning. */
 export function statusMessageOf(node: Node): string {
   return [node.status.message, fullDiskMessageOf(node)].filter(Boolean).join("; ");
 }

@@ -1,6 +1,6 @@
 /**
- * Splits "10.0.0.1:2377", "[fd00::1]:2377" or "name:2377"; the host has no brackets. An IPv6 address without brackets has no port, because
- * its last group could not be told from one.
+ * Splits "10.0.0.1:2377", "[fd00::1]:2377" or "name:2377" and strips the brackets. An unbracketed IPv6 address is never
+ * split, because its last group is indistinguishable from a port.
  */
 export function splitHostPort(text: string): { readonly host: string; readonly port: number | undefined } {
   const [, inBrackets, plain, port] = /^(?:\[([^\]:]*:[^\]]*)\]|([^:]*))(?::(\d+))?$/.exec(text) ?? [];

@@ -1,31 +1,27 @@
 import type { Instant } from "../base/clock.ts";
 import { limits } from "../base/limit.ts";
 
-/**
- * The state of a job with a schedule. Part of the service's row, so that a new leader goes on where the last one
- * stopped.
- */
+/** The state of a scheduled job. Stored with the service so that a new leader can resume the schedule. */
 export interface JobRuns {
   /**
-   * The first due time that was not handled yet. It is stored, so that it is neither forgotten nor handled twice.
-   * Absent if there is none.
+   * The earliest due time that has not been handled, if any. Stored so that a run is neither missed nor started twice.
    */
   readonly due?: Instant;
-  /** The due time of the run that waits for the previous one to end. */
+  /** The due time of the run that is queued behind the current run. */
   readonly queued?: Instant;
-  /** The last runs, oldest first. */
+  /** Recent runs, oldest first. */
   readonly history: readonly JobRun[];
 }
 
-/** One run of a job, or the reason why a due run did not happen. */
+/** A job run, or a record of why a due run did not start. */
 export interface JobRun {
   readonly due: Instant;
-  /** The job iteration of its tasks; absent if there was none. */
+  /** The job iteration of the run's tasks. Absent if the run did not start. */
   readonly iteration?: number;
   readonly startedAt?: Instant;
   readonly endedAt?: Instant;
   readonly outcome: "running" | "complete" | "failed" | "replaced" | "skipped" | "missed";
-  /** The error of the first task that failed for good: "task: non-zero exit (3)". */
+  /** The error of the first task that failed permanently, such as "task: non-zero exit (3)". */
   readonly error?: string;
 }
 
@@ -41,14 +37,16 @@ export function openRun(runs: JobRuns): JobRun | undefined {
   return runs.history.findLast((run) => run.outcome === "running");
 }
 
-/** The last run that is over. One that has failed counts before those that were skipped while it went on. */
+/**
+ * Returns the last finished run. A failed run takes precedence over runs that were skipped while it was in progress.
+ */
 export function lastRun({ history }: JobRuns): JobRun | undefined {
   const over = history.filter(({ outcome }) => outcome !== "running");
   const tried = over.findLast(({ outcome }) => outcome !== "skipped");
   return tried?.outcome === "failed" ? tried : over.at(-1);
 }
 
-/** Adds a run. If there are too many, the oldest one that has ended is dropped. */
+/** Appends a run. If the history is full, the oldest finished run is dropped. */
 export function withRun(history: readonly JobRun[], run: JobRun): readonly JobRun[] {
   const longer = [...history, run];
   const oldest = longer.findIndex(({ outcome }) => outcome !== "running");

@@ -3,16 +3,16 @@ import type { CommandResult } from "./command.ts";
 import type { Meta } from "./meta.ts";
 
 /**
- * Identifies a change, so that a client that has lost the answer can send it again: the change is made once, and
- * answered alike each time. HTTP calls this an idempotency key.
+ * An idempotency key. A client that lost the response can resend the request; the change is applied once and returns
+ * the same result each time.
  */
 export interface ChangeKey {
   readonly id: string;
-  /** Digest of the request: another change with the same key is a mistake. */
+  /** A digest of the request, used to detect a key that is reused for a different request. */
   readonly digest: string;
 }
 
-/** The row that a change with a key leaves behind, with its result. */
+/** The stored result of a request that had an idempotency key. */
 export interface KeyedChange {
   readonly id: string;
   readonly meta: Meta;
@@ -20,9 +20,12 @@ export interface KeyedChange {
   readonly result: CommandResult;
 }
 
-/** The result of the change, if it was made before. Throws CONFLICT if the key was used for another change. */
+/**
+ * Returns the stored result if the request was already applied. Throws CONFLICT if the key was used for a different
+ * request.
+ */
 export function resultUnder(key: ChangeKey, made: KeyedChange | undefined): CommandResult | undefined {
   if (made === undefined || made.digest === key.digest) return made?.result;
-  const reason = "this Idempotency-Key was sent with another change before: send a new one with each change";
+  const reason = "this Idempotency-Key was already used for a different request; use a new key for each request";
   throw new SkeinError("CONFLICT", { reason });
 }

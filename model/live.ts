@@ -5,14 +5,14 @@ import type { Mode, UpdateStatus } from "./service.ts";
 import type { DesiredState, TaskState } from "./task.ts";
 
 /*
- * What `GET /skein/v1/live` sends: the cluster's rows in the few words that lists and maps need. A dashboard holds all of
- * them.
+ * Types for the `GET /skein/v1/live` stream: compact summaries of cluster objects for the dashboard's lists and maps.
+ * The dashboard keeps all of them in memory.
  */
 
 export interface LiveNode {
   readonly id: string;
   readonly name: string;
-  /** The role that the user wants; `isManager` tells whether it is one. */
+  /** The desired role. `isManager` reflects the current role. */
   readonly role: Role;
   readonly isManager: boolean;
   readonly availability: Availability;
@@ -48,21 +48,21 @@ export interface LivePayload {
 export interface LiveService {
   readonly id: string;
   readonly name: string;
-  /** "" for services that belong to no stack. */
+  /** Empty if the service is not part of a stack. */
   readonly stack: string;
   readonly image: string;
   readonly mode: Mode["kind"];
   readonly replicas?: number | undefined;
   readonly isStopped: boolean;
   readonly isScheduled: boolean;
-  /** As the label `skein.schedule` has it. */
+  /** The value of the `skein.schedule` label. */
   readonly schedule?: string | undefined;
-  /** When a job with a schedule runs next. */
+  /** The next run time of a scheduled job. */
   readonly nextRun?: Instant | undefined;
   readonly update?:
     | { readonly state: UpdateStatus["state"]; readonly message: string; readonly at: Instant }
     | undefined;
-  /** "8080→80/tcp". */
+  /** Formatted like "8080→80/tcp". */
   readonly ports: readonly string[];
   readonly networks: readonly string[];
   readonly secrets: readonly string[];
@@ -81,7 +81,7 @@ export interface LiveTask {
   readonly desired: DesiredState;
   readonly at: Instant;
   readonly error?: string | undefined;
-  /** Its node is down, so nobody knows whether it runs. */
+  /** The task's node is down, so the task's state is unknown. */
   readonly isAway: boolean;
 }
 
@@ -96,9 +96,9 @@ export interface LiveRows {
 
 export type LiveRow = LiveRows[keyof LiveRows];
 
-/** Something that is wrong now, with its cause and the command that helps. */
+/** A current problem, with its cause and a suggested command. */
 export interface Problem {
-  /** The same as long as the problem lasts. */
+  /** Stable for as long as the problem lasts. */
   readonly id: string;
   readonly level: "error" | "warning";
   readonly about: { readonly kind: "service" | "node" | "swarm"; readonly id: string; readonly name: string };
@@ -116,7 +116,7 @@ export interface LiveManager {
 
 export type LiveLine =
   | { readonly kind: "caller"; readonly caller: Caller; readonly version: string }
-  /** Forget all rows: the following lines have everything, up to `complete`. */
+  /** The client must discard all rows. The full state follows, ending with `complete`. */
   | { readonly kind: "reset" }
   | { readonly kind: "complete" }
   | {
@@ -126,7 +126,10 @@ export type LiveLine =
       readonly drop: readonly string[];
     }
   | { readonly kind: "problems"; readonly problems: readonly Problem[] }
-  /** Comes every ten seconds, so that a reader knows how old its rows are. Without a leader it says why. */
+  /**
+   * A heartbeat sent every ten seconds so that the client can detect stale data. Includes the reason if there is no
+   * leader.
+   */
   | {
       readonly kind: "alive";
       readonly now: Instant;

@@ -4,20 +4,26 @@ import type { Node } from "./node.ts";
 import type { TaskSpec } from "./service-spec.ts";
 import type { View } from "./view.ts";
 
-/** The engines' own drivers that a network of the swarm can have. Each node makes such a network for itself. */
+/** The built-in engine drivers that a swarm network can use. Each node creates its own instance of such a network. */
 export const localDrivers: readonly string[] = ["bridge", "ipvlan", "macvlan"];
 
-/** Whether a task on the network can be on no other, and so has no way to the mesh: `host` and `none`. */
+/**
+ * Returns true for `host` and `none`. A task on these networks cannot join any other network, including the routing
+ * mesh.
+ */
 export function isExclusive(network: Network | undefined): boolean {
   return network?.kind === "predefined" && network.spec.Name !== "bridge";
 }
 
-/** Whether the managers give out the addresses on the network. Otherwise each engine does. */
+/** Returns whether the managers allocate the network's addresses. Otherwise each engine allocates them. */
 export function hasManagedAddresses({ kind, subnet }: Network): boolean {
   return kind === "local" ? subnet !== "" : kind !== "predefined";
 }
 
-/** Whether a former version would get the task's networks wrong: it knows no local ones, and none beside `bridge`. */
+/**
+ * Returns whether the task uses networks that older versions do not support: local networks, or `bridge` combined with
+ * another network.
+ */
 export function needsLocalNetworks({ Networks = [] }: TaskSpec, view: View): boolean {
   const kinds = Networks.map(({ Target }) => view.network(asId(Target))?.kind);
   return kinds.includes("local") || (kinds.includes("predefined") && kinds.length > 1);

@@ -21,13 +21,16 @@ function specOf({ label, onLost, ...part }: Part): ServiceSpec {
   };
 }
 
-test.each(["0", "2", "100", "0%", "50%", "100%"])("%s is a number of tasks", (text) => {
+test.each(["0", "2", "100", "0%", "50%", "100%"])("accepts %s as a task count", (text) => {
   expect(isMinAvailable(text)).toBe(true);
 });
 
-test.each(["", "half", "-1", "+1", "1.5", "50 %", "%", "101%", "1e3", "0x2", "9999999999"])("%s is none", (text) => {
-  expect(isMinAvailable(text)).toBe(false);
-});
+test.each(["", "half", "-1", "+1", "1.5", "50 %", "%", "101%", "1e3", "0x2", "9999999999"])(
+  "rejects %s as a task count",
+  (text) => {
+    expect(isMinAvailable(text)).toBe(false);
+  },
+);
 
 test.each<[string | undefined, number, number]>([
   [undefined, 5, 0],
@@ -40,13 +43,13 @@ test.each<[string | undefined, number, number]>([
   ["14%", 50, 7],
   ["100%", 5, 5],
   ["3", 0, 0],
-])("label %s of %i replicas asks for %i", (label, Replicas, needed) => {
+])("label %s with %i replicas requires %i running tasks", (label, Replicas, needed) => {
   const spec = specOf({ ...(label === undefined ? {} : { label }), Mode: { Replicated: { Replicas } } });
   expect(minAvailableOf(spec)).toBe(needed);
   expect(isAllNeeded(spec)).toBe(Replicas > 0 && needed === Replicas);
 });
 
-describe("which comes first, the stop of the old task or the start of the new", () => {
+describe("update order (stop-first or start-first)", () => {
   test.each<[string, Part, boolean, boolean]>([
     ["as Docker", {}, false, false],
     ["start-first", { UpdateConfig: { Order: "start-first" } }, true, true],
@@ -63,13 +66,17 @@ describe("which comes first, the stop of the old task or the start of the new", 
   });
 });
 
-describe("what could never be done is refused", () => {
+describe("rejects settings that can never be satisfied", () => {
   test.each<[string, Part, string]>([
-    ["global", { label: "1", Mode: { Global: {} } }, "label skein.min-available: only tasks of replicated services"],
+    [
+      "global",
+      { label: "1", Mode: { Global: {} } },
+      "label skein.min-available: only supported for replicated services",
+    ],
     [
       "a job",
       { label: "1", Mode: { ReplicatedJob: {} } },
-      "label skein.min-available: only tasks of replicated services",
+      "label skein.min-available: only supported for replicated services",
     ],
     [
       "never two of a slot",
@@ -90,7 +97,7 @@ describe("what could never be done is refused", () => {
     ["fewer than all, fenced", { label: "80%", onLost: "fence" }],
     ["nothing to keep", { label: "1", onLost: "fence", Mode: { Replicated: { Replicas: 0 } } }],
     ["volume data, side by side", { label: "5", TaskTemplate: stateful, UpdateConfig: { Order: "start-first" } }],
-  ])("not: %s", (_, part) => {
+  ])("accepts %s", (_, part) => {
     expect(() => validateMinAvailable(specOf(part))).not.toThrow();
   });
 });

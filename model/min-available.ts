@@ -1,14 +1,12 @@
 import { modeOf } from "./service.ts";
 import type { ServiceSpec } from "./service-spec.ts";
 
-/**
- * Label on a service: how many of its tasks must keep running when tasks are stopped on purpose, such as `2` or `50%`.
- */
+/** Service label: the number of tasks that must keep running during planned disruptions, such as `2` or `50%`. */
 export const minAvailableLabel = "skein.min-available";
 
 /**
- * The number that the label asks for: a share is rounded up, and it is never more than the replicas. 0 without the
- * label.
+ * Returns the required number of running tasks, or 0 without the label. Percentages are rounded up, and the result is
+ * capped at the replica count.
  */
 export function minAvailableOf({ Labels, Mode }: Pick<ServiceSpec, "Labels" | "Mode">): number {
   const mode = modeOf(Mode);
@@ -17,7 +15,10 @@ export function minAvailableOf({ Labels, Mode }: Pick<ServiceSpec, "Labels" | "M
   return Math.min(mode.replicas, asked.isShare ? Math.ceil((mode.replicas * asked.value) / 100) : asked.value);
 }
 
-/** Whether no task of the service may be stopped on purpose before another runs in its place. */
+/**
+ * Returns whether all replicas must stay available, so that a task can be stopped only after its replacement is
+ * running.
+ */
 export function isAllNeeded(spec: Pick<ServiceSpec, "Labels" | "Mode">): boolean {
   const mode = modeOf(spec.Mode);
   return mode.kind === "replicated" && mode.replicas > 0 && minAvailableOf(spec) === mode.replicas;

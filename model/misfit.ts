@@ -1,11 +1,11 @@
 import type { Node } from "./node.ts";
 
-/** Checks a value of that name; returns what is wrong with it, if anything. */
+/** Validates a named value. Returns an error message, or undefined if the value is valid. */
 type Shape = (value: unknown, name: string) => string | undefined;
 
 /**
- * The first field of a node's row that does not have its declared type, among the fields that managers plan with. Nodes
- * describe themselves, and older versions stored the descriptions unchecked.
+ * Returns an error for the first field of the node that has the wrong type. Only fields used for planning are checked.
+ * Older versions stored node descriptions without validation.
  */
 export function misfitOf(node: Node): string | undefined {
   return nodeShape(node, "");
@@ -16,7 +16,7 @@ const ofType =
   (value, name) =>
     typeof value === type ? undefined : `${name} is not ${what}`;
 
-const text = ofType("string", "a text");
+const text = ofType("string", "a string");
 const number = ofType("number", "a number");
 
 const optional =

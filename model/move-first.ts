@@ -5,9 +5,8 @@ import { settingsOf } from "./service-settings.ts";
 import type { ServiceSpec, UpdateConfig } from "./service-spec.ts";
 
 /**
- * Whether a slot's next task starts before the previous one stops, as the user asked. There are two exceptions, because
- * otherwise each task would wait for the other: start-first if none may be missing, and stop-first if two may never run
- * side by side.
+ * Returns the effective update order. The configured order is overridden in two cases to avoid a deadlock: start-first
+ * if all replicas must stay available, and stop-first if two tasks of a slot must never overlap.
  */
 export function orderOf(spec: ServiceSpec, config: UpdateConfig | undefined): NonNullable<UpdateConfig["Order"]> {
   const settings = settingsOf(spec);
@@ -17,30 +16,31 @@ export function orderOf(spec: ServiceSpec, config: UpdateConfig | undefined): No
 }
 
 /**
- * Whether a task that has to leave its node runs until its successor does. A task with volume data on the node does
- * not, because it has no successor on another node.
+ * Returns whether a task that is being moved off its node keeps running until its replacement is running. This is false
+ * for tasks with local volume data, which cannot be replaced on another node.
  */
 export function movesFirst(spec: ServiceSpec): boolean {
   const isReplicated = modeOf(spec.Mode).kind === "replicated";
   return isReplicated && !settingsOf(spec).keepsVolumes && orderOf(spec, spec.UpdateConfig) === "start-first";
 }
 
-/** Throws INVALID if the label has no meaning, or would block every update forever. */
+/** Throws INVALID if the label does not apply to the service or would block all updates. */
 export function validateMinAvailable(spec: ServiceSpec): void {
   const text = spec.Labels[minAvailableLabel];
   if (text === undefined) return;
   const label = `label ${minAvailableLabel}`;
   if (modeOf(spec.Mode).kind !== "replicated") {
-    throw invalid(`${label}: only tasks of replicated services can be replaced elsewhere; take the label away`);
+    throw invalid(`${label}: only supported for replicated services; remove the label`);
   }
   const { isAllNeeded, onLost, keepsVolumes } = settingsOf(spec);
   if (!isAllNeeded) return;
   const all = `${label}: ${text} keeps all replicas running`;
   if (onLost.kind === "fence") {
-    throw invalid(`${all}, but label skein.on-lost=fence never runs two tasks of a slot; ask for fewer than all`);
+    throw invalid(`${all}, but label skein.on-lost=fence never runs two tasks of a slot at once; use a lower value`);
   }
   if (keepsVolumes && spec.UpdateConfig?.Order !== "start-first") {
-    const reason = "slots with volume data (label skein.volume-affinity) stop one task before they start the next";
-    throw invalid(`${all}, but ${reason}; ask for fewer than all, or for UpdateConfig.Order start-first`);
+    const reason =
+      "slots with volume data (label skein.volume-affinity) stop the old task before starting the new task";
+    throw invalid(`${all}, but ${reason}; use a lower value, or set UpdateConfig.Order to start-first`);
   }
 }

@@ -11,27 +11,32 @@ import type { View } from "./view.ts";
 
 interface Need {
   concerns(spec: TaskSpec, view: View, ports: readonly PortConfig[]): boolean;
-  /** What `service explain` says of a node that lacks it; undefined for a node that has it. */
+  /** Returns the reason shown by `service explain` if the node does not meet the requirement, otherwise undefined. */
   lack(node: Node): string | undefined;
 }
 
-/** The kernel fragments no VXLAN packet over IPv6, so the 70 bytes of its headers must fit besides. Inside of WireGuard it runs over IPv4. */
+/**
+ * The kernel does not fragment VXLAN packets over IPv6, so the path must also fit 70 bytes of headers. Inside
+ * WireGuard, VXLAN runs over IPv4.
+ */
 const ipv6PathMin = ipv6MtuMin + 70;
 
-/** What networks may need of a node, and not every node has. */
+/** Network requirements that not every node meets. */
 const needs = {
   subnets: {
     concerns: ({ Networks = [] }, view) => Networks.some(({ Target }) => hasSeveralSubnets(view.network(asId(Target)))),
     lack: ({ description }) =>
       description?.hasIpv6 === undefined
-        ? "its version of Skein has no networks with IPv6 or several subnets: upgrade it"
+        ? "its Skein version does not support networks with IPv6 or multiple subnets; upgrade the node"
         : undefined,
   },
   ipv6: {
     concerns: ({ Networks = [] }, view) =>
       Networks.some(({ Target }) => view.network(asId(Target))?.ipv6 !== undefined),
     lack: ({ description }) =>
-      description?.hasIpv6 === false ? "its kernel has no IPv6: boot it without ipv6.disable=1" : undefined,
+      description?.hasIpv6 === false
+        ? "IPv6 is disabled in its kernel; boot the node without ipv6.disable=1"
+        : undefined,
   },
   widePath: {
     concerns: ({ Networks = [] }, view) =>
@@ -42,7 +47,7 @@ const needs = {
     lack({ dataPathAddress, description }) {
       const mtu = description?.pathMtu ?? ipv6PathMin;
       if (familyOf(dataPathAddress) === 4 || mtu >= ipv6PathMin) return undefined;
-      return `its path MTU is ${mtu}, and dual-stack networks over IPv6 need ${ipv6PathMin}: raise it, or encrypt the swarm and the network`;
+      return `its path MTU is ${mtu}, but dual-stack networks over IPv6 need ${ipv6PathMin}; raise the MTU, or encrypt the swarm and the network`;
     },
   },
   encryption: {
@@ -53,7 +58,7 @@ const needs = {
     },
   },
   reachability: {
-    // Probes travel over the mesh, so they say nothing about an encrypted network unless the mesh is encrypted too.
+    // Probes use the routing mesh, so they apply to an encrypted network only if the mesh is encrypted too.
     concerns: (spec, view, ports) =>
       ports.some(({ PublishMode }) => PublishMode === "ingress") ||
       overlaysOf(spec, view).some((network) => !isEncrypted(network) || isMeshEncrypted(view.cluster())),
@@ -64,13 +69,15 @@ const needs = {
       overlaysOf(spec, view).some((network) => !isEncrypted(network)) && isMeshEncrypted(view.cluster()),
     lack: (node) =>
       isTranslated(node) && node.description?.localAddress === undefined
-        ? `it is behind NAT (${node.status.address}), where only encrypted networks reach it: recreate the network, so that it is encrypted`
+        ? `it is behind NAT (${node.status.address}) and can only use encrypted networks; recreate the network with encryption`
         : undefined,
   },
   localNetworks: {
     concerns: needsLocalNetworks,
     lack: (node) =>
-      lacksLocalNetworks(node) ? "its version of Skein cannot connect tasks to these networks: upgrade it" : undefined,
+      lacksLocalNetworks(node)
+        ? "its Skein version cannot attach tasks to these networks; upgrade the node"
+        : undefined,
   },
 } as const satisfies Record<string, Need>;
 
@@ -79,11 +86,11 @@ function overlaysOf({ Networks = [] }: TaskSpec, view: View): readonly Network[]
 }
 
 type NeedName = keyof typeof needs;
-/** The object is the need `reachability` with an exception for one node. */
+/** The object form is the `reachability` requirement with one node exempted. */
 export type NetworkNeed = NeedName | { readonly reachableOr: NodeId };
-const names = Object.keys(needs) as readonly NeedName[]; // The object's own keys.
+const names = Object.keys(needs) as readonly NeedName[]; // Object.keys returns exactly these keys.
 
-/** `nodes` lets the planner pass its index, because a draft that has a changed node copies all nodes to list them. */
+/** `nodes` lets the planner pass its index, because listing the nodes of a modified draft copies all of them. */
 export function networkNeedsOf(
   spec: TaskSpec,
   view: View,
@@ -98,7 +105,7 @@ export function networkNeedsOf(
     });
 }
 
-/** A sentence for each of the needs that the node does not meet. */
+/** Returns a reason for each requirement that the node does not meet. */
 export function unmetNeeds(wanted: readonly NetworkNeed[], node: Node): readonly string[] {
   return wanted.flatMap((need) => {
     if (typeof need === "string") return needs[need].lack(node) ?? [];

@@ -8,26 +8,26 @@ export interface Network extends MoreSubnets {
   readonly id: NetworkId;
   readonly meta: Meta;
   readonly spec: NetworkSpec;
-  /** "local": each node makes it with one of its engine's drivers, such as macvlan. */
+  /** "local" networks are created on each node with a built-in engine driver, such as macvlan. */
   readonly kind: "overlay" | "ingress" | "predefined" | "local";
   /** VXLAN network identifier; 0 for predefined and local networks. Negated if the network is encrypted: see `vniOf`. */
   readonly vni: number;
-  /** "10.0.1.0/24"; "" where each engine gives out addresses by itself. */
+  /** A CIDR such as "10.0.1.0/24", or "" if each engine allocates its own addresses. */
   readonly subnet: string;
   readonly gateway: string;
   /**
-   * Where the search for the next free address starts, as an offset in the subnet. It moves on, so that an address is
-   * not reused at once.
+   * The subnet offset at which the search for a free address starts. It advances so that addresses are not reused
+   * immediately.
    */
   readonly nextHost: number;
   /**
-   * When a user removed the network while tasks on it were shutting down. The row is deleted when the last address is
-   * free. Clients do not see it.
+   * Set if a user removed the network while its tasks were shutting down. The network is hidden from clients, and is
+   * deleted once its last address is released.
    */
   readonly removedAt?: Instant;
 }
 
-/** The settings that a user made, with Docker's names. */
+/** User-configurable network settings, using Docker's field names. */
 export interface NetworkSpec {
   readonly Name: string;
   readonly Labels: Labels;
@@ -38,7 +38,7 @@ export interface NetworkSpec {
   readonly Attachable: boolean;
   readonly Ingress: boolean;
   readonly Options: Labels;
-  /** Names the network that has the subnets and options on each node. */
+  /** The config-only network on each node that provides the subnets and options. */
   readonly ConfigFrom?: { readonly Network: string };
   readonly IPAM: {
     readonly Driver: string;

@@ -1,15 +1,15 @@
 import type { NodeId, ServiceId } from "../base/id.ts";
 
-/** What becomes of a service's tasks on a node that fails. */
+/** The predicted effect of a node outage on one service. */
 export interface ServiceOutage {
   readonly serviceId: ServiceId;
-  /** Its tasks on that node. */
+  /** The number of the service's tasks on the node. */
   readonly tasks: number;
-  /** How many of them start on which other nodes. */
+  /** The number of tasks that would be rescheduled, by destination node. */
   readonly moves: ReadonlyMap<NodeId, number>;
-  /** Why the others do not run until the node is back. */
+  /** The reasons why the remaining tasks could not be rescheduled. */
   readonly reasons: readonly string[];
 }
 
-/** Why a node would run its tasks no longer. */
+/** The kind of outage to simulate. */
 export type OutageCause = "failure" | "drain";

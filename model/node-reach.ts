@@ -3,13 +3,16 @@ import { networksOfMachine } from "./description.ts";
 import type { Node } from "./node.ts";
 
 /**
- * Which nodes respond to a node's probes over the routing mesh: a manager (also if there is no other manager), only workers, or none.
- * `probing` means that there is no result yet.
+ * The result of a node's probes over the routing mesh. `managers`: a manager responded, or there is no other manager.
+ * `workers`: only workers responded. `none`: no node responded. `probing`: there is no result yet.
  */
 export const meshReaches = ["probing", "managers", "workers", "none"] as const;
 export type MeshReach = (typeof meshReaches)[number];
 
-/** Whether the node's session comes from an address that is neither its data path address nor on one of the host's own networks. */
+/**
+ * Returns whether the node is behind NAT: its session's source address is neither its data path address nor in any of
+ * the host's subnets.
+ */
 export function isTranslated(node: Node): boolean {
   const { address } = node.status;
   if (!isIpv4(address) || address === node.dataPathAddress) return false;
@@ -17,15 +20,16 @@ export function isTranslated(node: Node): boolean {
   return !own.some((network) => isInSubnet(address, network));
 }
 
-/** The addresses other than its data path address that the node's VXLAN packets may come from, because of NAT. */
+/** Returns the additional source addresses of the node's VXLAN packets when it is behind NAT. */
 export function otherSourceAddresses(node: Node): readonly string[] {
   const local: unknown = node.description?.localAddress;
   return [...(typeof local === "string" ? [local] : []), ...(isTranslated(node) ? [node.status.address] : [])];
 }
 
 /**
- * Why the data plane does not reach the node; undefined if it does, or if the node's version does not probe. A node behind NAT needs a
- * manager's response, because its neighbours behind the same router prove nothing. Any other node is reachable until its probes fail.
+ * Returns the reason the node is unreachable on the data plane, or undefined if it is reachable or too old to probe. A
+ * node behind NAT needs a response from a manager, because peers behind the same router prove nothing. Any other node
+ * is considered reachable until its probes fail.
  */
 export function whyUnreachable(node: Node): string | undefined {
   const reach = node.description?.meshReach;
@@ -37,12 +41,12 @@ export function whyUnreachable(node: Node): string | undefined {
   const fix = isTranslated(node)
     ? `it connects from ${status.address}, so join it with that --advertise-addr (1:1 NAT), or encrypt the swarm`
     : "check the address and open the data plane's UDP port (`skein doctor` has details)";
-  return `overlay traffic does not reach it at ${dataPathAddress}: ${fix}`;
+  return `overlay traffic cannot reach it at ${dataPathAddress}: ${fix}`;
 }
 
 /**
- * The manager that takes tasks although it is unreachable, because every node is. Otherwise a second manager with a closed UDP port
- * would stop all scheduling. Tasks on a single node need no traffic between nodes.
+ * Returns the manager that still accepts tasks when every node is unreachable. Without this fallback, a second manager
+ * with a closed UDP port would stop all scheduling. Tasks on a single node need no cross-node traffic.
  */
 export function findFallbackManager(nodes: Iterable<Node>): Node | undefined {
   let found: Node | undefined;

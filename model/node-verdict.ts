@@ -1,11 +1,11 @@
 import type { NodeId } from "../base/id.ts";
 
-/** Whether a node could take the next task of a service. */
+/** Explains whether a node could run the next task of a service. */
 export interface NodeVerdict {
   readonly nodeId: NodeId;
   readonly hostname: string;
-  /** Live tasks of the service there. */
+  /** The number of the service's live tasks on the node. */
   readonly tasks: number;
-  /** All reasons against the node, not only the first. Empty if the node could take the task. */
+  /** Every reason why the node is ineligible. Empty if the node could run the task. */
   readonly reasons: readonly string[];
 }

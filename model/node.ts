@@ -9,30 +9,28 @@ export type Availability = "active" | "pause" | "drain";
 
 import type { MeshReach } from "./node-reach.ts";
 
-/** One machine: a `skeind` beside a Docker Engine. */
+/** A cluster host that runs `skeind` and a Docker Engine. */
 export interface Node {
   readonly id: NodeId;
   readonly meta: Meta;
   readonly spec: NodeSpec;
-  /** The role in the node's certificate; `spec.Role` is the one that the user wants. */
+  /** The role in the node's certificate. `spec.Role` is the desired role. */
   readonly role: Role;
   readonly description?: NodeDescription;
   readonly status: NodeStatus;
   /** Present on managers that are Raft members. */
   readonly manager?: { readonly raftId: number; readonly address: string };
-  /** The directory of this manager's Raft log, while its disk has no space for the log. The leader sets and clears it. */
+  /** The manager's Raft log directory, set while its disk is full. The leader sets and clears this field. */
   readonly fullLogDirectory?: string;
-  /**
-   * The number of this node's /24 in the mesh pool, which starts at the pool's base plus slice × 256. Unique, from 1.
-   */
+  /** The node index: unique and starting at 1. The node's /24 mesh subnet starts at the pool base plus index × 256. */
   readonly slice: number;
-  /** Absent if only a former version has issued certificates to the node. */
+  /** Absent if all of the node's certificates were issued by an older version. */
   readonly certificate?: CertificateRecord;
-  /** Underlay address of the data path (VXLAN). */
+  /** The node's underlay address for VXLAN traffic. */
   readonly dataPathAddress: string;
 }
 
-/** The settings that a user makes, with Docker's names. */
+/** User-configurable node settings, using Docker's field names. */
 export interface NodeSpec {
   readonly Name?: string;
   readonly Labels: Labels;
@@ -40,32 +38,30 @@ export interface NodeSpec {
   readonly Availability: Availability;
 }
 
-/** Label on a drained node: `now` stops all of its tasks at once, whatever their services ask for. */
+/** Node label: `now` makes a drain stop all tasks immediately, regardless of service settings. */
 export const drainLabel = "skein.drain";
 
-/**
- * Label on a node: how full the engine's disk may be before images are removed that no task needs any more, such as
- * `85%`.
- */
+/** Node label: the disk usage above which unused images are removed, such as `85%`. */
 export const imageLimitLabel = "skein.image-limit";
 
 /**
- * The label with a node's version of Skein. Each node adds it to its engine's labels, so that every leader shows it.
+ * Engine label with the node's Skein version. Each node adds it to its description so that leaders of any version
+ * display it.
  */
 export const versionLabel = "skein.version";
 
 /**
- * The label with the addresses on which a manager serves the API to other machines, the best one first, such as
- * `tcp://192.0.2.10:2376`. Each node adds it to its engine's labels.
+ * Engine label with a manager's remote API addresses in order of preference, such as `tcp://192.0.2.10:2376`. Each node
+ * adds it to its description.
  */
 export const apiLabel = "skein.api";
 
-/** Parses a percentage of the disk; undefined if it is invalid. */
+/** Parses a percentage into a fraction. Returns undefined if it is invalid. */
 export function shareOf(text: string): number | undefined {
   return /^([1-9]\d?|100)%$/.test(text) ? Number(text.slice(0, -1)) / 100 : undefined;
 }
 
-/** Whether the node's tasks have to stop without waiting for their successors. */
+/** Returns whether the node's tasks must stop without waiting for their replacements. */
 export function isDrainedAtOnce({ spec }: Pick<Node, "spec">): boolean {
   return spec.Availability === "drain" && spec.Labels[drainLabel] === "now";
 }
@@ -76,16 +72,18 @@ export function isDownOrLocked({ status }: Pick<Node, "status">): boolean {
 }
 
 export interface NodeStatus {
-  /** `disconnected` is a locked manager whose worker has a session: it keeps its tasks, and gets no new tasks. */
+  /**
+   * `disconnected` is a locked manager whose worker still has a session. It keeps its tasks but receives no new tasks.
+   */
   readonly state: "unknown" | "down" | "ready" | "disconnected";
   readonly message: string;
-  /** The address that the node's session comes from. */
+  /** The source address of the node's session. */
   readonly address: string;
-  /** When the node was declared down. The time until its tasks are orphaned counts from here. */
+  /** When the node was marked down. The timeout for orphaning its tasks starts here. */
   readonly downSince?: Instant;
 }
 
-/** What a node says about itself. */
+/** The details that a node reports about itself. */
 export interface NodeDescription {
   readonly hostname: string;
   readonly architecture: string;
@@ -96,58 +94,63 @@ export interface NodeDescription {
   readonly engineVersion: string;
   readonly engineLabels: Labels;
   readonly plugins: readonly { readonly type: string; readonly name: string }[];
-  /** TCP ports below 30000 on which processes of the host take connections to any of its addresses. */
+  /** TCP ports below 30000 on which host processes listen on a wildcard address. */
   readonly listening?: readonly number[];
   /**
-   * IPv4 networks that the machine itself is on, such as "10.0.5.0/24". For a very large one, the /16 around the
-   * machine's address.
+   * The host's IPv4 subnets, such as "10.0.5.0/24". Very large subnets are narrowed to the /16 that contains the host's
+   * address.
    */
   readonly networks?: readonly string[];
-  /** The smallest MTU of the node's interface and of its paths to other nodes. Former versions do not measure it. */
+  /** The smallest MTU of the node's interface and its paths to other nodes. Older versions do not measure it. */
   readonly pathMtu?: number;
-  /** The host's own IPv4 address, if it does not have its data path address, as behind 1:1 NAT. */
+  /** The host's local IPv4 address, if the data path address is not assigned to the host (1:1 NAT). */
   readonly localAddress?: string;
   /** Absent in versions that do not probe. */
   readonly meshReach?: MeshReach;
-  /** The engine's folder and skeind's, if their disk is nearly full. */
+  /** The engine's and skeind's data directories, if their disk is nearly full. */
   readonly fullDisks?: readonly string[];
-  /** The engine's directory and skeind's, if their disk has no space or no inodes left. The node takes no new tasks then. */
+  /**
+   * The engine's and skeind's data directories, if their disk has no space or inodes left. Such a node accepts no new
+   * tasks.
+   */
   readonly exhaustedDisks?: readonly string[];
   /** The resource settings that the kernel cannot enforce: see unsupported-limits.ts. */
   readonly unsupportedLimits?: readonly string[];
-  /** Set by versions that can lock a manager's disk. */
+  /** Set by versions that support autolock. */
   readonly canLock?: boolean;
-  /** Whether the kernel has IPv6. Absent in versions whose networks have one subnet. */
+  /** Whether the kernel supports IPv6. Absent in versions that support only one subnet per network. */
   readonly hasIpv6?: boolean;
-  /** Set by versions that know local networks, and connect tasks on the engine's networks to overlays and the mesh. */
+  /** Set by versions that support local networks and can attach tasks on engine networks to overlays and the mesh. */
   readonly hasLocalNetworks?: boolean;
   /** Absent in versions without encrypted networks. */
   readonly encryption?: NodeEncryption;
   /** From the node's certificate, for the TLS status in `node ls`. */
   readonly tls?: TlsDescription;
-  /** Whether the node moves to a new root certificate by itself. Former versions do not. */
+  /** Whether the node follows a CA rotation automatically. Older versions do not. */
   readonly followsRoot?: boolean;
 }
 
-/** The `pathMtu` of a node that knows of no limit yet. */
+/** The `pathMtu` of a node that has not measured a limit yet. */
 export const pathMtuMax = 65_535;
 
-/** Undefined only for a node that is known to run a former version. */
+/** Returns undefined only if the node is known to run an older version. */
 export function pathMtuOf({ description }: Pick<Node, "description">): number | undefined {
   return description === undefined ? pathMtuMax : description.pathMtu;
 }
 
-/** `trustRoot` are the root certificates that a node trusts (PEM); the first has issued its own certificate. */
+/**
+ * `trustRoot` holds the root CA certificates (PEM) that the node trusts. The first root issued the node's certificate.
+ */
 export interface TlsDescription {
   readonly trustRoot: string;
-  /** DER in base64, like the key. */
+  /** Base64-encoded DER, as is `issuerPublicKey`. */
   readonly issuerSubject: string;
   readonly issuerPublicKey: string;
 }
 
-/** What managers remember of the last certificate that they issued to a node. */
+/** The managers' record of the last certificate issued to a node. */
 export interface CertificateRecord {
   readonly issuedAt: Instant;
-  /** Digests of the public keys that the node may have: of the new certificate, and of the one that it showed before. */
+  /** Digests of the node's accepted public keys: the new certificate's key and the key it presented before. */
   readonly keys: readonly string[];
 }

@@ -3,17 +3,17 @@ import type { TaskReport } from "./assignment.ts";
 import type { NodeDescription, NodeStatus } from "./node.ts";
 
 /**
- * What the leader learns from nodes, or from their silence. It is input for the leader's decisions, like the users'
- * commands.
+ * An event that the leader derives from node reports or missed heartbeats. Observations and user commands are the
+ * inputs to planning.
  */
 export type Observation =
   | { readonly kind: "reports"; readonly nodeId: NodeId; readonly reports: readonly TaskReport[] }
-  /** A manager has no space left for its Raft log in `fullDirectory`, or has space again. */
+  /** A manager's Raft log disk in `fullDirectory` is full, or has free space again. */
   | { readonly kind: "logDisk"; readonly nodeId: NodeId; readonly fullDirectory: string | undefined }
   | {
       /**
-       * `ready`: a session was opened. `disconnected`: a locked manager opened it. `down`: its lease has run out.
-       * `unknown`: the leader has changed.
+       * `ready`: a session was opened. `disconnected`: a locked manager opened a session. `down`: the node's lease
+       * expired. `unknown`: the leader changed.
        */
       readonly kind: "nodeStatus";
       readonly nodeId: NodeId;

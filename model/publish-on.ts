@@ -2,15 +2,18 @@ import { isIpv4Block, isIpv6Block } from "../base/ip/address.ts";
 import { limits } from "../base/limit.ts";
 import type { Labels } from "./meta.ts";
 
-/** Label on a service: the addresses of the nodes that answer on its published ports. Without it, all nodes do. */
+/**
+ * Service label that restricts published ports to the given node addresses. By default, ports are published on all
+ * nodes.
+ */
 export const publishOnLabel = "skein.publish-on";
 
-/** Addresses and subnets, as the label names them; undefined for all. */
+/** Returns the addresses and subnets in the label, or undefined if the ports are published everywhere. */
 export function publishOnOf(labels: Labels): readonly string[] | undefined {
   return labels[publishOnLabel]?.split(",").map((part) => part.trim());
 }
 
-/** Whether all parts are addresses or subnets, which can be put into packet filter rules as they are. */
+/** Returns whether every entry is an address or subnet, and therefore safe to use in nftables rules. */
 export function isPublishOn(text: string): boolean {
   return text.split(",").every((part) => isBlock(part.trim()));
 }

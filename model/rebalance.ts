@@ -11,23 +11,23 @@ export interface Move {
   readonly to: NodeId;
 }
 
-/** The status of the moves of a service's tasks, or of the last ones. The moves that remain are not stored. */
+/** The status of a service's current or most recent rebalance. Pending moves are not stored. */
 export interface RebalanceStatus {
   readonly state: "running" | "completed" | "stopped";
   readonly startedAt: Instant;
   readonly endedAt?: Instant;
   readonly message: string;
-  /** Started because of the label `skein.rebalance`, not by a user. */
+  /** Set if the rebalance was triggered by the `skein.rebalance` label instead of a user. */
   readonly auto?: true;
 }
 
-/** Why a service's tasks cannot be moved now; undefined if they can. */
+/** Returns the reason the service cannot be rebalanced now, or undefined if it can. */
 export function reasonAgainstMoving(service: Service): string | undefined {
   if (modeOf(service.spec.Mode).kind !== "replicated") return "is not replicated";
   const settings = settingsOf(service.spec);
   if (settings.isStopped) return "is stopped";
   if (settings.onLost.kind === "fence") return "never runs two tasks of a slot (skein.on-lost=fence)";
-  if (settings.keepsVolumes) return "keeps volume data where its tasks run (skein.volume-affinity)";
+  if (settings.keepsVolumes) return "has local volume data on its nodes (skein.volume-affinity)";
   const { affinity } = settings;
   if ((affinity?.prefers.length ?? 0) > 0 || affinity?.byReserved === true) {
     return "is not spread by number of tasks (skein.prefer, skein.rank)";

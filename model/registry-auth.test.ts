@@ -11,13 +11,13 @@ test.each([
   ["localhost/app", "app", false],
   ["registry:5000/app", "app", false],
   ["Registry/app", "app", false],
-])("whether %s and %s are in one registry: %s", (left, right, isSame) => {
+])("compares the registries of %s and %s (same: %s)", (left, right, isSame) => {
   expect(isSameRegistry(spec(left), spec(right))).toBe(isSame);
 });
 
 const encoded = (text: string) => Buffer.from(text).toString("base64url");
 
-test("a login that a former version has stored serves until the image changes, and then its own registry alone", () => {
+test("uses credentials stored by an older version until the image changes, then only for their original registry", () => {
   const stored = encoded('{"password":"p","serveraddress":"another.name"}\n');
   expect(authForImage(stored, "registry.corp/web")).toBe(stored);
   const { registryAuth = "" } = withBoundAuth({ spec: spec("registry.corp/web"), registryAuth: stored } as Service);
@@ -25,7 +25,7 @@ test("a login that a former version has stored serves until the image changes, a
   expect(authForImage(registryAuth, "elsewhere.example/web")).toBeUndefined();
 });
 
-test("a bound login has the padding and the alphabet that engines want, and the password's own escapes", () => {
+test("encodes bound credentials as padded base64url and preserves escapes in the password", () => {
   const bound = boundAuth(encoded(String.raw`{"password":"???>>>\u20ac"}`), spec("web"));
   expect(bound).toMatch(/^[\w-]+={0,2}$/);
   expect(bound.length % 4).toBe(0);
@@ -33,7 +33,7 @@ test("a bound login has the padding and the alphabet that engines want, and the 
 });
 
 test.each(["", "no base64!", encoded("{ }"), encoded("null"), encoded('["a"]')])(
-  "%j is no login, and stays",
+  "leaves %j unchanged because it is not valid credentials",
   (auth) => {
     expect(boundAuth(auth, spec("web"))).toBe(auth);
   },

@@ -2,8 +2,9 @@ import type { Service } from "./service.ts";
 import type { ServiceSpec } from "./service-spec.ts";
 
 /**
- * The service with the credentials for its pulls after it has gone back to `to`: the newest ones, which its registry
- * still accepts. But if the image of `to` is in another registry, the ones that were sent with it.
+ * Returns the service with the registry credentials to use after a rollback to `to`. The newest credentials are
+ * preferred because the registry still accepts them. If the image of `to` is in a different registry, the credentials
+ * sent with that image are used.
  */
 export function withAuthFor(service: Service, to: ServiceSpec): Service {
   const { registryAuth: newest, previousRegistryAuth: former, ...rest } = withBoundAuth(service);
@@ -24,24 +25,25 @@ export function isSameRegistry(left: ServiceSpec, right: ServiceSpec): boolean {
 }
 
 /*
- * Credentials stay with a service when its image changes, and engines send them wherever the image is: whoever may change
- * it could collect them. So they name the registry of the image that they came with, in a member that engines ignore.
- * Their own `serveraddress` does not serve, because clients leave it empty or write another name of the registry.
+ * A service keeps its credentials when its image changes, and the engine sends them to the new image's registry. Anyone
+ * who can change the image could steal them that way. To prevent this, credentials are bound to their original registry
+ * through this field, which the engine ignores. `serveraddress` is not usable, because clients leave it empty or use a
+ * registry alias.
  */
 const registryMember = "skeinregistry";
 
-/** The credentials, for the registry of this spec's image alone. */
+/** Binds the credentials to the registry of the spec's image. */
 export function boundAuth(auth: string, spec: ServiceSpec): string {
   const login = loginIn(auth);
   if (login === undefined) return auth;
-  // The text is extended and not made anew, so that the bytes of a password stay as they are.
+  // Appends to the JSON instead of re-serializing it, to preserve the exact bytes of the password.
   const member = `,"${registryMember}":"${bindingOf(spec.TaskTemplate.ContainerSpec.Image)}"}`;
   return btoa(login.text.trimEnd().slice(0, -1) + member)
     .replaceAll("+", "-")
     .replaceAll("/", "_");
 }
 
-/** Binds the credentials that a former version has stored. To be called before the service gets another spec. */
+/** Binds credentials stored by an older version to their registry. Must be called before the service's spec changes. */
 export function withBoundAuth(service: Service): Service {
   const { registryAuth, previousRegistryAuth, spec, previousSpec = spec } = service;
   const bound = (auth: string, to: ServiceSpec): string =>
@@ -53,13 +55,13 @@ export function withBoundAuth(service: Service): Service {
   };
 }
 
-/** The credentials, unless they are bound to another registry than the image's. */
+/** Returns the credentials, unless they are bound to a registry other than the image's. */
 export function authForImage(auth: string, image: string): string | undefined {
   const registry = loginIn(auth)?.registry;
   return registry === undefined || registry === bindingOf(image) ? auth : undefined;
 }
 
-/** Undefined for credentials that are empty or cannot be read. `text` has a character for each byte. */
+/** Returns undefined for empty or malformed credentials. `text` has one character per byte. */
 function loginIn(auth: string): { readonly text: string; readonly registry: unknown } | undefined {
   try {
     const text = atob(auth.replaceAll("-", "+").replaceAll("_", "/"));
@@ -74,10 +76,10 @@ function bindingOf(image: string): string {
   return registryOf(image).replace(/[^\w.:[\]-]/g, "?");
 }
 
-/** Returns the fix for a registry's error if the error is about credentials. Registries word it in many ways. */
+/** Returns a hint if the registry error is an authentication failure. The wording varies between registries. */
 export function credentialsHint(error: string): string | undefined {
   const isDenied = /credentials|unauthorized|authentication required/i.test(error);
-  return isDenied ? "docker login, then create or update the service with --with-registry-auth" : undefined;
+  return isDenied ? "run docker login, then create or update the service with --with-registry-auth" : undefined;
 }
 
 export function registryOf(image: string): string {

@@ -27,16 +27,16 @@ function updated(service: Service, text: string): Service {
 
 const numbers = (service: Service) => revisionsOf(service).map(({ number }) => number);
 
-test("a row that has had one spec only has revision 1, from its creation", () => {
+test("reports revision 1, dated at creation, for a service that was never updated", () => {
   expect(revisionOf(first)).toEqual({ number: 1, at: 1_000, spec, specVersion: 1 });
 });
 
-test("ten are kept beside the one that runs", () => {
+test("keeps ten revisions in addition to the current revision", () => {
   const texts = Array.from({ length: 15 }, (_, index) => String(index));
   expect(numbers(texts.reduce(updated, first))).toEqual([6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16]);
 });
 
-test("large specs are kept as far as they fit into the row", () => {
+test("keeps only as many large revisions as fit in the size limit", () => {
   const size = limits.revisionBytesMax / 4;
   const texts = Array.from({ length: 8 }, (_, index) => String(index).repeat(size));
   const service = texts.reduce(updated, first);
@@ -44,7 +44,7 @@ test("large specs are kept as far as they fit into the row", () => {
   expect(JSON.stringify(service.revisions).length).toBeLessThanOrEqual(limits.revisionBytesMax);
 });
 
-test("going back takes the number along, and leaves the one that ran to be gone forward to", () => {
+test("restores the revision number on rollback and keeps the replaced revision", () => {
   const third = updated(updated(first, "two"), "three");
   const back = { ...third, ...returned(third, { spec, specVersion: 1 }, { now: 3_000 }) };
   expect(revisionOf(back).number).toBe(1);
@@ -52,7 +52,7 @@ test("going back takes the number along, and leaves the one that ran to be gone 
   expect(numbers(updated(back, "four"))).toEqual([1, 2, 3, 4]);
 });
 
-test("a spec that is no longer known comes back under a new number", () => {
+test("assigns a new number when rolling back to a spec that is no longer in the history", () => {
   const { revisions: _, ...second } = updated(first, "two");
   const back = { ...second, ...returned(second, { spec, specVersion: 1 }, { now: 3_000 }) };
   expect(numbers(back)).toEqual([2, 3]);

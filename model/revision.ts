@@ -7,18 +7,18 @@ import type { Service } from "./service.ts";
 import type { ServiceSpec } from "./service-spec.ts";
 import { withStopped } from "./service-stop.ts";
 
-/** A spec that a service had or has. Numbers count up from 1 and are never used twice. */
+/** A current or previous spec of a service. Revision numbers start at 1 and are never reused. */
 export interface Revision {
   readonly number: number;
-  /** When a user asked for this spec. */
+  /** When the spec was submitted. */
   readonly at: Instant;
-  /** The name of that user; absent if it is not known, or if managers did it by themselves. */
+  /** The submitting user. Absent if the user is unknown or the managers made the change automatically. */
   readonly by?: string;
   readonly spec: ServiceSpec;
   readonly specVersion: number;
 }
 
-/** When a change is made, and who asked for it. */
+/** The time and author of a change. */
 export interface Origin {
   readonly now: Instant;
   readonly by?: string | undefined;
@@ -27,18 +27,20 @@ export interface Origin {
 type Target = Pick<Revision, "spec" | "specVersion">;
 type Revised = Pick<Service, "spec" | "specVersion" | "revision" | "revisions">;
 
-/** The revision that a service runs. */
+/** Returns the service's current revision. */
 export function revisionOf(service: Service): Revision {
   const { spec, specVersion, meta, revision = { number: 1, at: meta.createdAt } } = service;
   return { ...revision, spec, specVersion };
 }
 
-/** All known revisions of a service, including the current one, by number. */
+/** Returns all stored revisions of a service, including the current revision, sorted by number. */
 export function revisionsOf(service: Service): readonly Revision[] {
   return [...(service.revisions ?? []), revisionOf(service)].sort((left, right) => left.number - right.number);
 }
 
-/** The target of a rollback: the previous spec or, if only restarts came after it, the revision before. */
+/**
+ * Returns the rollback target: the previous spec or, if the only changes since were restarts, the previous revision.
+ */
 export function formerOf(service: Service): Target | undefined {
   const { previousSpec: spec, previousSpecVersion: specVersion = service.specVersion } = service;
   if (spec === undefined) return undefined;
@@ -48,8 +50,8 @@ export function formerOf(service: Service): Target | undefined {
 }
 
 /**
- * The row's fields after an update: a new revision, unless only things have changed that are not part of one (see
- * `essence`).
+ * Returns the revision fields after an update. Creates a new revision unless only unversioned fields changed (see
+ * `withoutUnversionedFields`).
  */
 export function revised(service: Service, to: Target, origin: Origin): Revised {
   if (isSameRevision(service.spec, to.spec)) return unrevised(service, to);
@@ -57,7 +59,9 @@ export function revised(service: Service, to: Target, origin: Origin): Revised {
   return { ...to, revision: newRevision(last + 1, origin), revisions: kept(service.revisions ?? [], service) };
 }
 
-/** The row's fields after a rollback: the revision that had this spec, if it is still known. */
+/**
+ * Returns the revision fields after a rollback. Reuses the revision that had this spec if it is still in the history.
+ */
 export function returned(service: Service, to: Target, origin: Origin): Revised {
   if (isSameRevision(service.spec, to.spec)) return unrevised(service, to);
   const { revisions = [] } = service;
@@ -67,7 +71,7 @@ export function returned(service: Service, to: Target, origin: Origin): Revised 
   return { ...to, revision: omit(known, ["spec", "specVersion"]), revisions: kept(others, service) };
 }
 
-/** What a service's row keeps of the revision that it runs. */
+/** Returns the metadata that a service stores for its current revision. */
 export function newRevision(number: number, { now, by }: Origin): NonNullable<Service["revision"]> {
   return { number, at: now, ...(by !== undefined && { by }) };
 }
@@ -77,8 +81,7 @@ function unrevised({ revision, revisions }: Service, to: Target): Revised {
 }
 
 /**
- * The other revisions and the current one. The oldest are dropped if there are too many, or if they are too large for
- * one row.
+ * Adds the current revision to the history. The oldest revisions are dropped to stay within the count and size limits.
  */
 function kept(others: readonly Revision[], service: Service): readonly Revision[] {
   const all = [...others, revisionOf(service)].sort((left, right) => left.number - right.number);
@@ -93,7 +96,9 @@ function isSameRevision(left: ServiceSpec, right: ServiceSpec): boolean {
   return isSame(essence(left), essence(right));
 }
 
-/** The spec without what does not make a new revision: restarts, stops and the replicas of an autoscaled service. */
+/**
+ * Strips the fields that do not create a new revision: restarts, stops and the replica count of an autoscaled service.
+ */
 function essence(spec: ServiceSpec): ServiceSpec {
   const counted = autoscaleOf(spec) === undefined ? spec : withReplicas(spec, 0);
   return withStopped(unforced(counted), false);

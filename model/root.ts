@@ -2,25 +2,25 @@ import type { CaConfig, Cluster, ExternalCa, NextRoot, RootCa } from "./cluster.
 
 type Roots = Pick<Cluster, "rootCa" | "nextRoot">;
 
-/** The root that signs certificates now. While the root changes, that is the next one. */
+/** Returns the root CA that currently signs certificates. During a CA rotation, this is the next root. */
 export function signingRoot({ rootCa, nextRoot }: Roots): RootCa {
   return nextRoot ?? rootCa;
 }
 
-/** The certificates (PEM) that nodes trust. The first is that of the root that has signed their own certificates. */
+/** Returns the root certificates (PEM) that nodes trust. The first root is the issuer of the node certificates. */
 export function trustedRoots({ rootCa, nextRoot }: Roots): string {
   return nextRoot === undefined ? rootCa.certificate : joinedPem([nextRoot.certificate, rootCa.certificate]);
 }
 
-/** What a user's change of the CA's settings means for the root certificate. */
+/** The effect of a CA configuration change on the root certificate. */
 export type RootChange =
-  /** Nodes move to this root. `from` is the certificate of the root that has signed it. */
+  /** Starts a rotation to this root. `from` is the certificate of the root that cross-signed it. */
   | { readonly kind: "next"; readonly root: NextRoot; readonly from: string }
-  /** The current root stays, or nodes that were leaving it come back. Its key may be another than before. */
+  /** Keeps the current root and cancels any rotation in progress. The root's key may change. */
   | { readonly kind: "stay"; readonly root: RootCa };
 
 export interface PreparedCa {
-  /** The settings as they are stored: without the user's key and certificate, and with the root of each external CA. */
+  /** The settings to store: without the user's key and certificate, and with the root of each external CA filled in. */
   readonly config: CaConfig;
   readonly root?: RootChange;
 }
@@ -34,7 +34,7 @@ export function isSamePem(left: string, right: string): boolean {
   return left === right || left.replace(/\s/g, "") === right.replace(/\s/g, "");
 }
 
-/** Several PEM blocks as one text. */
+/** Concatenates PEM blocks. */
 export function joinedPem(blocks: readonly string[]): string {
   return blocks.map((block) => `${block.trim()}\n`).join("");
 }

@@ -8,7 +8,7 @@ test.each([
   ],
   [{ a: 1 }, { a: 1, b: undefined, c: [], d: { e: {} } }],
   [undefined, {}],
-])("%j means the same as %j", (left, right) => {
+])("treats %j and %j as equal", (left, right) => {
   expect(isSame(left, right)).toBe(true);
   expect(isSame(right, left)).toBe(true);
 });
@@ -23,7 +23,7 @@ test.each([
   [{ a: ["x"] }, { a: { 0: "x" } }],
   [{ a: null }, { a: {} }],
   [{ constructor: "x" }, {}],
-])("%j does not mean the same as %j", (left, right) => {
+])("treats %j and %j as different", (left, right) => {
   expect(isSame(left, right)).toBe(false);
   expect(isSame(right, left)).toBe(false);
 });

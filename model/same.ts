@@ -1,14 +1,11 @@
-/**
- * Whether two parts of a spec mean the same: the order of keys does not matter, and an empty list or object counts as
- * absent.
- */
+/** Deep equality for spec values. Key order is ignored, and an empty list or object equals an absent value. */
 export function isSame(left: unknown, right: unknown): boolean {
   if (left === right) return true;
   if (typeof left !== "object" || typeof right !== "object" || left === null || right === null) {
     return isEmpty(left) && isEmpty(right);
   }
   if (Array.isArray(left) || Array.isArray(right)) return isSameList(left, right);
-  return isSameObject(left as Members, right as Members); // Objects, by the lines above.
+  return isSameObject(left as Members, right as Members); // The checks above ensure that both values are objects.
 }
 
 type Members = Readonly<Record<string, unknown>>;

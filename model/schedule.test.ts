@@ -24,12 +24,14 @@ describe("steps with a start value", () => {
   });
 
   test.each(["60/5 * * * *", "0/0 * * * *", "0 0 0/2 * *", "0 0 * * 8/2"])("rejects %s", (expression) => {
-    expect(() => validateSchedule({ "skein.schedule": expression }, true)).toThrow(`'${expression}' is no cron`);
+    expect(() => validateSchedule({ "skein.schedule": expression }, true)).toThrow(
+      `'${expression}' is not a valid cron`,
+    );
   });
 });
 
 describe("daylight saving", () => {
-  test("a time that the clock jumps over runs right after the jump, and only once", () => {
+  test("runs once, right after the change, when the scheduled time is skipped", () => {
     expect(nextRuns("30 2 * * *", "Europe/Berlin", "2026-03-27T12:00:00Z", 3)).toEqual([
       "2026-03-28T01:30",
       "2026-03-29T01:00",
@@ -37,7 +39,7 @@ describe("daylight saving", () => {
     ]);
   });
 
-  test("a time that the clock shows twice runs the first time only", () => {
+  test("runs only at the first occurrence when the scheduled time is repeated", () => {
     expect(nextRuns("30 2 * * *", "Europe/Berlin", "2026-10-23T12:00:00Z", 3)).toEqual([
       "2026-10-24T00:30",
       "2026-10-25T00:30",
@@ -45,7 +47,7 @@ describe("daylight saving", () => {
     ]);
   });
 
-  test("what runs every half hour does so through both changes", () => {
+  test("keeps a half-hourly schedule running through both clock changes", () => {
     expect(nextRuns("*/30 * * * *", "Europe/Berlin", "2026-03-29T00:10:00Z", 3)).toEqual([
       "2026-03-29T00:30",
       "2026-03-29T01:00",
@@ -60,7 +62,7 @@ describe("daylight saving", () => {
   });
 });
 
-test("without a zone it is UTC, whatever zone the machine is in", () => {
+test("defaults to UTC regardless of the host's time zone", () => {
   expect(scheduleOf({ "skein.schedule": "@daily" })).toMatchObject({ timezone: "UTC" });
   expect(nextRuns("@daily", "UTC", "2026-07-01T00:00:00Z", 1)).toEqual(["2026-07-02T00:00"]);
 });
@@ -73,10 +75,10 @@ test.each([
   ["@yearly", "2027-01-01T00:00"],
   ["0 9 * * MON-FRI", "2026-01-01T09:00"],
   ["0 0 L * *", "2026-01-31T00:00"],
-])("%s after the first minute of 2026", (expression, next) => {
+])("computes the next runs of %s after the first minute of 2026", (expression, next) => {
   expect(nextRuns(expression, "UTC", "2026-01-01T00:00:00Z", 1)).toEqual([next]);
 });
 
-test("labels of others are not looked at", () => {
+test("ignores unrelated labels", () => {
   expect(scheduleOf({ "com.example.schedule": "x", "skein.scheduler": "y" })).toBeUndefined();
 });

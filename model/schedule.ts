@@ -4,26 +4,27 @@ import { getErrorMessage, invalid } from "../base/error.ts";
 import { limits } from "../base/limit.ts";
 import type { Labels } from "./meta.ts";
 
-/** When a job runs, as its service's labels say. */
+/** A job's schedule, parsed from its service labels. */
 export interface Schedule {
   /** Five fields, or one of the short forms such as `@hourly`. */
   readonly expression: string;
   readonly timezone: string;
-  /** What happens to a run that is due while the previous one is still in progress. */
+  /** The policy for a run that is due while the previous run is still in progress. */
   readonly overlap: "skip" | "queue" | "replace";
-  /** What happens to a run that was due while there was no leader. */
+  /** The policy for a run that was due while there was no leader. */
   readonly misfire: "run" | "skip";
-  /** If true, no run becomes due. */
+  /** If true, no new runs are started. */
   readonly suspend: boolean;
 }
 
-/** The schedule in a service's labels, if there is one. Throws INVALID, naming the label. */
+/** Parses the schedule labels, if present. Throws INVALID with the name of the offending label. */
 export function scheduleOf(labels: Labels): Schedule | undefined {
   const expression = labels[name];
   for (const label of Object.keys(labels)) {
     if (!label.startsWith(`${name}.`)) continue;
-    if (!options.includes(label)) throw invalid(`label ${label} is unknown: ${name} knows ${options.join(", ")}`);
-    if (expression === undefined) throw invalid(`label ${label} needs the label ${name} beside it`);
+    if (!options.includes(label))
+      throw invalid(`label ${label} is unknown; the options for ${name} are ${options.join(", ")}`);
+    if (expression === undefined) throw invalid(`label ${label} requires the label ${name}`);
   }
   if (expression === undefined) return undefined;
   return {
@@ -35,36 +36,34 @@ export function scheduleOf(labels: Labels): Schedule | undefined {
   };
 }
 
-/** Throws INVALID, naming the label, unless the labels are a schedule that can become due. */
+/** Throws INVALID with the name of the offending label if the schedule is invalid or would never run. */
 export function validateSchedule(labels: Labels, isJob: boolean): void {
   const schedule = scheduleOf(labels);
   if (schedule === undefined) return;
   if (!isJob) throw invalid(`label ${name}: only services in mode replicated-job or global-job can have a schedule`);
-  if (!isTimezone(schedule.timezone)) throw invalid(`label ${option.timezone}: '${schedule.timezone}' is no time zone`);
+  if (!isTimezone(schedule.timezone))
+    throw invalid(`label ${option.timezone}: '${schedule.timezone}' is not a valid time zone`);
   const { expression } = schedule;
   if (expression.length > limits.scheduleLengthMax) {
     throw invalid(
-      `label ${name}: a schedule has at most ${limits.scheduleLengthMax} characters; write ranges or steps`,
+      `label ${name}: a schedule can have at most ${limits.scheduleLengthMax} characters; use ranges or steps`,
     );
   }
   if (!shape.test(expression)) {
-    throw invalid(`label ${name}: '${expression}' is neither five fields nor one of @hourly, @daily, @weekly, …`);
+    throw invalid(`label ${name}: '${expression}' must have five fields or be one of @hourly, @daily, @weekly, …`);
   }
   if (isDue(schedule)) return;
-  throw invalid(`label ${name}: '${expression}' never becomes due`);
+  throw invalid(`label ${name}: '${expression}' does not match any date`);
 }
 
-/**
- * The first time after `after` at which a run is due. Pure: the same expression and zone give the same result
- * everywhere.
- */
+/** Returns the first due time after `after`. The result depends only on the expression and the time zone. */
 export function nextRun(schedule: Schedule, after: Instant): Instant | undefined {
   return cronOf(schedule).nextRun(new Date(after))?.getTime();
 }
 
 /**
- * Looks at the due times from `first` on. `last` is the latest one that has come by `now`, if it is later than `since`;
- * `next` is the first one still to come.
+ * Scans the due times starting at `first`. `last` is the latest due time after `since` and up to `now`. `next` is the
+ * first due time after `now`.
  */
 export function passedRuns(
   schedule: Schedule,
@@ -88,7 +87,7 @@ const options: readonly string[] = Object.values(option);
 export const scheduleLabels: readonly string[] = [name, ...options];
 const shape = /^(\S+\s+\S+\s+\S+\s+\S+\s+\S+|@(hourly|daily|midnight|weekly|monthly|yearly|annually))$/i;
 
-/** Without a function and paused, it only computes times. */
+/** The Cron object is paused and has no callback, so it only computes times. */
 function cronOf({ expression, timezone }: Schedule): Cron {
   return new Cron(withExplicitRanges(expression), { paused: true, mode: "5-part", timezone });
 }
@@ -108,12 +107,12 @@ function withExplicitRanges(expression: string): string {
   return fields.join(" ");
 }
 
-/** The first of `words` is the default. */
+/** The first allowed value is the default. */
 function wordOf<Word extends string>(labels: Labels, label: string, words: readonly [Word, ...Word[]]): Word {
   const value = labels[label];
   if (value === undefined) return words[0];
   const word = words.find((candidate) => candidate === value);
-  if (word === undefined) throw invalid(`label ${label}: '${value}' is none of ${words.join(", ")}`);
+  if (word === undefined) throw invalid(`label ${label}: '${value}' must be one of ${words.join(", ")}`);
   return word;
 }
 
@@ -121,7 +120,7 @@ function isDue(schedule: Schedule): boolean {
   try {
     return nextRun(schedule, 0) !== undefined;
   } catch (error) {
-    throw invalid(`label ${name}: '${schedule.expression}' is no cron expression (${getErrorMessage(error)})`);
+    throw invalid(`label ${name}: '${schedule.expression}' is not a valid cron expression (${getErrorMessage(error)})`);
   }
 }
 

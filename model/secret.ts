@@ -14,8 +14,7 @@ export interface Config {
 }
 
 /**
- * The fields have Docker's names. `Data` is standard base64. A secret's data leaves the managers only for nodes that
- * need it.
+ * Uses Docker's field names. `Data` is standard base64. Managers send a secret's data only to the nodes that need it.
  */
 export interface PayloadSpec {
   readonly Name: string;

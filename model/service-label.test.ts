@@ -16,12 +16,12 @@ const wrong: readonly Wrong[] = [
   {
     what: "a duration of many digits",
     labels: { "skein.lost-after": `${"9".repeat(2_000)}h` },
-    text: "label skein.lost-after has 2001 characters, and at most 64 can mean anything: shorten it",
+    text: "label skein.lost-after is too long: 2001 characters (maximum: 64)",
   },
   {
     what: "more addresses than there are nodes",
     labels: { "skein.publish-on": "10.0.0.1,".repeat(10_000) },
-    text: "label skein.publish-on has 90000 characters, and at most 20000 can mean anything: shorten it",
+    text: "label skein.publish-on is too long: 90000 characters (maximum: 20000)",
   },
   {
     what: "a negative stable time",
@@ -46,7 +46,7 @@ const wrong: readonly Wrong[] = [
   {
     what: "a label of ours that nobody knows",
     labels: { "skein.min-availabel": "2" },
-    text: "label skein.min-availabel is not known; there are skein.affinity, skein.autoscale, skein.autoscale.cpu,",
+    text: "label skein.min-availabel is unknown; valid labels are skein.affinity, skein.autoscale, skein.autoscale.cpu,",
   },
   {
     what: "a pull rule that nobody knows",
@@ -66,12 +66,12 @@ const wrong: readonly Wrong[] = [
   {
     what: "a grace period where nothing is replaced",
     labels: { "skein.on-lost": "keep", "skein.lost-after": "1m" },
-    text: "label skein.lost-after has no meaning beside skein.on-lost=keep",
+    text: "label skein.lost-after cannot be combined with skein.on-lost=keep",
   },
   {
     what: "a node's address that is none",
     labels: { "skein.publish-on": "127.0.0.1,eth1" },
-    text: 'label skein.publish-on: "127.0.0.1,eth1" is not addresses or subnets of nodes such as',
+    text: 'label skein.publish-on: "127.0.0.1,eth1" is not a list of node addresses or subnets such as',
   },
   {
     what: "a rule in place of an address",
@@ -92,12 +92,12 @@ const wrong: readonly Wrong[] = [
   {
     what: "a number of tasks that is none",
     labels: { "skein.min-available": "half" },
-    text: 'label skein.min-available: "half" is not a number of tasks such as 2, or a share of them such as 50%',
+    text: 'label skein.min-available: "half" is not a number of tasks such as 2, or a percentage such as 50%',
   },
   {
     what: "moves start-first of a fenced service",
     labels: { "skein.rebalance": "auto", "skein.on-lost": "fence" },
-    text: "label skein.rebalance: auto runs two tasks of a slot for a moment, skein.on-lost=fence never",
+    text: "label skein.rebalance: auto briefly runs two tasks of a slot, so it conflicts with skein.on-lost=fence",
   },
 ];
 
@@ -105,7 +105,7 @@ test.each(wrong)("$what", ({ labels, text }) => {
   expect(() => validateServiceLabels(labels)).toThrow(text);
 });
 
-test("labels that are nobody's business are taken as they are", () => {
+test("accepts labels outside the skein namespace unchanged", () => {
   expect(() => validateServiceLabels({ "com.example.tier": "web", "skein.on-lost": "keep", skein: "" })).not.toThrow();
   expect(() => validateServiceLabels({ constructor: "acme" })).not.toThrow();
 });

@@ -13,17 +13,17 @@ import { stickyLabel } from "./sticky.ts";
 import { volumeAffinityLabel } from "./volume-affinity.ts";
 
 /*
- * Service labels for settings that Docker's API does not have. They are read from the service's row each time, so that
- * a changed label also counts for running tasks.
+ * Service labels for settings that Docker's API lacks. They are always read from the current service, so a label change
+ * also applies to running tasks.
  */
 
-/** How the delay before a restart grows with repeated failures. */
+/** Restart backoff settings for tasks that fail repeatedly. */
 export interface BackOff {
   readonly isOn: boolean;
-  /** The delay does not grow beyond this. */
+  /** The upper bound of the restart delay. */
   readonly maxDelayMs: number;
   /**
-   * A task that ran this long is not in a crash loop. If undefined, the restart policy's window counts, or the default.
+   * A task that ran this long is not in a crash loop. Defaults to the restart policy's window, or to a built-in value.
    */
   readonly stableAfterMs?: number;
 }
@@ -37,16 +37,16 @@ export function backOffOf(labels: Labels): BackOff {
   };
 }
 
-/** What happens to tasks whose node is down. */
+/** The policy for tasks whose node is down. */
 export type OnLost =
   /**
-   * Replaced after `afterMs`, by default at once. If the node returns with the task running, that task stays, and its
-   * replacement is removed.
+   * Replace the task after `afterMs` (immediately by default). If the node returns with the task still running, the
+   * task is kept and its replacement is removed.
    */
   | { readonly kind: "replace"; readonly afterMs: number }
-  /** Never replaced until the node returns or is removed. */
+  /** Do not replace the task until the node returns or is removed. */
   | { readonly kind: "keep" }
-  /** Like `keep`. In addition, a slot's next task never starts before the previous one is known to have stopped. */
+  /** Like `keep`, but a slot's next task also never starts until the previous task is confirmed to have stopped. */
   | { readonly kind: "fence" };
 
 export function onLostOf(labels: Labels): OnLost {
@@ -55,24 +55,24 @@ export function onLostOf(labels: Labels): OnLost {
   return { kind: "replace", afterMs: parseDurationMs(labels[known.lostAfter]) ?? 0 };
 }
 
-/** Label on a service: `auto` spreads its tasks again when a node joins or returns. */
+/** Service label: `auto` rebalances the tasks when a node joins or returns. */
 export const rebalanceLabel = "skein.rebalance";
 
 /**
- * Label on a service: `always` pulls the image's tag for every task, as Docker Swarm does; `missing` only if the image
- * is not on the node. Without the label, each node pulls the tag once for each version of the service.
+ * Service label: `always` pulls the image tag for every task, as Docker Swarm does. `missing` pulls only if the image
+ * is not on the node. By default, each node pulls the tag once per service version.
  */
 export const pullLabel = "skein.pull";
 
-/** Label on a service: `true` publishes its ports even on nodes where a process of the host listens on them. */
+/** Service label: `true` publishes the ports even on nodes where a host process is listening on them. */
 export const takePortsLabel = "skein.take-ports";
 
-/** Whether this is one of Skein's labels for services. */
+/** Returns whether the label is a Skein service label. */
 export function isServiceLabel(label: string): boolean {
   return rules.has(label) || checkedElsewhere.includes(label);
 }
 
-/** Throws INVALID for a label of Skein's whose name is unknown or whose value is invalid. */
+/** Throws INVALID for a `skein.*` label with an unknown name or an invalid value. */
 export function validateServiceLabels(labels: Labels): void {
   for (const [label, value] of Object.entries(labels)) {
     const rule = rules.get(label);
@@ -80,21 +80,23 @@ export function validateServiceLabels(labels: Labels): void {
     if (rule !== undefined && !rule.accepts(value)) throw invalid(`label ${label}: "${value}" is not ${rule.wanted}`);
     if (rule !== undefined || !label.startsWith(ours) || checkedElsewhere.includes(label)) continue;
     const names = [...rules.keys(), ...checkedElsewhere].sort();
-    throw invalid(`label ${label} is not known; there are ${names.join(", ")}`);
+    throw invalid(`label ${label} is unknown; valid labels are ${names.join(", ")}`);
   }
   const onLost = labels[known.onLost];
   if (labels[known.lostAfter] !== undefined && (onLost === "keep" || onLost === "fence")) {
-    throw invalid(`label ${known.lostAfter} has no meaning beside ${known.onLost}=${onLost}`);
+    throw invalid(`label ${known.lostAfter} cannot be combined with ${known.onLost}=${onLost}`);
   }
   if (labels[known.rebalance] === "auto" && onLost === "fence") {
-    throw invalid(`label ${known.rebalance}: auto runs two tasks of a slot for a moment, ${known.onLost}=fence never`);
+    throw invalid(
+      `label ${known.rebalance}: auto briefly runs two tasks of a slot, so it conflicts with ${known.onLost}=fence`,
+    );
   }
 }
 
-/** Throws INVALID for a label's value that is too long. Called before the value is parsed. */
+/** Throws INVALID if a label value is too long. Called before the value is parsed. */
 export function refuseLongLabel(what: string, value: string, lengthMax: number = limits.labelLengthMax): void {
   if (value.length > lengthMax) {
-    throw invalid(`${what} has ${value.length} characters, and at most ${lengthMax} can mean anything: shorten it`);
+    throw invalid(`${what} is too long: ${value.length} characters (maximum: ${lengthMax})`);
   }
 }
 
@@ -136,17 +138,20 @@ const rules: ReadonlyMap<string, Rule> = new Map(
     [stickyLabel]: oneOf("client-ip", "off"),
     [publishIpv6Label]: oneOf("auto", "relay"),
     [takePortsLabel]: oneOf("true", "false"),
-    [publishOnLabel]: { wanted: "addresses or subnets of nodes such as 127.0.0.1,10.0.0.0/8", accepts: isPublishOn },
+    [publishOnLabel]: {
+      wanted: "a list of node addresses or subnets such as 127.0.0.1,10.0.0.0/8",
+      accepts: isPublishOn,
+    },
     [minAvailableLabel]: {
-      wanted: "a number of tasks such as 2, or a share of them such as 50%",
+      wanted: "a number of tasks such as 2, or a percentage such as 50%",
       accepts: isMinAvailable,
     },
   }),
 );
 
-/** The prefix of Skein's labels. An unknown name with this prefix is a typing error, not somebody else's label. */
+/** The prefix reserved for Skein's labels. An unknown label with this prefix is treated as a typo. */
 export const ours = "skein.";
-/** Labels that are checked elsewhere, because their valid values depend on more than labels. */
+/** Labels that are validated elsewhere, because their valid values depend on other parts of the spec. */
 const checkedElsewhere: readonly string[] = [
   ...affinityLabels,
   ...autoscaleLabels,

@@ -12,7 +12,7 @@ function specWith(labels: Labels): ServiceSpec {
   };
 }
 
-test("labels become settings, and without labels there are defaults", () => {
+test("parses labels into settings and uses defaults for missing labels", () => {
   const labels = { "skein.on-lost": "replace", "skein.lost-after": "30s", "skein.min-available": "50%" };
   const { onLost, minAvailable, isSticky } = settingsOf(specWith(labels));
   expect({ onLost, minAvailable, isSticky }).toEqual({
@@ -23,7 +23,7 @@ test("labels become settings, and without labels there are defaults", () => {
   expect(settingsOf(specWith({})).onLost).toEqual({ kind: "replace", afterMs: 0 });
 });
 
-test("a label is read once for each spec, and only when somebody asks", () => {
+test("parses each label lazily and only once per spec", () => {
   const read: string[] = [];
   const labels = new Proxy<Labels>({}, { get: (_, name) => void read.push(String(name)) });
   const spec = specWith(labels);
@@ -33,7 +33,7 @@ test("a label is read once for each spec, and only when somebody asks", () => {
   expect(read).toEqual(["skein.on-lost", "skein.lost-after"]);
 });
 
-test("a label without a meaning is in the way of its own setting alone, every time", () => {
+test("throws on every read of a setting with an invalid label, without affecting other settings", () => {
   const settings = settingsOf(specWith({ "skein.affinity": "near db" }));
   for (let time = 0; time < 2; time += 1) expect(() => settings.affinity).toThrow("label skein.affinity");
   expect(settings.isStopped).toBe(false);

@@ -11,8 +11,8 @@ import { isSticky } from "./sticky.ts";
 import { keepsVolumes } from "./volume-affinity.ts";
 
 /**
- * The settings in a service's labels. Specs never change, so each label is parsed only once for each spec, when its
- * setting is first read. Reading it throws INVALID if the stored label is invalid.
+ * Returns the settings in a service's labels. Specs are immutable, so each label is parsed lazily and cached per spec.
+ * Reading a setting throws INVALID if its stored label is invalid.
  */
 export function settingsOf(spec: ServiceSpec): ServiceSettings {
   const known = settings.get(spec);
@@ -40,11 +40,11 @@ class ServiceSettings {
   get backOff(): BackOff {
     return this.#keep("backOff", backOffOf(this.#spec.Labels));
   }
-  /** Whether no task may be stopped on purpose before another runs in its place. */
+  /** Whether all replicas must stay available during planned disruptions. */
   get isAllNeeded(): boolean {
     return this.#keep("isAllNeeded", isAllNeeded(this.#spec));
   }
-  /** Whether the service's tasks are spread again automatically when a node joins or returns. */
+  /** Whether the service is rebalanced automatically when a node joins or returns. */
   get isRebalancedAlone(): boolean {
     return this.#keep("isRebalancedAlone", this.#spec.Labels[rebalanceLabel] === "auto");
   }
@@ -60,14 +60,14 @@ class ServiceSettings {
   get keepsVolumes(): boolean {
     return this.#keep("keepsVolumes", keepsVolumes(this.#spec));
   }
-  /** How many tasks must keep running when tasks are stopped on purpose. */
+  /** The number of tasks that must keep running during planned disruptions. */
   get minAvailable(): number {
     return this.#keep("minAvailable", minAvailableOf(this.#spec));
   }
   get onLost(): OnLost {
     return this.#keep("onLost", onLostOf(this.#spec.Labels));
   }
-  /** The addresses of the nodes that answer on the service's published ports; undefined for all nodes. */
+  /** The node addresses on which the service's ports are published, or undefined for all nodes. */
   get publishOn(): readonly string[] | undefined {
     return this.#keep("publishOn", publishOnOf(this.#spec.Labels));
   }
@@ -75,7 +75,7 @@ class ServiceSettings {
     return this.#keep("schedule", scheduleOf(this.#spec.Labels));
   }
 
-  /** Replaces the getter with its value. */
+  /** Caches the value by replacing the getter. */
   #keep<Value>(name: keyof ServiceSettings, value: Value): Value {
     Object.defineProperty(this, name, { value });
     return value;

@@ -1,9 +1,9 @@
 import type { Labels } from "./meta.ts";
 
 /*
- * What a user writes, under the names of the Docker Engine API (docs/adr/0002). Every user, client and manual knows
- * these names, and a field that is stored as it came cannot get lost in a conversion. Durations are nanoseconds, memory
- * is bytes, CPU is billionths of a core.
+ * The user-supplied service definition, using Docker Engine API field names (docs/adr/0002). Users and clients already
+ * know these names, and storing the spec unconverted means that no field can be lost. Durations are in nanoseconds,
+ * memory in bytes, and CPU in billionths of a core.
  */
 
 export interface ServiceSpec {
@@ -13,12 +13,12 @@ export interface ServiceSpec {
   readonly Mode: ServiceMode;
   readonly UpdateConfig?: UpdateConfig;
   readonly RollbackConfig?: UpdateConfig;
-  /** Deprecated place for TaskTemplate.Networks; accepted and shown again. */
+  /** Deprecated in favor of TaskTemplate.Networks, but still accepted and returned. */
   readonly Networks?: readonly NetworkAttachmentConfig[];
   readonly EndpointSpec?: EndpointSpec;
 }
 
-/** Exactly one member is present. */
+/** Exactly one field is set. */
 export interface ServiceMode {
   readonly Replicated?: { readonly Replicas?: number };
   readonly Global?: Readonly<Record<never, never>>;
@@ -44,7 +44,7 @@ export interface PortConfig {
   readonly Name?: string;
   readonly Protocol: "tcp" | "udp" | "sctp";
   readonly TargetPort: number;
-  /** Absent or 0: the allocator picks one. */
+  /** If absent or 0, a port is allocated automatically. */
   readonly PublishedPort?: number;
   readonly PublishMode: "ingress" | "host";
   /** For a standalone container: the node's addresses on which the port is published. Absent for all addresses. */
@@ -59,7 +59,7 @@ export interface TaskSpec {
   readonly Networks?: readonly NetworkAttachmentConfig[];
   readonly LogDriver?: { readonly Name?: string; readonly Options?: Labels };
   readonly ForceUpdate: number;
-  /** "attachment": a user starts the container by hand, and Skein only connects it to networks. */
+  /** "attachment" represents a standalone container, for which Skein manages only the network attachments. */
   readonly Runtime: "container" | "attachment";
 }
 
@@ -68,7 +68,7 @@ export interface Resources {
   readonly Reservations?: ResourceReservations;
   /** Swap in addition to the memory limit; -1 for no limit. */
   readonly SwapBytes?: number;
-  /** 0 to 100; -1 for the machine's own setting. */
+  /** From 0 to 100, or -1 to use the host's setting. */
   readonly MemorySwappiness?: number;
 }
 
@@ -108,9 +108,12 @@ export interface NetworkAttachmentConfig {
   readonly Target: string;
   readonly Aliases?: readonly string[];
   readonly DriverOpts?: Labels;
-  /** The address that a user asks for when starting a container by hand; services cannot choose one. No prefix. */
+  /** The static address requested for a standalone container, without a prefix length. Services cannot set it. */
   readonly Address?: string;
-  /** As above. Managers turn it into the IPv4 address that goes with it. */
+  /**
+   * The static IPv6 address requested for a standalone container. Managers convert it to the corresponding IPv4
+   * address.
+   */
   readonly IPv6Address?: string;
 }
 
@@ -158,7 +161,7 @@ export interface Privileges {
     readonly Type?: string;
     readonly Level?: string;
   };
-  /** `Profile` is base64 of a profile's JSON. */
+  /** `Profile` is the base64-encoded profile JSON. */
   readonly Seccomp?: { readonly Mode?: "default" | "unconfined" | "custom"; readonly Profile?: string };
   readonly AppArmor?: { readonly Mode?: "default" | "disabled" };
   readonly NoNewPrivileges?: boolean;

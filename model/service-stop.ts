@@ -1,20 +1,20 @@
 import type { Instant } from "../base/clock.ts";
 import type { ServiceSpec } from "./service-spec.ts";
 
-/** Label on a service: `true` stops its tasks, but keeps its spec with the number of replicas. */
+/** Service label: `true` stops the tasks but keeps the spec, including the replica count. */
 export const stoppedLabel = "skein.stopped";
 
 export function isStopped({ Labels }: Pick<ServiceSpec, "Labels">): boolean {
   return Labels[stoppedLabel] === "true";
 }
 
-/** The spec with the label `skein.stopped`, or without it. */
+/** Returns the spec with the `skein.stopped` label set or removed. */
 export function withStopped(spec: ServiceSpec, stopped: boolean): ServiceSpec {
   const { [stoppedLabel]: _, ...others } = spec.Labels;
   return { ...spec, Labels: stopped ? { ...others, [stoppedLabel]: "true" } : others };
 }
 
-/** The `startedAt` for a service's row, if this change of its spec starts the service again. */
+/** Returns the new `startedAt` field if this spec change starts a stopped service. */
 export function startOf(before: ServiceSpec, after: ServiceSpec, now: Instant): { readonly startedAt?: Instant } {
   return isStopped(before) && !isStopped(after) ? { startedAt: now } : {};
 }

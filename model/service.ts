@@ -12,41 +12,43 @@ export interface Service {
   readonly id: ServiceId;
   readonly meta: Meta;
   readonly spec: ServiceSpec;
-  /** Counts changes of TaskTemplate and EndpointSpec, starting at 1. A task with an older version is out of date. */
+  /**
+   * Incremented when TaskTemplate or EndpointSpec changes, starting at 1. A task with an older version is out of date.
+   */
   readonly specVersion: number;
   readonly previousSpec?: ServiceSpec;
   readonly previousSpecVersion?: number;
   /**
-   * The revision of the current spec; absent if the service never had another spec. `revisions` has the newest few of
-   * the others, by number.
+   * The current revision. Absent if the spec has never changed. `revisions` holds the most recent other revisions,
+   * sorted by number.
    */
   readonly revision?: Pick<Revision, "number" | "at" | "by">;
   readonly revisions?: readonly Revision[];
   readonly endpoint: ServiceEndpoint;
   readonly updateStatus?: UpdateStatus;
-  /** Counts the runs of a job: each update starts one or, for a job with a schedule, each due time. */
+  /** Incremented for each job run. A run is started by an update or, for a scheduled job, at each due time. */
   readonly jobIteration?: number;
   readonly jobLastExecution?: Instant;
-  /** The runs of a job with a schedule. */
+  /** The run state of a scheduled job. */
   readonly runs?: JobRuns;
-  /** For slots without a task, the node that has the slot's volume data. */
+  /** For each slot without a task, the node that has the slot's volume data. */
   readonly homes?: Readonly<Record<string, NodeId>>;
   /** Registry credentials as the client sent them (X-Registry-Auth, base64url); never shown to clients. */
   readonly registryAuth?: string;
   /** The credentials of previousSpec, for `registryAuthFrom=previous-spec`. */
   readonly previousRegistryAuth?: string;
-  /** When the service was last started after a stop. Tasks from before no longer count. */
+  /** When the service was last started after a stop. Older tasks are ignored. */
   readonly startedAt?: Instant;
   readonly rebalance?: RebalanceStatus;
-  /** How managers chose the number of replicas, if the service is autoscaled. */
+  /** The autoscaling state, if the service is autoscaled. */
   readonly scale?: Scale;
-  /** Set if this service stands for a container that was started by hand on that node. Clients do not see it. */
+  /** Set if this service represents a standalone container on the given node. Such a service is hidden from clients. */
   readonly attachedTo?: NodeId;
   /** Set together with `attachedTo`, unless the container's node runs an older version. */
   readonly standalone?: Standalone;
   /**
-   * When a user removed the service. Its tasks are being stopped, and the row is deleted with the last of them. Clients
-   * do not see it.
+   * When a user removed the service. The service is hidden from clients while its tasks stop, and is deleted with its
+   * last task.
    */
   readonly removedAt?: Instant;
 }
@@ -61,7 +63,7 @@ export interface VirtualIp {
   readonly networkId: NetworkId;
   /** With prefix length: "10.0.1.2/24". */
   readonly address: string;
-  /** On a dual-stack network; with prefix length. */
+  /** Set on dual-stack networks. Includes the prefix length. */
   readonly ipv6Address?: string;
 }
 
@@ -78,7 +80,7 @@ export type Mode =
   | { readonly kind: "replicated-job"; readonly concurrent: number; readonly completions: number }
   | { readonly kind: "global-job" };
 
-/** The mode as a union, Docker's defaults filled in. */
+/** Converts the mode to a tagged union and fills in Docker's defaults. */
 export function modeOf(mode: ServiceMode): Mode {
   if (mode.Global !== undefined) return { kind: "global" };
   if (mode.GlobalJob !== undefined) return { kind: "global-job" };
@@ -89,7 +91,7 @@ export function modeOf(mode: ServiceMode): Mode {
   return { kind: "replicated", replicas: mode.Replicated?.Replicas ?? 1 };
 }
 
-/** The name that shows in containers and lists: `web.3.<task>` or, for global services, `web.<node>.<task>`. */
+/** Returns the task's display and container name: `web.3.<task>` or, for global services, `web.<node>.<task>`. */
 export function taskName(serviceName: string, slot: number, nodeId: string | undefined, taskId: string): string {
   return `${serviceName}.${slot === 0 ? (nodeId ?? "") : slot}.${taskId}`;
 }

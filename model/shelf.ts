@@ -1,22 +1,22 @@
 import { type AssignmentItem, keyOf } from "./assignment.ts";
 
 /*
- * Assignments that many nodes have in common are grouped into shelves. A worker that returns sends a digest of each of
- * its shelves, and gets only those that differ from the leader's, whoever led before.
+ * Shared assignments are grouped into buckets. A reconnecting worker sends a digest of each bucket, and receives only
+ * the buckets that differ from the leader's, even after a leader change.
  */
 
-/** One group of common assignments. */
+/** A group of shared assignments. */
 export interface Shelf {
   readonly name: string;
   /** The digest of the items as JSON. */
   readonly digest: string;
 }
 
-/** The name of the item's shelf; undefined for an item that concerns a single node. */
+/** Returns the name of the item's shared bucket, or undefined if the item is specific to one node. */
 export function shelfOf(item: AssignmentItem): string | undefined {
   const part = partOf(item);
-  // Items are divided by the last character of their key. Ids are random, so one change affects a thirty-sixth of a
-  // large group, and a small group has few shelves.
+  // Items are sharded by the last character of their key. Ids are random, so one change affects 1/36 of a large group,
+  // and a small group has few buckets.
   return part && `${part}/${keyOf(item).at(-1)}`;
 }
 
@@ -25,7 +25,7 @@ export function bucketOf(item: AssignmentItem): string | undefined {
   return isOwnBucket(item) ? keyOf(item) : shelfOf(item);
 }
 
-/** Tasks, secrets and configs can be large, so each has a digest of its own. */
+/** Tasks, secrets and configs can be large, so each item gets a separate bucket. */
 export function isOwnBucket({ kind }: AssignmentItem): boolean {
   return kind === "task" || kind === "secret" || kind === "config";
 }

@@ -23,6 +23,6 @@ test.each<[ServiceSpec, readonly string[]]>([
   ],
   [{ ...spec, Labels: { tier: "front" }, EndpointSpec: { Mode: "dnsrr" } }, ["labels", "ports"]],
   [{ ...spec, UpdateConfig: { Parallelism: 2 } }, ["update config"]],
-])("%#: says what changed", (after, changes) => {
+])("%#: describes the changed fields", (after, changes) => {
   expect(changesOf(spec, after)).toEqual(changes);
 });

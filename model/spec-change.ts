@@ -2,7 +2,7 @@ import { isSame } from "./same.ts";
 import { modeOf } from "./service.ts";
 import type { ServiceSpec } from "./service-spec.ts";
 
-/** The differences between two specs, in a few words each: "image web:1 → web:2", "env TOKEN", "ports". */
+/** Summarizes the differences between two specs, such as "image web:1 → web:2", "env TOKEN" or "ports". */
 export function changesOf(before: ServiceSpec, after: ServiceSpec): readonly string[] {
   const [old, now] = [before.TaskTemplate, after.TaskTemplate];
   const { Image: oldImage, Env: oldEnv = [], ...oldContainer } = old.ContainerSpec;
@@ -18,7 +18,7 @@ export function changesOf(before: ServiceSpec, after: ServiceSpec): readonly str
   ];
 }
 
-/** The names of changed variables, without their values, which may be secret. */
+/** Returns the names of the changed environment variables. Values are omitted because they may be secret. */
 function changedVariables(before: readonly string[], after: readonly string[]): readonly string[] {
   const [old, now] = [new Set(before), new Set(after)];
   const changed = [...old, ...now].filter((line) => old.has(line) !== now.has(line));
@@ -32,7 +32,7 @@ function changedMode(before: ServiceSpec, after: ServiceSpec): readonly string[]
   return old.replicas === now.replicas ? [] : [`replicas ${old.replicas} → ${now.replicas}`];
 }
 
-/** The names of the top-level fields that differ, in words: "StopGracePeriod" is "stop grace period". */
+/** Returns readable names for the top-level fields that differ, such as "stop grace period" for StopGracePeriod. */
 export function changedFields(before: object, after: object): readonly string[] {
   const [old, now] = [new Map(Object.entries(before)), new Map(Object.entries(after))];
   const names = [...new Set([...old.keys(), ...now.keys()])].filter((name) => !isSame(old.get(name), now.get(name)));
@@ -43,7 +43,7 @@ function withoutTasks(spec: ServiceSpec): object {
   return { ...spec, TaskTemplate: undefined, Mode: undefined };
 }
 
-/** Words for fields whose own name would mislead. */
+/** Display names for fields whose API name would be misleading. */
 const words: Readonly<Record<string, string>> = {
   Labels: "container labels",
   EndpointSpec: "ports",
@@ -53,7 +53,7 @@ const words: Readonly<Record<string, string>> = {
 };
 const specWords: Readonly<Record<string, string>> = { "container labels": "labels" };
 
-/** "StopGracePeriod" as "stop grace period". */
+/** Converts "StopGracePeriod" to "stop grace period". */
 function spaced(name: string): string {
   return name.replace(/(?<=[a-z])(?=[A-Z])/g, " ").toLowerCase();
 }

@@ -6,7 +6,7 @@ import type { Task } from "./task.ts";
 export interface PortBinding {
   readonly Protocol: PortConfig["Protocol"];
   readonly TargetPort: number;
-  /** With 0, the managers choose a port at each start. */
+  /** If 0, the managers allocate a port at each start. */
   readonly PublishedPort: number;
   /** For `-p 8000-8010:80`, which publishes the first free port of the range. */
   readonly LastPublishedPort?: number;
@@ -14,20 +14,20 @@ export interface PortBinding {
   readonly HostIps?: readonly string[];
 }
 
-/** What the hidden service of a standalone container stores about the container. */
+/** The container details stored in a standalone container's hidden service. */
 export interface Standalone {
   readonly bindings: readonly PortBinding[];
-  /** Set from `docker start` until the node's next report, so that no other container takes the addresses and ports meanwhile. */
+  /** Set from `docker start` until the node's next report, to reserve the container's addresses and ports. */
   readonly isStarting?: true;
 }
 
 /**
- * Driver option on a container's connection to a swarm network: the aliases and static addresses that the user asked for, as JSON. With it, a
- * container whose addresses were released can be attached again.
+ * Endpoint driver option that stores the user's requested aliases and static addresses as JSON. It allows a container
+ * to be reattached after its addresses were released.
  */
 export const requestOption = "skein.request";
 
-/** Whether the task belongs to a standalone container that does not run and is not about to start. */
+/** Returns whether the task belongs to a standalone container that is neither running nor starting. */
 export function isStoppedContainer(service: Service | undefined, task: Task): boolean {
   return task.status.isStopped === true && service?.standalone?.isStarting !== true;
 }

@@ -1,8 +1,6 @@
 import type { Labels } from "./meta.ts";
 
-/**
- * Label on a service: `client-ip` sends all connections from one address to the same task, as long as that task runs.
- */
+/** Service label: `client-ip` sends all connections from one address to the same task for as long as that task runs. */
 export const stickyLabel = "skein.sticky";
 
 export function isSticky(labels: Labels): boolean {

@@ -2,7 +2,7 @@ import { invalid } from "../base/error.ts";
 import { limits } from "../base/limit.ts";
 import type { ServiceSpec } from "./service-spec.ts";
 
-/** Throws INVALID, naming the field, if a service would have more tasks than are allowed. */
+/** Throws INVALID with the name of the offending field if the service would exceed the task limit. */
 export function validateTaskCount({ Mode: { Replicated, ReplicatedJob } }: Pick<ServiceSpec, "Mode">): void {
   const counts = {
     "Replicated.Replicas": Replicated?.Replicas,
@@ -11,6 +11,6 @@ export function validateTaskCount({ Mode: { Replicated, ReplicatedJob } }: Pick<
   };
   for (const [field, count = 0] of Object.entries(counts)) {
     if (count > limits.serviceTasksMax)
-      throw invalid(`Mode.${field}: ${count} is too many, a service may have ${limits.serviceTasksMax} tasks`);
+      throw invalid(`Mode.${field}: ${count} exceeds the limit of ${limits.serviceTasksMax} tasks per service`);
   }
 }

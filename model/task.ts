@@ -4,8 +4,8 @@ import type { Labels, Meta } from "./meta.ts";
 import type { GenericResource, PortConfig, TaskSpec } from "./service-spec.ts";
 
 /**
- * One container of a service. Its spec, service, slot and, once set, node never change: a change creates a new task.
- * docs/internals/tasks.md tells how tasks follow each other.
+ * One container of a service. The spec, service, slot and assigned node are immutable, so any change creates a new
+ * task. See docs/internals/tasks.md for the task lifecycle.
  */
 export interface Task {
   readonly id: TaskId;
@@ -13,7 +13,7 @@ export interface Task {
   readonly serviceId: ServiceId;
   readonly serviceName: string;
   readonly serviceLabels: Labels;
-  /** From 1 for replicated services. 0 for global ones, where the node takes the place of a slot. */
+  /** Starts at 1 for replicated services. It is 0 for global services, whose tasks are identified by node. */
   readonly slot: number;
   readonly nodeId?: NodeId;
   readonly spec: TaskSpec;
@@ -23,51 +23,55 @@ export interface Task {
   readonly status: TaskStatus;
   readonly attachments: readonly NetworkAttachment[];
   /**
-   * The container's address on the gateway network, from its node's part of the mesh pool; set with the node. No
-   * prefix: "10.200.3.7".
+   * The task's mesh address, such as "10.200.3.7". It is allocated from the node's mesh subnet when the task is placed.
    */
   readonly gatewayAddress?: string;
-  /** The task's share of its node's generic resources; set with the node. */
+  /** The generic resources assigned to the task when it is placed. */
   readonly genericResources?: readonly GenericResource[];
-  /** The service's ports as allocated when this task was made. */
+  /** The service's allocated ports at the time the task was created. */
   readonly ports: readonly PortConfig[];
-  /** A task with the desired state `ready` is promoted to `running` no earlier than this … */
+  /** The earliest time at which a task with the desired state `ready` is promoted to `running`. */
   readonly startAfter?: Instant;
-  /** … and not before the task with this id has stopped (or its node is gone, or cannot end it). */
+  /** Delays the promotion to `running` until this task has stopped, or its node is gone or cannot stop it. */
   readonly startAfterTask?: TaskId;
-  /** Since when managers want the task to stop. */
+  /** When the managers requested that the task stop. */
   readonly stoppingSince?: Instant;
   /**
-   * The node that has the volume data of the task's slot. The task waits for this node, which is its `nodeId` from the
-   * beginning.
+   * The node that has the slot's volume data. The task is pinned to this node from creation, and waits for it if
+   * necessary.
    */
   readonly homeId?: NodeId;
   /**
-   * The volume store of the task's node when the task was placed. A worker with another store rejects the task, which
-   * would start there with empty volumes.
+   * The volume store of the task's node at placement. A worker with a different store rejects the task, because it
+   * would start with empty volumes.
    */
   readonly volumeStoreId?: string;
-  /** The number of this restart after repeated failures, and the last failure. */
+  /** The restart attempt number and the last error, after repeated failures. */
   readonly restart?: TaskRestart;
   /**
-   * Since when the task's node is down, so that nobody knows whether the task runs. The task's next report removes
-   * this, unless it says that the task has ended.
+   * When the task's node went down, leaving the task's state unknown. Cleared by the task's next report, unless that
+   * report is terminal.
    */
   readonly away?: Instant;
   /**
-   * The task's node has too little for all reservations there, and older tasks come first. The task runs until its
-   * replacement runs.
+   * Set if the node is overcommitted and older tasks have priority. The task keeps running until its replacement is
+   * running.
    */
   readonly crowded?: boolean;
-  /** The task was given up before managers wanted it to run. So it runs nowhere, whatever its node still reports. */
+  /**
+   * Set if the task was abandoned before it was allowed to start. It is therefore not running, regardless of what its
+   * node reports.
+   */
   readonly neverStarted?: boolean;
-  /** Created by an update, not by a restart, so that it counts for the update's failure ratio. */
+  /**
+   * Set if the task was created by an update instead of a restart. Such tasks count towards the update's failure ratio.
+   */
   readonly byUpdate?: boolean;
-  /** The task on another node that stops when this one runs. */
+  /** The task on another node that is stopped once this task is running. */
   readonly replaces?: TaskId;
   /**
-   * Set if `replaces` is there because that task's node may no longer run it. If the node may run it again before this
-   * task runs, this task is withdrawn.
+   * Set if the replaced task's node is no longer eligible. If that node becomes eligible again before this task is
+   * running, this task is withdrawn.
    */
   readonly evacuates?: boolean;
 }
@@ -82,10 +86,10 @@ export interface NetworkAttachment {
   readonly networkId: NetworkId;
   /** With prefix length: "10.0.1.3/24". */
   readonly address: string;
-  /** On a dual-stack network; with prefix length. */
+  /** Set on dual-stack networks. Includes the prefix length. */
   readonly ipv6Address?: string;
   readonly aliases: readonly string[];
-  /** What the user tells the engine's network driver about this endpoint. */
+  /** The user's network driver options for this endpoint. */
   readonly driverOptions?: Labels;
 }
 
@@ -95,8 +99,8 @@ export interface TaskStatus {
   readonly message: string;
   readonly error?: string;
   /**
-   * For a task that waits for a node or an address: what `error` says, in a form for managers. Missing in rows of older
-   * versions.
+   * The machine-readable form of `error`, for a task that is waiting for a node or an address. Absent in tasks stored
+   * by older versions.
    */
   readonly blocked?: Blocked;
   /** A pull problem that does not fail the task: the pull is being retried, or the task uses the node's cached image. */
@@ -104,7 +108,7 @@ export interface TaskStatus {
   readonly containerId?: string;
   readonly pid?: number;
   readonly exitCode?: number;
-  /** Host-mode ports as bound. */
+  /** The host-mode ports that were actually bound. */
   readonly hostPorts?: readonly PortConfig[];
   /** In the state `starting`: the container runs, and the worker waits for the container to open its ports. */
   readonly isStarted?: boolean;
@@ -114,23 +118,25 @@ export interface TaskStatus {
   readonly containerName?: string;
   /** Whether a standalone container is created or stopped. Its task stays `running` for as long as the container exists. */
   readonly isStopped?: boolean;
-  /** When the task was first seen running: update monitoring and restart windows count from here. */
+  /** When the task was first seen running. Update monitoring and restart windows start at this time. */
   readonly runningAt?: Instant;
 }
 
-/** Why a task cannot be placed. Managers decide by this alone, so that the text for users may change. */
+/**
+ * The reason a task cannot be placed. Managers rely only on this value, so the user-facing message is free to change.
+ */
 export type Blocked = (
   | { readonly kind: "noNode"; readonly filters: readonly FilterName[] }
   | { readonly kind: "networkFull"; readonly networkId: NetworkId }
 ) & {
   /**
-   * A copy of the status's `error`. An older version that writes another `error` leaves this field as it is: if the two
-   * differ, `blocked` no longer counts.
+   * A copy of the status's `error`. Older versions update `error` without updating `blocked`, so `blocked` is stale if
+   * the two differ.
    */
   readonly error: string;
 };
 
-/** The scheduler's filters: each is a reason why a node does not take a task. */
+/** The scheduler filters that can reject a node for a task. */
 export type FilterName =
   | "availability"
   | "resources"
@@ -146,7 +152,7 @@ export type FilterName =
   | "viewSocket"
   | "disk";
 
-/** Observed states in order; they only move forward. The numbers are those of Docker's swarmkit. */
+/** Observed task states in lifecycle order. States only move forward. The numbers match Docker's swarmkit. */
 export const taskStates = {
   new: 0,
   pending: 64,
@@ -165,50 +171,58 @@ export const taskStates = {
 } as const;
 export type TaskState = keyof typeof taskStates;
 
-/** What managers want; moves forward only: ready → running → complete (jobs) → shutdown → remove. */
+/** The desired task state, which only moves forward: ready → running → complete (jobs) → shutdown → remove. */
 export type DesiredState = "ready" | "running" | "complete" | "shutdown" | "remove";
 
-/** Negative, zero or positive as `left` comes before, with or after `right`. */
+/** Comparator that orders states by lifecycle position. */
 export function compareStates(left: TaskState | DesiredState, right: TaskState | DesiredState): number {
   return taskStates[left] - taskStates[right];
 }
 
-/** Whether the task has been placed. From then on its node knows of it, and it is part of the node's load. */
+/**
+ * Returns whether the task has been placed on a node. A placed task is sent to the node and counts towards its load.
+ */
 export function isAssigned({ status }: Pick<Task, "status">): boolean {
   return taskStates[status.state] >= taskStates.assigned;
 }
 
-/** Whether the task has ended: its container has stopped for good, or never ran, and nothing more will be reported. */
+/**
+ * Returns whether the task is in a terminal state: its container has stopped permanently or never ran, and no more
+ * reports will follow.
+ */
 export function isTerminal(task: Pick<Task, "status">): boolean {
   return taskStates[task.status.state] > taskStates.running;
 }
 
-/** Whether the task ended by itself, not because managers stopped it or because its node is gone. */
+/** Returns whether the task completed or failed, as opposed to being stopped by the managers or orphaned. */
 export function endedByItself({ status }: Pick<Task, "status">): boolean {
   return status.state === "failed" || status.state === "rejected" || status.state === "complete";
 }
 
-/** Whether managers want this task alive: then it counts for its slot, its node's load and its reservations. */
+/**
+ * Returns whether the task's desired state is before shutdown. Such a task occupies its slot and counts towards its
+ * node's load and reservations.
+ */
 export function isWanted(task: Task): boolean {
   return taskStates[task.desiredState] <= taskStates.complete;
 }
 
-/** Whether the task runs, as far as is known, and should go on. */
+/** Returns whether the task was last reported as running and should keep running. */
 export function isRunning({ desiredState, status }: Task): boolean {
   return desiredState === "running" && status.state === "running";
 }
 
-/** Whether the task runs on a node that can be reached, so that its service can count on it. */
+/** Returns whether the task is running on a reachable node. */
 export function isAvailable(task: Task): boolean {
   return isRunning(task) && task.away === undefined;
 }
 
-/** Whether managers want the task, and it has not ended. */
+/** Returns whether the task is neither shutting down nor terminal. */
 export function isLive(task: Task): boolean {
   return isWanted(task) && !isTerminal(task);
 }
 
-/** Whether this is a live task that is prepared while its predecessor still runs, and starts when that has stopped. */
+/** Returns whether this is a prepared replacement task that will start once its predecessor has stopped. */
 export function isSuccessor(task: Task): task is Task & { readonly startAfterTask: TaskId } {
   return task.desiredState === "ready" && task.startAfterTask !== undefined && !isTerminal(task);
 }

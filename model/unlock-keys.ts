@@ -3,15 +3,18 @@ import type { Cluster } from "./cluster.ts";
 type AutolockFields = Pick<Cluster, "spec" | "unlockKeys" | "toldUnlockKey">;
 
 /**
- * The keys that managers lock their disks with: the current one, and former ones after it. None while autolock is off, or while nobody knows
- * the key.
+ * Returns the keys used for autolock: the current key, followed by the previous keys. Returns an empty list if autolock
+ * is off or no user has seen the key.
  */
 export function unlockKeysOf({ spec, unlockKeys = [], toldUnlockKey = "" }: AutolockFields): readonly string[] {
   const at = spec.EncryptionConfig.AutoLockManagers ? unlockKeys.indexOf(toldUnlockKey) : -1;
   return at === -1 ? [] : unlockKeys.slice(at);
 }
 
-/** The key that users are told; undefined while autolock is off. Managers lock their disks with it as soon as `isTold`. */
+/**
+ * Returns the unlock key to show to users, or undefined if autolock is off. Managers start using the key once `isTold`
+ * is true.
+ */
 export function newestUnlockKey(
   cluster: AutolockFields,
 ): { readonly key: string; readonly isTold: boolean } | undefined {

@@ -3,8 +3,8 @@ import type { Node } from "./node.ts";
 import type { TaskSpec } from "./service-spec.ts";
 
 /*
- * Resource settings that a node's kernel cannot enforce. The engine discards such a setting and starts the container, and so does Skein, but
- * with a warning. Nodes report them in `NodeDescription.unsupportedLimits`.
+ * Resource limits that a node's kernel cannot enforce. The engine ignores such a limit and starts the container. Skein
+ * does the same but warns the user. Nodes report these limits in `NodeDescription.unsupportedLimits`.
  */
 
 interface Limit {
@@ -30,7 +30,7 @@ const limits = {
   },
   swappiness: {
     field: "MemorySwappiness",
-    cause: "only the memory controller of cgroup v1 has that setting",
+    cause: "this setting requires the cgroup v1 memory controller",
     fix: "remove mem_swappiness, or limit swap with memswap_limit",
     isRequested: (resources) => (resources?.MemorySwappiness ?? -1) >= 0,
   },
@@ -49,7 +49,10 @@ export interface DisabledController {
   readonly fix: string;
 }
 
-/** The cgroup controllers that the node lacks. Swappiness is not among them, because cgroup v2 is no fault. */
+/**
+ * Returns the cgroup controllers that are disabled on the node. Swappiness is excluded, because running cgroup v2 is
+ * not a fault.
+ */
 export function disabledControllersOf({ description }: Pick<Node, "description">): readonly DisabledController[] {
   return disabledControllers(description?.unsupportedLimits ?? []);
 }
@@ -64,7 +67,7 @@ export function disabledControllers(unsupportedLimits: readonly string[]): reado
     }));
 }
 
-/** The fields of `Resources` that the spec sets, and that an engine with these `unsupported` limits discards. */
+/** Returns the `Resources` fields that the spec sets but the engine ignores because of the `unsupported` limits. */
 export function discardedFields({ Resources }: TaskSpec, unsupported: readonly LimitName[]): readonly string[] {
   return unsupported.filter((name) => limits[name].isRequested(Resources)).map((name) => limits[name].field);
 }

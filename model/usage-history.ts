@@ -4,20 +4,20 @@ import { UsageTrack, usageBy } from "./usage-track.ts";
 
 export const minuteMs = 60_000;
 
-/** The last hour is kept by the minute, the last day by the quarter of an hour. */
+/** The last hour is stored at 1-minute resolution, and the last day at 15-minute resolution. */
 export const spans = {
   hour: { stepMs: minuteMs, steps: 60 },
   day: { stepMs: 15 * minuteMs, steps: 96 },
 } as const satisfies Record<Span, object>;
 const spanNames = ["hour", "day"] as const;
 
-/** The most tasks in one node's history. Those that ended first are dropped first. */
+/** The maximum number of tasks in a node's history. The tasks that exited earliest are evicted first. */
 export const seriesMax = 3_000;
 
 type Subject = Pick<PackedSeries, "task" | "service">;
 export type Series = Subject & Readonly<Record<Span, UsageTrack>>;
 
-/** A day of what one machine and its tasks have used. The node keeps it, and the leader a copy. */
+/** One day of resource usage for a host and its tasks. The node stores the history, and the leader keeps a copy. */
 export class UsageHistory {
   readonly #series = new Map<string, Series>();
 
@@ -25,7 +25,7 @@ export class UsageHistory {
     return this.#series.values();
   }
 
-  /** Adds what was used in the minute that ended last before `now`. */
+  /** Records the usage for the last complete minute before `now`. */
   record(now: Instant, used: readonly (Subject & { readonly usage: Usage })[]): void {
     this.expire(now);
     const minute = stepAt("hour", now - minuteMs);
@@ -40,7 +40,7 @@ export class UsageHistory {
     this.#limit();
   }
 
-  /** Everything that may have been recorded at `since` or later. */
+  /** Returns all samples that may have been recorded at or after `since`. */
   pack(since: Instant): readonly PackedSeries[] {
     const minute = stepAt("hour", since - minuteMs);
     const quarter = stepAt("day", since - minuteMs);
@@ -58,7 +58,7 @@ export class UsageHistory {
     this.#limit();
   }
 
-  /** Forgets what is too old, and what lies in the future after the clock was set back. */
+  /** Drops expired samples, and samples that are in the future because the clock was set back. */
   expire(now: Instant): void {
     const [hour, day] = [windowAt("hour", now), windowAt("day", now)];
     for (const series of this.#series.values()) {
@@ -85,7 +85,7 @@ export function stepAt(span: Span, at: Instant): number {
   return Math.floor(at / spans[span].stepMs);
 }
 
-/** The finished steps of the span, and the one that is under way. */
+/** Returns the range of steps in the span, including the step in progress. */
 function windowAt(span: Span, now: Instant): [from: number, to: number] {
   const step = stepAt(span, now);
   return [step - spans[span].steps, step + 1];

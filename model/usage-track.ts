@@ -1,9 +1,9 @@
 import type { PackedTrack, Usage } from "./usage.ts";
 
-/** The order of a sample's values, which are followed by the number of minutes that they are the mean of. */
+/** The order of the values in a sample. They are followed by the number of minutes that the sample averages. */
 const measures = ["cpu", "memory", "disk", "read", "written", "received", "sent"] as const;
 const sampleBytes = (measures.length + 1) * 2;
-/** Values are kept as logarithms in 16 bits, which reach an exabyte and are exact to about 0.03 %. */
+/** Values are stored as 16-bit logarithms, which cover up to an exabyte with about 0.03% precision. */
 const logScale = 1_560;
 const nothing = Buffer.alloc(0);
 
@@ -24,7 +24,10 @@ export function usageBy(value: (measure: keyof Usage) => number): Usage {
   };
 }
 
-/** Samples of consecutive steps. It takes memory only from its first sample to its last, because many tasks live shortly. */
+/**
+ * Samples for consecutive time steps. Memory is allocated only between the first and last sample, because many tasks
+ * are short-lived.
+ */
 export class UsageTrack {
   #first = 0;
   #bytes = nothing;
@@ -57,7 +60,7 @@ export class UsageTrack {
     this.#bytes.writeUInt16LE(minutes, at);
   }
 
-  /** Forgets the steps before `from`, and those from `to` on. */
+  /** Drops the steps outside the range [from, to). */
   keep(from: number, to: number): void {
     const first = Math.max(from, this.#first);
     const end = Math.min(to, this.end);
@@ -71,7 +74,10 @@ export class UsageTrack {
     return { first, samples: first >= this.end ? "" : this.#bytes.toString("base64", this.#offset(first)) };
   }
 
-  /** Takes the samples between these steps. Its own stay where they cover more minutes: the node may have lost some. */
+  /**
+   * Merges the samples in the range [from, to). Existing samples are kept if they cover more minutes, because the node
+   * may have lost data.
+   */
   merge({ first, samples }: PackedTrack, from: number, to: number): void {
     const bytes = Buffer.from(samples, "base64");
     const start = Math.max(from, first);

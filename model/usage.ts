@@ -1,6 +1,6 @@
 import type { Instant } from "../base/clock.ts";
 
-/** What a task or a machine has used since it started: seconds of one core, and bytes of disks and networks. */
+/** Cumulative usage since a task or host started: CPU in core-seconds, and disk and network I/O in bytes. */
 export interface Counters {
   readonly cpu: number;
   readonly read: number;
@@ -9,11 +9,11 @@ export interface Counters {
   readonly sent: number;
 }
 
-/** The counters per second, so that `cpu` is in cores, and the bytes that are in use. */
+/** The per-second rates of the counters (so `cpu` is in cores), plus current memory and disk usage in bytes. */
 export interface Usage extends Counters {
-  /** Without the files that the kernel keeps in memory only while nobody else needs it. */
+  /** Excludes reclaimable page cache. */
   readonly memory: number;
-  /** Of the engine's disk. Always 0 for tasks. */
+  /** Bytes used on the engine's disk. Always 0 for tasks. */
   readonly disk: number;
 }
 
@@ -27,37 +27,37 @@ export interface TaskUsage {
   readonly id: string;
   readonly usage: Usage;
   readonly counters: Counters;
-  /** Processes that the kernel has killed for lack of memory. */
+  /** The number of processes killed by the OOM killer. */
   readonly oomKills: number;
 }
 
-/** A node's reply on the topic `usage`: what was used in the last seconds. */
+/** A node's reply on the `usage` topic: its resource usage over the last few seconds. */
 export interface CurrentUsage {
   readonly machine: MachineUsage;
   readonly tasks: readonly TaskUsage[];
 }
 
-/** A node's reply on the topic `usage-history`, which is asked with the `now` of the former reply, or with 0. */
+/** A node's reply on the `usage-history` topic. The request carries the `now` of the previous reply, or 0. */
 export interface PastUsage {
-  /** By the node's clock, like the steps of the series. */
+  /** Uses the node's clock, as do the steps of the series. */
   readonly now: Instant;
-  /** In the last minute. */
+  /** The host's usage in the last minute. */
   readonly machine: MachineUsage;
   readonly series: readonly PackedSeries[];
 }
 
 export type Span = "hour" | "day";
 
-/** The history of one task as it is sent and saved. For the machine itself both ids are "". */
+/** One task's usage history in its wire and disk format. Both ids are "" for the host's own series. */
 export interface PackedSeries extends Readonly<Record<Span, PackedTrack>> {
   readonly task: string;
   readonly service: string;
 }
 
 export interface PackedTrack {
-  /** The step of the first sample, counted from 1970. */
+  /** The step of the first sample, counted from the Unix epoch. */
   readonly first: number;
-  /** In base64. */
+  /** Base64-encoded. */
   readonly samples: string;
 }
 
@@ -79,6 +79,6 @@ export interface NodeUse extends Usage {
 /** An item of `GET /skein/v1/usage/tasks`. */
 export interface TaskUse extends Omit<Usage, "disk"> {
   readonly id: string;
-  /** The node's memory, if the task has no limit. */
+  /** Defaults to the node's memory if the task has no limit. */
   readonly memoryLimit: number;
 }

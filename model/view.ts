@@ -24,20 +24,21 @@ export interface Rows {
   readonly volumeReport: VolumeReport;
   readonly grant: Grant;
   readonly alert: Alert;
-  /** What users have asked for lately. */
+  /** The audit log of recent user requests. */
   readonly audit: AuditedTurn;
-  /** The results of changes that a client may send again, kept for a while. */
+  /** The results of idempotent requests, kept for a limited time so that clients can retry. */
   readonly keyedChange: KeyedChange;
 }
 export type TableName = keyof Rows;
 
-/** One changed row; without `row` it was deleted. */
+/** A change to one row. If `row` is absent, the row was deleted. */
 export type Change = {
   readonly [Table in TableName]: { readonly table: Table; readonly id: string; readonly row?: Rows[Table] };
 }[TableName];
 
 /**
- * Read access to the cluster's rows: the committed state, or a draft on top of it. Rows are immutable and may be kept.
+ * Read access to the cluster state: either the committed state or a draft on top of it. Rows are immutable, so callers
+ * may keep references.
  */
 export interface View {
   /** Absent only before the first entry of a new cluster. */
@@ -62,7 +63,7 @@ export interface View {
   volumes(): Iterable<Volume>;
   volumesNamed(name: string): Iterable<Volume>;
   volumeReport(id: NodeId): VolumeReport | undefined;
-  /** The services with a mount of a local volume that has this source. */
+  /** Returns the services that mount a local volume with this source. */
   servicesMounting(source: string): Iterable<Service>;
   grants(): Iterable<Grant>;
   alerts(): Iterable<Alert>;

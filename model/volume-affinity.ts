@@ -3,41 +3,41 @@ import type { Labels } from "./meta.ts";
 import type { Mount, ServiceSpec, TaskSpec } from "./service-spec.ts";
 
 /**
- * Whether the service's slots stay on their nodes, because their tasks have left data there in named local volumes.
- * They do, unless the label says off.
+ * Returns whether the service's slots are pinned to their nodes because they use named local volumes. The
+ * `skein.volume-affinity=off` label disables pinning.
  */
 export function keepsVolumes({ Labels, TaskTemplate }: Pick<ServiceSpec, "Labels" | "TaskTemplate">): boolean {
   return Labels[volumeAffinityLabel] !== "off" && hasNodeVolumes(TaskTemplate);
 }
 
-/** Whether a task leaves data in a named volume that only its node has. */
+/** Returns whether the task mounts a named, node-local volume. */
 export function hasNodeVolumes({ ContainerSpec }: TaskSpec): boolean {
   return (ContainerSpec.Mounts ?? []).some(isOfNode);
 }
 
-/** The names, or templates of names, of the volumes that only the task's node has. */
+/** Returns the names (or name templates) of the task's node-local volumes. */
 export function nodeVolumeSources({ ContainerSpec }: TaskSpec): readonly string[] {
   return [...new Set((ContainerSpec.Mounts ?? []).filter(isOfNode).map(({ Source = "" }) => Source))];
 }
 
-/** Whether a volume with this driver and these options keeps its data on its node. */
+/** Returns whether a volume with this driver and these options stores its data on the node. */
 export function isLocalVolume(driver: string, options: Labels): boolean {
   return (driver === "" || driver === "local") && !elsewhere.test(options["type"] ?? "");
 }
 
-/** Throws INVALID, naming the label. */
+/** Throws INVALID with the name of the offending label. */
 export function validateVolumeAffinity({ Labels }: Pick<ServiceSpec, "Labels">): void {
   const value = Labels[volumeAffinityLabel];
   if (value !== undefined && value !== "on" && value !== "off") {
-    throw invalid(`label ${volumeAffinityLabel}: '${value}' is none of on, off`);
+    throw invalid(`label ${volumeAffinityLabel}: '${value}' must be one of on, off`);
   }
 }
 
 export const volumeAffinityLabel = "skein.volume-affinity";
 
 /**
- * Whether only the node has the volume's data. Volumes without a name are removed with their container, and all nodes
- * see the same data in volumes of other drivers and of remote file systems.
+ * Returns whether the mount is a named, node-local volume. Anonymous volumes are removed with their container. Volumes
+ * that use other drivers or remote file systems look the same on all nodes.
  */
 function isOfNode({ Type, Source = "", VolumeOptions }: Mount): boolean {
   const { Name = "", Options = {} } = VolumeOptions?.DriverConfig ?? {};

@@ -7,7 +7,7 @@ export interface Volume extends ReportedVolume {
   /** See `volumeId`. */
   readonly id: string;
   readonly meta: Meta;
-  /** The row remains after the node is removed, so that no task starts empty elsewhere. */
+  /** The row is kept after the node is removed, so that no task starts with an empty volume on another node. */
   readonly nodeId: NodeId;
   readonly hostname: string;
   /** The volume store that held the copy when it was last reported. Absent if the node has never reported volumes. */
@@ -28,8 +28,8 @@ export interface ReportedVolume {
 }
 
 /**
- * `mounted`: a running container may write to the volume at any moment, but no file was seen yet. `remote`: a plugin or a
- * file server has the data.
+ * `mounted`: the volume has no files yet, but a running container may write to it at any time. `remote`: the data is
+ * stored by a plugin or a file server.
  */
 export type VolumeContent = "data" | "mounted" | "empty" | "remote";
 
@@ -68,12 +68,12 @@ export function isAnonymousName(name: string): boolean {
   return /^[0-9a-f]{64}$/.test(name);
 }
 
-/** Whether the copy has, or may have, data that is not abandoned and that only its node has. */
+/** Returns whether the copy may hold node-local data that has not been abandoned. */
 export function holdsData({ content, isStale, isChosen }: Volume): boolean {
   return isStale !== true && (content === "data" || content === "mounted" || isChosen === true);
 }
 
-/** The shape of a node's reply about the disk usage of volumes. */
+/** An entry in a node's reply about volume disk usage. */
 export interface VolumeUsage {
   readonly name: string;
   /** Absent if the node could not measure the volume in time. */

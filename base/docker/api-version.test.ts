@@ -8,6 +8,6 @@ test.each([
   ["1.99", 52],
   ["2.0", undefined],
   [undefined, undefined],
-])("with an engine that offers %s Skein speaks 1.%s", (offered, spoken) => {
+])("negotiates with an engine that offers API %s and uses version 1.%s", (offered, spoken) => {
   expect(spokenMinor(offered)).toBe(spoken);
 });

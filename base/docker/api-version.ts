@@ -1,11 +1,11 @@
-/** API 1.41, of Docker Engine 20.10: the oldest that Skein works with. */
+/** The oldest supported API version: 1.41 (Docker Engine 20.10). */
 export const engineMinorMin = 41;
-/** API 1.52, of Docker Engine 29: the newest whose fields Skein knows. With a newer engine Skein speaks this version. */
+/** The newest API version that Skein implements: 1.52 (Docker Engine 29). Also used with newer engines. */
 const engineMinorMax = 52;
 
 /**
- * The minor version to speak with an engine, by the header Api-Version of its answer to a ping, which names the newest
- * version that it offers. Undefined without that header, because then the engine is not ready.
+ * Negotiates the API minor version from the Api-Version header of the engine's ping response. Returns undefined if the
+ * header is missing, which means that the engine is not ready.
  */
 export function spokenMinor(apiVersion: unknown): number | undefined {
   const [, minor] = /^1\.(\d+)$/.exec(String(apiVersion)) ?? [];

@@ -1,5 +1,5 @@
 /**
- * What the network driver answers to a call that the engine repeats without its arguments. Docker passes the sentence on in its own error,
- * and it is all by which the worker can tell that the same request succeeds when it is made again.
+ * The network driver's error for a request that the engine retried without a body. Docker includes this text in its own
+ * error. The worker matches on the text, because it is the only indication that the request can be retried.
  */
 export const brokenCall = "the connection to Skein's network driver broke during the call: try again";

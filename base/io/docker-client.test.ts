@@ -79,7 +79,7 @@ test("a field that the engine knows reaches it", async () => {
 test("a field that the engine does not know is refused by name and version", async () => {
   offered = "1.41";
   await expect(create(started)).rejects.toThrow(
-    "Healthcheck.StartInterval needs engine API 1.44 (Docker Engine 25); this node's engine speaks 1.41",
+    "Healthcheck.StartInterval needs engine API 1.44 (Docker Engine 25); this node's engine supports 1.41",
   );
   expect(asked).toEqual(["GET /_ping"]);
 });

@@ -12,7 +12,7 @@ test.each([
   ["ulimits", { nofile: { soft: 2, hard: 1 } }, "ulimits: ContainerSpec: invalid Ulimits.Soft of nofile"],
   ["extra_hosts", ["a:nowhere"], "extra_hosts: "],
   ["hostname", "a".repeat(65), "hostname: "],
-  ["entrypoint", [""], "entrypoint: ContainerSpec: Command must begin with a program"],
+  ["entrypoint", [""], "entrypoint: ContainerSpec: Command must start with an executable"],
   [
     "logging",
     { driver: "local", options: { "max-file": "x" } },

@@ -61,7 +61,7 @@ const keysOfFields = [
 
 const places: readonly (readonly [said: RegExp, path: Path])[] = [
   [/valid repository\/tag/, ["image"]],
-  [/^container label|means nothing on containers/, ["labels"]],
+  [/^container label|has no effect on containers/, ["labels"]],
   [/label skein\./, ["deploy", "labels"]],
   [/^constraint |^(?:key|value) '/, ["deploy", "placement", "constraints"]],
   [/^expanding Hostname/, ["hostname"]],

@@ -57,14 +57,14 @@ test.each([
   [{ Name: "" }, 'Name: invalid name ""'],
   [{ Name: "a/b" }, 'Name: invalid name "a/b"'],
   [{ Name: "root" }, 'Name: the name "root" is reserved'],
-  [{ Role: undefined }, "Role: say what alice may do: view, deploy, admin"],
+  [{ Role: undefined }, "Role: a role is required for alice; use one of view, deploy, admin"],
   [{ Role: "owner" }, 'invalid Role: "owner" is not one of view, deploy, admin'],
-  [{ Role: "admin", Stacks: ["shop"] }, "Stacks: an admin's rights are for the whole swarm"],
+  [{ Role: "admin", Stacks: ["shop"] }, "Stacks: the admin role cannot be limited to stacks"],
   [{ Stacks: ["shop,blog"] }, 'Stacks: "shop,blog" is no stack\'s name'],
-  [{ Role: "view", Privileged: true }, "Privileged is for the role deploy"],
+  [{ Role: "view", Privileged: true }, "Privileged applies only to the deploy role"],
   [{ ExpiresIn: -1 }, "ExpiresIn must be a whole number, 0 or more"],
   [{ Credential: undefined }, "Credential.Kind: must be certificate or token"],
-  [{ Credential: { Kind: "token", Digest: "skein_secret" } }, "Credential.Digest: must be a SHA-256"],
+  [{ Credential: { Kind: "token", Digest: "skein_secret" } }, "Credential.Digest: must be the lowercase hex SHA-256"],
 ])("%j is refused, and changes nothing", async (part, message) => {
   const body = { Name: "alice", Role: "deploy", Credential: credential, ...part };
   const reply = await endpoint.post("/skein/v1/access", body);

@@ -84,7 +84,7 @@ test("another change under the same key is refused", async () => {
     const reply = await change(line, sent);
     expect(reply).toMatchObject({
       status: 409,
-      value: { message: expect.stringContaining("send a new one with each change") },
+      value: { message: expect.stringContaining("use a new key for each request") },
     });
   }
   expect(endpoint.manager.commands).toHaveLength(1);

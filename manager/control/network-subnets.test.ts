@@ -78,12 +78,12 @@ test.each<[string, Configs, Partial<NetworkSpec>?]>([
   ["no addresses for containers", [{ Subnet: "fe80::/64" }]],
   ["overlaps", [{ Subnet: "fd73::/16" }]],
   ["overlaps", [{ Subnet: "10.1.0.0/16" }, { Subnet: "10.1.2.0/24" }]],
-  ["one IPv6 subnet at most", [{ Subnet: "fd00::/64" }, { Subnet: "fd01::/64" }]],
+  ["at most one IPv6 subnet", [{ Subnet: "fd00::/64" }, { Subnet: "fd01::/64" }]],
   ["IPAM.Config.Gateway", [{ Subnet: "fd00::/64", Gateway: "10.0.0.1" }]],
   ["gateway fd01::1 is not an address", [{ Subnet: "fd00::/64", Gateway: "fd01::1" }]],
   ["is not inside", [{ Subnet: "fd00::/64", IPRange: "fd01::/80" }]],
   ["at least 1280", [], { EnableIPv6: true, Options: { "com.docker.network.driver.mtu": "1279" } }],
-  ["no task is on the ingress network", [], { EnableIPv6: true, Ingress: true, Attachable: false }],
+  ["not supported on the ingress network", [], { EnableIPv6: true, Ingress: true, Attachable: false }],
 ])("refused: %s", (text, configs, more = {}) => {
   expect(() => create(upgraded(), configs, more)).toThrow(text);
 });

@@ -84,5 +84,5 @@ test("keeps unencrypted networks off a node behind a router when only the mesh i
   const cluster = { ...world.state.cluster(), encryption: { covers: "mesh" } };
   const view: View = Object.create(world.state, { cluster: { value: () => cluster } });
   const lacks = unmetNeeds(networkNeedsOf(TaskTemplate, view), assertPresent(world.state.node(nodeId), "the node"));
-  expect(lacks).toContainEqual(expect.stringContaining("only encrypted networks reach it"));
+  expect(lacks).toContainEqual(expect.stringContaining("can only use encrypted networks"));
 });

@@ -4,7 +4,7 @@ import type { CaConfig, ExternalCa } from "../cluster.ts";
 import { choice, count, type Field, labels, list, shape, textUpTo, whole } from "./schema.ts";
 
 const certExpiryMin = 3_600_000 * nanosPerMs;
-/** Characters of a certificate or a key, and of a URL. */
+/** Maximum lengths, in characters, of a PEM certificate or key and of a URL. */
 const pemLengthMax = 64 * 1024;
 const urlLengthMax = 2_000;
 const externalCasMax = 10;
@@ -31,16 +31,16 @@ export const caConfigOver = (defaults: CaConfig): Field<CaConfig> =>
     { defaults },
   );
 
-/** Throws INVALID. What only the certificates themselves tell is checked when they are used. */
+/** Throws INVALID. The certificate contents are validated later, when they are used. */
 export function validateCaConfig(config: CaConfig, _before: CaConfig | undefined): void {
   if (config.NodeCertExpiry < certExpiryMin) throw invalid("minimum certificate expiry time is: 1h0m0s");
   if (config.SigningCAKey !== undefined && config.SigningCACert === undefined) {
-    throw invalid("CAConfig.SigningCAKey: the certificate of this key is missing: give it with --ca-cert");
+    throw invalid("CAConfig.SigningCAKey: the matching certificate is missing; pass it with --ca-cert");
   }
   for (const [position, { URL: url }] of (config.ExternalCAs ?? []).entries()) {
     if (/^https?:\/\/[^\s/]/.test(url)) continue;
     throw invalid(
-      `CAConfig.ExternalCAs[${position}].URL: "${url}" is no URL such as https://ca.example/api/v1/cfssl/sign`,
+      `CAConfig.ExternalCAs[${position}].URL: "${url}" is not a valid URL, such as https://ca.example/api/v1/cfssl/sign`,
     );
   }
 }

@@ -11,7 +11,7 @@ const task = (more: Loose): Loose => ({
 const container = (more: Loose): Loose => task({ ContainerSpec: { Image: "busybox", ...more } });
 const file = (Name: string): Loose => ({ Name, UID: "0", GID: "0", Mode: 292 });
 
-/** Specs of which a node would have to ignore a part, or reject every task. */
+/** Specs that a node would have to partly ignore, or for which it would reject every task. */
 const wrongSpecs: readonly (readonly [what: string, spec: Loose, text: string])[] = [
   [
     "a template that a task cannot fill",
@@ -46,12 +46,12 @@ const wrongSpecs: readonly (readonly [what: string, spec: Loose, text: string])[
   [
     "an own seccomp profile that is not there",
     container({ Privileges: { Seccomp: { Mode: "custom" } } }),
-    'Seccomp.Profile goes with Seccomp.Mode "custom", and only with it',
+    'Seccomp.Profile must be set if and only if Seccomp.Mode is "custom"',
   ],
   [
     "a seccomp profile that nobody reads",
     container({ Privileges: { Seccomp: { Profile: "e30=" } } }),
-    'Seccomp.Profile goes with Seccomp.Mode "custom", and only with it',
+    'Seccomp.Profile must be set if and only if Seccomp.Mode is "custom"',
   ],
   [
     "a seccomp profile in the clear",
@@ -96,12 +96,12 @@ const wrongSpecs: readonly (readonly [what: string, spec: Loose, text: string])[
   [
     "no limit below -1",
     task({ Resources: { Limits: { Pids: -2 } } }),
-    "TaskSpec: Resources.Limits.Pids cannot be negative, but for -1",
+    "TaskSpec: Resources.Limits.Pids cannot be negative, except for -1",
   ],
   [
     "a signal that is none",
     container({ StopSignal: "SIGNONSENSE" }),
-    'ContainerSpec: invalid StopSignal "SIGNONSENSE": must be the name or the number of a signal, such as SIGTERM or 15',
+    'ContainerSpec: invalid StopSignal "SIGNONSENSE": must be a signal name or number, such as SIGTERM or 15',
   ],
   ["a long value, in short", container({ Dir: "a".repeat(5000) }), `invalid Dir "${"a".repeat(100)}…": must be an abs`],
   ["a signal that nobody can send", container({ StopSignal: "65" }), 'invalid StopSignal "65"'],
@@ -113,7 +113,7 @@ const wrongSpecs: readonly (readonly [what: string, spec: Loose, text: string])[
   [
     "an address without a host",
     container({ Hosts: ["db 10.0.0.1"] }),
-    'invalid Hosts entry "db 10.0.0.1": must be "IP name …", with an IP address or host-gateway in front',
+    'invalid Hosts entry "db 10.0.0.1": must be "IP name …", starting with an IP address or host-gateway',
   ],
   [
     "a host name that is too long once it is expanded",
@@ -165,7 +165,7 @@ const wrongSpecs: readonly (readonly [what: string, spec: Loose, text: string])[
   ],
 ];
 
-test.each(wrongSpecs)("400: %s", (_, spec, text) => {
+test.each(wrongSpecs)("responds with 400 for %s", (_, spec, text) => {
   const take = (): void => validateServiceSpec(parseServiceSpec(spec));
   expect(take).toThrow(SkeinError);
   expect(take).toThrow(expect.objectContaining({ http: 400, clientText: expect.stringContaining(text) }));

@@ -12,8 +12,8 @@ import { validateSeccomp } from "./seccomp-check.ts";
 import { unusable } from "./unusable.ts";
 
 /**
- * Throws INVALID for a container spec that every engine refuses, and 501 for what Skein does not support. What only
- * some nodes refuse is accepted. worker/engine/test/field-bounds.ts has values on both sides.
+ * Throws INVALID for a container spec that every engine rejects, and 501 for features that Skein does not support.
+ * Specs that only some nodes reject are accepted. worker/engine/test/field-bounds.ts lists the boundary values.
  */
 export function validateContainerSpec(spec: ContainerSpec): void {
   if (spec.Image === "") throw invalid("ContainerSpec: image reference must be provided");
@@ -35,7 +35,7 @@ export function validateContainerSpec(spec: ContainerSpec): void {
   validateNames(spec);
 }
 
-/** Checks a spec whose templates are expanded. Throws INVALID. */
+/** Validates a spec after template expansion. Throws INVALID. */
 export function validateExpandedSpec({ Hostname = "", Mounts = [], Secrets = [], Configs = [] }: ContainerSpec): void {
   if (bytesIn(Hostname) > hostnameBytesMax || Hostname.includes("\0")) {
     throw unusable("Hostname", Hostname, `a name of at most ${hostnameBytesMax} bytes`);
@@ -59,10 +59,10 @@ function validateNames({ Hosts = [], DNSConfig }: ContainerSpec): void {
     const [address = "", ...names] = line.trim().split(/\s+/);
     if (names.length === 0) throw unusable("Hosts entry", line, '"IP name …"');
     if (!isIpAddress(address) && address !== "host-gateway") {
-      throw unusable("Hosts entry", line, '"IP name …", with an IP address or host-gateway in front');
+      throw unusable("Hosts entry", line, '"IP name …", starting with an IP address or host-gateway');
     }
     const wrong = names.find((name) => name.includes(":"));
-    if (wrong !== undefined) throw unusable("Hosts entry", line, `"IP name …", and "${wrong}" is no name`);
+    if (wrong !== undefined) throw unusable("Hosts entry", line, `"IP name …", but "${wrong}" is not a valid hostname`);
   }
   for (const address of DNSConfig?.Nameservers ?? []) {
     if (!isIpAddress(address)) throw unusable("DNSConfig.Nameservers entry", address, "an IP address");

@@ -4,7 +4,7 @@ import { invalid } from "../../base/error.ts";
 import { type AccessRole, accessRoles, type Grant } from "../access.ts";
 import { choice, count, type Field, flag, list, readDocument, shape, text } from "./schema.ts";
 
-/** Each caller's rights are compared with every row. */
+/** Limited because each caller's permissions are checked against every object. */
 const stacksMax = 100;
 
 /** The body of `POST /skein/v1/access`. */
@@ -13,26 +13,26 @@ interface GrantRequest {
   readonly Role?: AccessRole;
   readonly Stacks?: readonly string[];
   readonly Privileged?: boolean;
-  /** Nanoseconds, as all durations of Docker's API. */
+  /** In nanoseconds, like all durations in Docker's API. */
   readonly ExpiresIn?: number;
   readonly Credential: { readonly Kind?: "certificate" | "token"; readonly Digest: string };
 }
 
-/** Reads a request for a grant. Throws BAD_REQUEST, and INVALID if it asks for what makes no sense. */
+/** Parses a grant request. Throws BAD_REQUEST for wrong types and INVALID for invalid values. */
 export function parseGrantRequest(json: unknown, now: Instant): Omit<Grant, "id" | "meta"> {
   const { Name, Role, Stacks, Privileged, ExpiresIn, Credential } = readDocument(grantRequest, json);
   const wrongName = validateCallerName(Name);
   if (wrongName !== undefined) throw invalid(`Name: ${wrongName}`);
-  if (Role === undefined) throw invalid(`Role: say what ${Name} may do: ${accessRoles.join(", ")}`);
+  if (Role === undefined) throw invalid(`Role: a role is required for ${Name}; use one of ${accessRoles.join(", ")}`);
   if (Stacks !== undefined) validateStacks(Stacks, Role);
   if (Privileged && Role !== "deploy")
     throw invalid(
-      `Privileged is for the role deploy: ${Role === "admin" ? "an admin may" : "who only looks cannot"} use it`,
+      `Privileged applies only to the deploy role: ${Role === "admin" ? "an admin can always" : "a read-only user cannot"} run privileged services`,
     );
   if (Credential.Kind === undefined) throw invalid("Credential.Kind: must be certificate or token");
   if (!/^[0-9a-f]{64}$/.test(Credential.Digest))
     throw invalid(
-      "Credential.Digest: must be a SHA-256 in lower-case hexadecimal: of the public key (SPKI, DER), or of the token",
+      "Credential.Digest: must be the lowercase hex SHA-256 digest of the public key (SPKI, DER) or the token",
     );
   return {
     name: Name,
@@ -46,7 +46,7 @@ export function parseGrantRequest(json: unknown, now: Instant): Omit<Grant, "id"
 
 function validateStacks(stacks: readonly string[], role: AccessRole): void {
   if (role === "admin")
-    throw invalid("Stacks: an admin's rights are for the whole swarm; choose the role deploy or view");
+    throw invalid("Stacks: the admin role cannot be limited to stacks; use the deploy or view role");
   const problem = stacks.map(validateStackName).find((wrong) => wrong !== undefined);
   if (problem !== undefined) throw invalid(`Stacks: ${problem}`);
 }

@@ -14,7 +14,7 @@ test.each([
   `busybox@${digest}`,
   "[::1]:5000/app",
   "Registry/app",
-])("%s is one", (reference) => {
+])("accepts %s", (reference) => {
   expect(isImageReference(reference)).toBe(true);
 });
 
@@ -33,6 +33,6 @@ test.each([
   "a".repeat(256),
   "f".repeat(64),
   `${"a".repeat(60_000)}!`,
-])("%s is none", (reference) => {
+])("rejects %s", (reference) => {
   expect(isImageReference(reference)).toBe(false);
 });

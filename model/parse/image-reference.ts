@@ -11,7 +11,7 @@ const digest = /^[A-Za-z][A-Za-z0-9]*(?:[-_+.][A-Za-z][A-Za-z0-9]*)*:[0-9a-fA-F]
 /** Whether Docker accepts the reference as `[domain/]path[:tag][@digest]`. */
 export function isImageReference(reference: string): boolean {
   if (reference.length > limits.imageLengthMax) return false;
-  if (/^[0-9a-f]{64}$/.test(reference)) return false; // An image id: Docker does not take one as a name.
+  if (/^[0-9a-f]{64}$/.test(reference)) return false; // Docker does not accept an image id as a name.
   const at = reference.indexOf("@");
   if (at >= 0 && !digest.test(reference.slice(at + 1))) return false;
   const tagged = at >= 0 ? reference.slice(0, at) : reference;

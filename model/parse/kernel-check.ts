@@ -2,19 +2,19 @@ import { ipcLabel } from "../container-label.ts";
 import type { ContainerSpec } from "../service-spec.ts";
 import { unusable } from "./unusable.ts";
 
-/** Throws INVALID for limits and settings that no kernel gives a container. */
+/** Throws INVALID for ulimits, sysctls and OOM settings that no kernel allows in a container. */
 export function validateKernelSettings({ Ulimits = [], Sysctls = {}, OomScoreAdj = 0, Labels }: ContainerSpec): void {
   if (Math.abs(OomScoreAdj) > 1000) throw unusable("OomScoreAdj", OomScoreAdj, "between -1000 and 1000");
   for (const limit of Ulimits) validateUlimit(limit);
   for (const name of Object.keys(Sysctls)) {
     if (!/^net[./][^./]/.test(name) && !isOfIpc(name) && !/^kernel[./]domainname$/.test(name)) {
-      throw unusable("Sysctls name", name, "one that a container has to itself: net.*, fs.mqueue.*, kernel.shm* …");
+      throw unusable("Sysctls name", name, "a namespaced sysctl, such as net.*, fs.mqueue.* or kernel.shm*");
     }
     if (Labels?.[ipcLabel] === "host" && isOfIpc(name)) {
       throw unusable(
         "Sysctls name",
         name,
-        `set on the node itself, whose it is with container label ${ipcLabel}: host`,
+        `set on the node instead, because the container has the label ${ipcLabel}: host`,
       );
     }
   }
@@ -32,19 +32,23 @@ function validateUlimit({ Name, Soft, Hard }: Ulimit): void {
   const name = Name.toLowerCase();
   if (!ulimits.has(name)) throw unusable("Ulimits.Name", Name, `one of ${[...ulimits].join(", ")}`);
   if (unsigned(Soft) > unsigned(Hard)) {
-    throw unusable(`Ulimits.Soft of ${name}`, Soft, `at most the hard limit, ${Hard} (-1 is no limit)`);
+    throw unusable(`Ulimits.Soft of ${name}`, Soft, `at most the hard limit, ${Hard} (-1 means unlimited)`);
   }
   if (name === "nofile" && unsigned(Hard) > openFilesMax) {
-    throw unusable("Ulimits.Hard of nofile", Hard, `between 0 and ${openFilesMax}: open files always have a limit`);
+    throw unusable(
+      "Ulimits.Hard of nofile",
+      Hard,
+      `between 0 and ${openFilesMax}; the number of open files cannot be unlimited`,
+    );
   }
 }
 
-/** The limit as the kernel reads it: -1 is the largest number, which stands for no limit. */
+/** Converts a limit to unsigned, as the kernel does. -1 becomes the largest value and means unlimited. */
 function unsigned(limit: number): bigint {
   return BigInt.asUintN(64, BigInt(limit));
 }
 
-/** The most that fs.nr_open can be, which bounds every process. */
+/** The maximum value of fs.nr_open, which caps the open files of every process. */
 const openFilesMax = 2_147_483_584n;
 
 const ulimits: ReadonlySet<string> = new Set([

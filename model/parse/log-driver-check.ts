@@ -4,7 +4,7 @@ import type { TaskSpec } from "../service-spec.ts";
 
 /**
  * Throws INVALID for options that the engine's built-in log drivers never accept. Other drivers may be plugins on some
- * nodes, and options that are left out may be in an engine's configuration.
+ * nodes, and omitted options may be set in the engine's configuration.
  */
 export function validateLogDriver(driver: TaskSpec["LogDriver"]): void {
   const { Name = "", Options = {} } = driver ?? {};
@@ -18,12 +18,12 @@ export function validateLogDriver(driver: TaskSpec["LogDriver"]): void {
   }
 }
 
-/** Checks an option's value; returns what it must be, if it is wrong. */
+/** Validates an option value. Returns an error message, or undefined if the value is valid. */
 type Rule = (value: string) => string | undefined;
 
 const size: Rule = (value) => (parseSize(value) === undefined ? "must be a size such as 10m" : undefined);
 
-/** Options of all drivers. */
+/** Options common to all log drivers. */
 const shared: ReadonlyMap<string, Rule> = new Map([
   [
     "mode",
@@ -34,10 +34,10 @@ const shared: ReadonlyMap<string, Rule> = new Map([
 
 const word: Rule = () => undefined;
 
-/** Options of the two drivers that write files, json-file and local. */
+/** Options of the file-based drivers, json-file and local. */
 const files: ReadonlyMap<string, Rule> = new Map([
   ["max-size", size],
-  ["max-file", (value) => (/^\+?0*[1-9]\d{0,8}$/.test(value) ? undefined : "must be a whole number, 1 or more")],
+  ["max-file", (value) => (/^\+?0*[1-9]\d{0,8}$/.test(value) ? undefined : "must be a positive integer")],
   [
     "compress",
     (value) => (/^(?:[01tTfF]|[Tt]rue|TRUE|[Ff]alse|FALSE)$/.test(value) ? undefined : "must be true or false"),
@@ -49,7 +49,7 @@ function problemOf(driver: string, option: string, value: string): string | unde
   const common = shared.get(option);
   if (common !== undefined) return common(value);
   if (driver !== "json-file" && driver !== "local") return undefined;
-  if (driver === "json-file" && option === "max-size" && parseSize(value) === 0) return "must be more than 0";
+  if (driver === "json-file" && option === "max-size" && parseSize(value) === 0) return "must be greater than 0";
   const rule = files.get(option) ?? (option.startsWith("cache-") ? word : undefined);
-  return rule === undefined ? `the driver ${driver} has no such option` : rule(value);
+  return rule === undefined ? `unknown option for the ${driver} driver` : rule(value);
 }

@@ -2,7 +2,7 @@ import { invalid, SkeinError } from "../../base/error.ts";
 import type { Mount } from "../service-spec.ts";
 import { cleanPath, isAbsolutePath } from "./path.ts";
 
-/** Throws INVALID for mounts that no engine makes, and 501 for those that Skein does not support. */
+/** Throws INVALID for mounts that every engine rejects, and 501 for mount types that Skein does not support. */
 export function validateMounts(mounts: readonly Mount[]): void {
   for (const mount of mounts) {
     if (mount.Type === "cluster" || mount.ClusterOptions !== undefined) {
@@ -17,8 +17,8 @@ export function validateMounts(mounts: readonly Mount[]): void {
 }
 
 /**
- * Docker Swarm accepts wrong paths, and the node then rejects every task, so they are refused here. Templates are
- * expanded only on the node.
+ * Docker Swarm accepts invalid paths and then fails every task, so Skein rejects them up front. Templates are expanded
+ * only on the node.
  */
 function validatePaths({ Type, Target, Source = "" }: Mount): void {
   if (Target === "") throw invalid("ContainerSpec: mount target must be provided");
@@ -53,19 +53,19 @@ function bindProblem({ BindOptions: options, ReadOnly }: Mount): string | undefi
   if (!options?.ReadOnlyForceRecursive) return undefined;
   if (!ReadOnly) return "BindOptions.ReadOnlyForceRecursive needs ReadOnly";
   return options.ReadOnlyNonRecursive
-    ? "BindOptions.ReadOnlyNonRecursive and BindOptions.ReadOnlyForceRecursive exclude each other"
+    ? "BindOptions.ReadOnlyNonRecursive and BindOptions.ReadOnlyForceRecursive are mutually exclusive"
     : undefined;
 }
 
 function volumeProblem({ Type, Source = "", ReadOnly, VolumeOptions: options }: Mount): string | undefined {
   if (Type !== "volume") return undefined;
   const { Subpath = "", DriverConfig: driver } = options ?? {};
-  if (Source === "" && ReadOnly) return "a volume without a name cannot be ReadOnly, for nothing could be in it";
-  if (Subpath !== "" && Source === "") return "VolumeOptions.Subpath needs a volume with a name";
-  if (!isInside(Subpath)) return `VolumeOptions.Subpath "${Subpath}" must lead to a place inside the volume`;
-  // Without a driver's name, this may be a volume of any driver that already exists on the node.
+  if (Source === "" && ReadOnly) return "an anonymous volume cannot be ReadOnly, because it would always be empty";
+  if (Subpath !== "" && Source === "") return "VolumeOptions.Subpath requires a named volume";
+  if (!isInside(Subpath)) return `VolumeOptions.Subpath "${Subpath}" must be a path inside the volume`;
+  // If no driver is named, the volume may already exist on the node with any driver.
   if (driver?.Name === "local" && Source !== "" && !/^[a-z\d][\w.-]+$/i.test(Source) && !Source.includes("{{")) {
-    return `the driver local names volumes with two or more of a-z, A-Z, 0-9, "_", "." and "-", not "${Source}"`;
+    return `"${Source}" is not a valid local volume name; use two or more characters from a-z, A-Z, 0-9, "_", "." and "-"`;
   }
   return undefined;
 }
@@ -85,7 +85,7 @@ const modeMax = 0o7777;
 function tmpfsProblem({ TmpfsOptions: { Mode = 0, Options = [] } = {} }: Mount): string | undefined {
   if (Mode > modeMax) return "TmpfsOptions.Mode cannot be more than 07777";
   const wrong = Options.find((option) => !isTmpfsOption(option));
-  return wrong && `TmpfsOptions.Options has ${JSON.stringify(wrong)}, which is no mount option of a tmpfs`;
+  return wrong && `TmpfsOptions.Options contains ${JSON.stringify(wrong)}, which is not a tmpfs mount option`;
 }
 
 function isTmpfsOption([name = "", value, ...more]: readonly string[]): boolean {

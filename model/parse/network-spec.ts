@@ -7,7 +7,7 @@ import type { NetworkSpec } from "../network.ts";
 import { validateName } from "./name.ts";
 import { flag, kept, labels, list, readDocument, shape, text } from "./schema.ts";
 
-/** Reads the body of `POST /networks/create`, and checks only its types. */
+/** Parses the body of `POST /networks/create`. Only types are checked. */
 export function parseNetworkSpec(json: unknown): NetworkSpec {
   const { ConfigFrom, ...spec } = readDocument(networkSpec, json);
   return ConfigFrom === undefined || ConfigFrom.Network === "" ? spec : { ...spec, ConfigFrom };
@@ -37,36 +37,37 @@ export function validateNetworkSpec(spec: NetworkSpec): void {
 function validateIpv6(spec: NetworkSpec): void {
   if (spec.Ingress)
     throw invalid(
-      "EnableIPv6: no task is on the ingress network; to publish over IPv6, put the service on a network with --ipv6",
+      "EnableIPv6: not supported on the ingress network; to publish ports over IPv6, attach the service to a network created with --ipv6",
     );
-  if (configsOf(spec, 6).length > 1) throw invalid("IPAM.Config: a network has one IPv6 subnet at most; keep one");
+  if (configsOf(spec, 6).length > 1) throw invalid("IPAM.Config: a network can have at most one IPv6 subnet");
   const mtu = Number(spec.Options["com.docker.network.driver.mtu"]);
   if (mtu > 0 && mtu < ipv6MtuMin)
     throw invalid(`Options.com.docker.network.driver.mtu: IPv6 needs at least ${ipv6MtuMin}, not ${mtu}`);
 }
 
 function validateOptions(spec: NetworkSpec): void {
-  // Skein's driver reads such options, and would take the network for the node's part of the mesh.
+  // Skein's network driver reads `skein.*` options and would mistake the network for the node's mesh network.
   const reserved = Object.keys(spec.Options).find((key) => key.startsWith("skein."));
-  if (reserved !== undefined) throw invalid(`Options.${reserved} is reserved for Skein's own use: leave it out`);
-  const { "com.docker.network.driver.mtu": mtu = "0" } = spec.Options; // 0 is the driver's own choice.
+  if (reserved !== undefined) throw invalid(`Options.${reserved} is reserved for internal use; remove it`);
+  const { "com.docker.network.driver.mtu": mtu = "0" } = spec.Options; // 0 selects the driver's default.
   if (mtu !== "0" && !(/^\d{3,5}$/.test(mtu) && Number(mtu) <= mtuMax))
-    throw invalid(`Options.com.docker.network.driver.mtu: "${mtu}" is not a number of bytes from 100 to ${mtuMax}`);
+    throw invalid(`Options.com.docker.network.driver.mtu: "${mtu}" must be a number from 100 to ${mtuMax}`);
 }
 
 function validateDriver({ Driver, ConfigFrom, Options, IPAM, EnableIPv6 }: NetworkSpec): void {
   const others = localDrivers.join(", ");
   if (Driver === "overlay") {
     if (ConfigFrom === undefined) return;
-    throw invalid(`ConfigFrom: an overlay is the same on all nodes; choose one of the drivers ${others}`);
+    throw invalid(`ConfigFrom: not supported for overlay networks; use one of the drivers ${others}`);
   }
   if (!localDrivers.includes(Driver))
     throw unsupported(`Driver: swarm networks need one of the drivers overlay, ${others}, not ${Driver}`);
   const ofOverlay = Object.keys(Options).find((key) =>
     /^(?:encrypted$|com\.docker\.network\.driver\.overlay\.)/.test(key),
   );
-  if (ofOverlay !== undefined) throw invalid(`Options.${ofOverlay} is for overlays, not for ${Driver}: leave it out`);
-  const remedy = "set them in a --config-only network on each node, and name that with --config-from";
+  if (ofOverlay !== undefined)
+    throw invalid(`Options.${ofOverlay} applies only to overlay networks, not to ${Driver}; remove it`);
+  const remedy = "set them in a --config-only network on each node, and refer to that network with --config-from";
   if (EnableIPv6 || IPAM.Config.length > 1 || IPAM.Config[0]?.Subnet?.includes(":") === true)
     throw invalid(`IPAM.Config: for IPv6 or several subnets with the driver ${Driver}, ${remedy}`);
   if (ConfigFrom !== undefined && (IPAM.Config.length > 0 || Object.keys(Options).length > 0))
@@ -78,8 +79,8 @@ const mtuMax = 65_535;
 
 function validateIpam(ipam: NetworkSpec["IPAM"]): void {
   if (ipam.Driver !== "default")
-    throw unsupported(`IPAM.Driver: only the driver default is supported, not ${ipam.Driver}`);
-  if (ipam.Config.length > subnetsMax) throw invalid(`IPAM.Config: a network has ${subnetsMax} subnets at most`);
+    throw unsupported(`IPAM.Driver: only the default driver is supported, not ${ipam.Driver}`);
+  if (ipam.Config.length > subnetsMax) throw invalid(`IPAM.Config: a network can have at most ${subnetsMax} subnets`);
   for (const config of ipam.Config) validatePool(config);
 }
 
@@ -108,7 +109,7 @@ function isSubnet6(subnet: string): boolean {
   return subnet.length <= limits.addressLengthMax && subnet.includes("/") && isIpv6Block(subnet);
 }
 
-/** Whether it is an IPv4 subnet: "10.0.1.0/24". */
+/** Returns whether the string is an IPv4 CIDR such as "10.0.1.0/24". */
 export function isSubnet(subnet: string): boolean {
   if (subnet.length > limits.addressLengthMax) return false;
   const [address = "", prefix = "", ...rest] = subnet.split("/");

@@ -7,7 +7,7 @@ import { parseDataPathAddress, parseDescription, parseReport } from "./node-mess
 
 const bytes = (value) => Buffer.from(JSON.stringify(value));
 
-/** A description as a worker sends it. */
+/** A valid description, as sent by a worker. */
 const honest: NodeDescription = {
   hostname: "w9",
   architecture: "x86_64",
@@ -26,8 +26,8 @@ const honest: NodeDescription = {
   tls: { trustRoot: "-----BEGIN CERTIFICATE-----\nMII\n", issuerSubject: "MBMx", issuerPublicKey: "MFkw" },
 };
 
-describe("a node's description", () => {
-  test("is taken as an honest node gives it", () => {
+describe("node description", () => {
+  test("accepts valid input unchanged", () => {
     expect(parseDescription(bytes(honest))).toEqual(honest);
   });
 
@@ -49,23 +49,23 @@ describe("a node's description", () => {
     ["engineLabels", { a: 1 }, "engineLabels.a must be a string"],
     ["plugins", [5], "plugins[0] must be an object"],
     ["tls", "x", "tls must be an object"],
-  ])("with %s %j is refused, and says why", (field, value, why) => {
+  ])("rejects the field %s with value %j and gives the reason", (field, value, why) => {
     expect(() => parseDescription(bytes({ ...honest, [field]: value }))).toThrow(why);
   });
 
-  test("brings no control characters to whoever lists nodes", () => {
+  test("replaces control characters so that they cannot reach node listings", () => {
     const { hostname, engineLabels } = parseDescription(
       bytes({ ...honest, hostname: "w9\u001b[2J", engineLabels: { a: "b\u009b" } }),
     );
     expect([hostname, engineLabels]).toEqual(["w9\uFFFD[2J", { a: "b\uFFFD" }]);
   });
 
-  test("of more than a node could have to say is refused", () => {
+  test("rejects a description that exceeds the size limit", () => {
     const engineLabels = { a: "b".repeat(limits.descriptionBytesMax) };
     expect(() => parseDescription(bytes({ ...honest, engineLabels }))).toThrow("a node's description has");
   });
 
-  test("of any other kind is refused with a reason, never by an accident", () => {
+  test("rejects arbitrary input with a validation error instead of crashing", () => {
     const anything = fc.oneof(
       fc.uint8Array({ maxLength: 50 }),
       fc.json().map((text) => Buffer.from(text)),
@@ -78,7 +78,7 @@ describe("a node's description", () => {
   });
 });
 
-describe("a task's report", () => {
+describe("task report", () => {
   const report = {
     taskId: "t1",
     state: "running",
@@ -90,11 +90,11 @@ describe("a task's report", () => {
     hostPorts: [{ Protocol: "tcp", TargetPort: 80, PublishedPort: 8080, PublishMode: "host" }],
   };
 
-  test("is taken as an honest node gives it", () => {
+  test("accepts valid input unchanged", () => {
     expect(parseReport(bytes(report))).toEqual(report);
   });
 
-  test("keeps an engine's error to one line of a length that a row can hold", () => {
+  test("truncates an engine error to a single line of bounded length", () => {
     const { error = "" } = parseReport(bytes({ ...report, error: `no\nway ${"x".repeat(1_000_000)}` }));
     expect(error).toMatch(/^no way x+…$/);
     expect(error).toHaveLength(limits.reportedTextMax);
@@ -105,12 +105,12 @@ describe("a task's report", () => {
     [{ taskId: 5 }, "taskId must be a string"],
     [{ exitCode: "0" }, "exitCode must be a whole number"],
     [{ hostPorts: 5 }, "hostPorts must be a list of objects"],
-  ])("with %j is refused, and says why", (field, why) => {
+  ])("rejects %j and gives the reason", (field, why) => {
     expect(() => parseReport(bytes({ ...report, ...field }))).toThrow(why);
   });
 });
 
-test("a data path address is an IPv4 address, or not known yet", () => {
+test("accepts an IPv4 address or an empty string as the data path address", () => {
   expect(["", "192.0.2.7"].map(parseDataPathAddress)).toEqual(["", "192.0.2.7"]);
   for (const wrong of [
     "10.0.0.1\nadd rule ip skein",

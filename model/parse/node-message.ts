@@ -26,10 +26,10 @@ import {
 import { genericResource, port } from "./service-spec.ts";
 
 /*
- * Parses what nodes report about themselves and their tasks. Managers store it, show it to people and plan with it, so
- * it is checked like input from users: a node's certificate proves who it is, not that it means well. A value of the
- * wrong type is refused with BAD_REQUEST. Texts come from engines, and no machine should be excluded because of one:
- * unprintable characters are replaced, and long texts are cut off.
+ * Parses the reports that nodes send about themselves and their tasks. Managers store, display and plan with this data,
+ * so it is validated like user input: a certificate proves a node's identity, not that it is well-behaved. Values of
+ * the wrong type are rejected with BAD_REQUEST. Strings come from the engine and should never lock a node out, so
+ * unprintable characters are replaced and long strings are truncated.
  */
 
 /** Throws BAD_REQUEST. */
@@ -42,30 +42,33 @@ export function parseReport(json: Uint8Array): TaskReport {
   return readDocument(report, documentOf(json, "a task's report"));
 }
 
-/** The address for a node's overlay networks and mesh; "" while the node has not reported one. Throws BAD_REQUEST. */
+/** Parses the node's data path address, which is "" until the node reports one. Throws BAD_REQUEST. */
 export function parseDataPathAddress(address: string): string {
   if (address === "" || isMachineAddress(address)) return address;
   throw refusal(
-    `a node's data path address must be an IPv4 address such as 192.0.2.7 or an IPv6 one such as 2001:db8::7, not ${quoted(address)}`,
+    `a node's data path address must be an IPv4 address such as 192.0.2.7 or an IPv6 address such as 2001:db8::7, not ${quoted(address)}`,
   );
 }
 
-/** A node's request for a container that a user starts there by hand, parsed from JSON. Throws BAD_REQUEST. */
+/** Parses the JSON of a node's request to attach a standalone container. Throws BAD_REQUEST. */
 export function attachmentDocument(json: Uint8Array): unknown {
-  return documentOf(json, "a request for a place on networks", limits.attachmentBytesMax);
+  return documentOf(json, "a network attachment request", limits.attachmentBytesMax);
 }
 
-/** A node's reply to a question of the leader's, parsed from JSON. Throws BAD_REQUEST. */
+/** Parses the JSON of a node's reply to a request from the leader. Throws BAD_REQUEST. */
 export function replyDocument(json: Uint8Array): unknown {
   return documentOf(json, "a node's reply");
 }
 
-/** The timestamp of a log line, as engines write it. Clients print it before the line, so anything else becomes "". */
+/**
+ * Sanitizes a log line's timestamp. Clients print it before the line, so anything not in the engine's format becomes
+ * "".
+ */
 export function reportedTime(text: string): string {
   return /^[\d:.TZ+-]{0,40}$/.test(text) ? text : "";
 }
 
-/** A message or reason from a node, made printable and not too long. */
+/** Sanitizes a message from a node by replacing unprintable characters and truncating it. */
 export function reportedText(words: string): string {
   const { reportedTextMax: max } = limits;
   return toPrintable(words.length > max ? `${words.slice(0, max - 1)}…` : words);
@@ -77,14 +80,14 @@ const wordLabels: Field<Labels> = {
   ...labels,
   read: (value, path) =>
     Object.fromEntries(
-      // Each pair stays a pair.
+      // `map` preserves the length of each pair.
       Object.entries(labels.read(value, path) ?? {}).map((pair) => pair.map(reportedText)) as [string, string][],
     ),
 };
 
 /**
- * A generic resource that a node offers. The scheduler counts these, so one without a kind, or with a negative number,
- * is refused.
+ * A generic resource that a node advertises. The scheduler counts these resources, so a missing kind or a negative
+ * amount is rejected.
  */
 const offered: Field<GenericResource> = {
   ...genericResource,
@@ -195,8 +198,8 @@ const boundPort: Field<PortConfig> = {
 
 const report: Field<TaskReport> = shape<TaskReport>(
   {
-    taskId: text as Field<TaskReport["taskId"]>, // Its user checks that the node has this task.
-    state: choice(...(Object.keys(taskStates) as TaskState[])), // The object's own keys.
+    taskId: text as Field<TaskReport["taskId"]>, // The caller checks that the task belongs to the node.
+    state: choice(...(Object.keys(taskStates) as TaskState[])), // Object.keys returns exactly these keys.
     timestamp: decimal,
     message: words,
     error: words,
@@ -218,7 +221,7 @@ function documentOf(json: Uint8Array, what: string, bytesMax = Number.POSITIVE_I
   try {
     return JSON.parse(new TextDecoder().decode(json));
   } catch (error) {
-    throw refusal(`${what} is not JSON: ${getErrorMessage(error)}`);
+    throw refusal(`${what} is not valid JSON: ${getErrorMessage(error)}`);
   }
 }
 

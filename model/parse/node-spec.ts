@@ -2,15 +2,16 @@ import { invalid, SkeinError } from "../../base/error.ts";
 import { type Availability, drainLabel, imageLimitLabel, type NodeSpec, type Role, shareOf } from "../node.ts";
 import { kept, labels, readDocument, shape, text } from "./schema.ts";
 
-/** Reads and checks the body of `POST /nodes/{id}/update`. Role and availability must be given, as in Docker. */
+/** Parses and validates the body of `POST /nodes/{id}/update`. Role and availability are required, as in Docker. */
 export function parseNodeSpec(json: unknown): NodeSpec {
   const loose = readDocument(looseSpec, json);
   const { Name } = loose;
   const drain = loose.Labels[drainLabel];
-  if (drain !== undefined && drain !== "now") throw invalid(`label ${drainLabel}: "${drain}" is not now`);
+  if (drain !== undefined && drain !== "now")
+    throw invalid(`label ${drainLabel}: invalid value "${drain}"; the only valid value is "now"`);
   const limit = loose.Labels[imageLimitLabel];
   if (limit !== undefined && shareOf(limit) === undefined) {
-    throw invalid(`label ${imageLimitLabel}: "${limit}" is not a share of the disk such as 85%`);
+    throw invalid(`label ${imageLimitLabel}: "${limit}" is not a percentage such as 85%`);
   }
   return {
     ...(Name !== undefined && { Name }),
@@ -20,7 +21,7 @@ export function parseNodeSpec(json: unknown): NodeSpec {
   };
 }
 
-/** The availability in a request to join or init, where "" means active. */
+/** Parses the availability in a join or init request. An empty string means active. */
 export function parseAvailability(value: string): Availability {
   return value === "" ? "active" : word<Availability>("Availability", value, ["active", "pause", "drain"]);
 }

@@ -18,7 +18,7 @@ function refusalOf(run: () => unknown): { readonly http: number; readonly text: 
 describe("networks", () => {
   const take = (json: unknown) => refusalOf(() => validateNetworkSpec(parseNetworkSpec(json)));
 
-  test("as docker network create -d overlay sends it", () => {
+  test("parses the request sent by docker network create -d overlay", () => {
     const sent = {
       Driver: "overlay",
       Scope: "",
@@ -51,10 +51,10 @@ describe("networks", () => {
     [{ Ingress: true, Attachable: true }, 400, "ingress network cannot be attachable"],
     [{ Ingress: true, Driver: "bridge" }, 501, "only overlay driver"],
     [{ Driver: "weave" }, 501, "swarm networks need one of the drivers overlay, bridge, ipvlan, macvlan, not weave"],
-    [{ Driver: "macvlan", Options: { encrypted: "" } }, 400, "Options.encrypted is for overlays"],
+    [{ Driver: "macvlan", Options: { encrypted: "" } }, 400, "Options.encrypted applies only to overlay networks"],
     [{ Driver: "macvlan", EnableIPv6: true }, 400, "--config-only"],
     [{ Driver: "ipvlan", ConfigFrom: { Network: "c" }, Options: { parent: "eth0" } }, 400, "come from network c"],
-    [{ Options: { "com.docker.network.driver.mtu": "65536" } }, 400, "is not a number of bytes from 100 to 65535"],
+    [{ Options: { "com.docker.network.driver.mtu": "65536" } }, 400, "must be a number from 100 to 65535"],
     [{ Options: { "skein.slice": "1" } }, 400, "Options.skein.slice is reserved"],
     [{ EnableIPv4: false }, 400, "IPv4 cannot be disabled in a Swarm scoped network"],
     [{ IPAM: { Config: [{ Subnet: "10.0.0.0" }] } }, 400, "invalid CIDR address: 10.0.0.0"],
@@ -64,11 +64,11 @@ describe("networks", () => {
     [{ IPAM: { Config: [{ Subnet: "10.0.0.0/24", AuxiliaryAddresses: { a: "x" } }] } }, 400, "AuxiliaryAddresses.a"],
     [{ IPAM: { Config: [{ Subnet: "10.0.0.0/24", AuxiliaryAddresses: { a: "10.0.0.01" } }] } }, 400, "invalid address"],
     [{ IPAM: { Config: [{ Subnet: "10.0.0.0/08" }] } }, 400, "invalid CIDR address"],
-    [{ IPAM: { Config: Array(17).fill({ Subnet: "10.0.0.0/24" }) } }, 400, "16 subnets at most"],
+    [{ IPAM: { Config: Array(17).fill({ Subnet: "10.0.0.0/24" }) } }, 400, "at most 16 subnets"],
     [{ IPAM: { Config: [{ Gateway: "10.0.0.1" }] } }, 400, "Subnet must be provided"],
     [{ IPAM: { Driver: "weave" } }, 501, "IPAM.Driver"],
     [{ ConfigFrom: { Network: "x" } }, 400, "ConfigFrom"],
-  ])("%j is refused", (more, http, text) => {
+  ])("rejects %j", (more, http, text) => {
     const found = take({ Name: "net", ...more });
     expect(found?.http).toBe(http);
     expect(found?.text).toContain(text);
@@ -76,12 +76,12 @@ describe("networks", () => {
 });
 
 describe("nodes", () => {
-  test("a drain at once", () => {
+  test("accepts the label for an immediate drain", () => {
     const Labels = { "skein.drain": "now" };
     expect(parseNodeSpec({ Role: "worker", Availability: "drain", Labels })).toMatchObject({ Labels });
   });
 
-  test("role and availability in any case", () => {
+  test("parses role and availability case-insensitively", () => {
     expect(parseNodeSpec({ role: "Manager", availability: "DRAIN", labels: null })).toEqual({
       Labels: {},
       Role: "manager",
@@ -94,9 +94,9 @@ describe("nodes", () => {
     [{ Role: "worker", Availability: "gone" }, 'invalid Availability: "gone"'],
     [
       { Role: "worker", Availability: "drain", Labels: { "skein.drain": "soon" } },
-      'rpc error: code = InvalidArgument desc = label skein.drain: "soon" is not now',
+      'rpc error: code = InvalidArgument desc = label skein.drain: invalid value "soon"; the only valid value is "now"',
     ],
-  ])("%j is refused", (json, text) => {
+  ])("rejects %j", (json, text) => {
     expect(refusalOf(() => parseNodeSpec(json))).toEqual({ http: 400, text });
   });
 });
@@ -105,19 +105,19 @@ describe("secrets and configs", () => {
   const take = (json: unknown) => refusalOf(() => validatePayloadSpec("secret", parsePayloadSpec(json)));
   const bytes = (count: number) => Buffer.alloc(count, "x").toString("base64");
 
-  test.each(["a", "a.b-c_d", "A".repeat(64)])("%s is a name", (Name) => {
+  test.each(["a", "a.b-c_d", "A".repeat(64)])("accepts the name %s", (Name) => {
     expect(take({ Name, Data: "eA==" })).toBeUndefined();
   });
 
-  test("it needs one", () => {
+  test("requires a name", () => {
     expect(take({ Data: "eA==" })?.text).toBe("rpc error: code = InvalidArgument desc = name must be provided");
   });
 
-  test.each(["-a", "a-", "a b", "a".repeat(65)])('"%s" is none', (Name) => {
+  test.each(["-a", "a-", "a b", "a".repeat(65)])('rejects the name "%s"', (Name) => {
     expect(take({ Name, Data: "eA==" })?.text).toContain("invalid name, only 64 [a-zA-Z0-9-_.] characters allowed");
   });
 
-  test("the limit is exact", () => {
+  test("enforces the exact size limit", () => {
     expect(take({ Name: "a", Data: bytes(511_999) })).toBeUndefined();
     const text = "secret data must be larger than 0 and less than 512000 bytes";
     expect(take({ Name: "a", Data: bytes(512_000) })?.text).toContain(text);
@@ -127,7 +127,7 @@ describe("secrets and configs", () => {
     ).toBeUndefined();
   });
 
-  test("data must be base64", () => {
+  test("rejects data that is not base64", () => {
     expect(take({ Name: "a", Data: "%%" })).toEqual({ http: 400, text: "invalid JSON: Data must be standard base64" });
   });
 
@@ -135,20 +135,20 @@ describe("secrets and configs", () => {
     [{ Driver: { Name: "vault" } }, 501, "Driver"],
     [{ Templating: { Name: "jinja" } }, 400, 'Templating.Name: "jinja" is not "golang"'],
     [{ Templating: { Name: "golang", Options: { a: "b" } } }, 400, "Templating.Options"],
-  ])("%j is not silently dropped", (more, http, text) => {
+  ])("rejects %j instead of silently ignoring it", (more, http, text) => {
     const found = take({ Name: "a", Data: "eA==", ...more });
     expect(found?.http).toBe(http);
     expect(found?.text).toContain(text);
   });
 
-  test("a template stays one", () => {
+  test("preserves the templating driver", () => {
     const spec = { Name: "a", Labels: {}, Data: "eA==", Templating: { Name: "golang" } };
     expect(parsePayloadSpec(spec)).toEqual(spec);
   });
 });
 
-describe("the swarm", () => {
-  test("docker swarm init's zero values are the defaults", () => {
+describe("swarm spec", () => {
+  test("replaces the zero values from docker swarm init with defaults", () => {
     const sent = {
       Labels: null,
       Orchestration: {},
@@ -162,11 +162,11 @@ describe("the swarm", () => {
     expect(refusalOf(() => validateSwarmSpec(parseSwarmSpec(sent), undefined))).toBeUndefined();
   });
 
-  test("the counter of root rotations may begin with any number", () => {
+  test("accepts any initial value for the CA rotation counter", () => {
     expect(() => validateSwarmSpec(parseSwarmSpec({ CAConfig: { ForceRotate: 6 } }), undefined)).not.toThrow();
   });
 
-  test("what Raft keeps of its log can be set", () => {
+  test("accepts custom Raft log retention settings", () => {
     const Raft = { SnapshotInterval: 1_000, KeepOldSnapshots: 2, LogEntriesForSlowFollowers: 100 };
     const spec = parseSwarmSpec({ Raft });
     expect(spec.Raft).toEqual({ ...defaultSwarmSpec.Raft, ...Raft });
@@ -179,12 +179,12 @@ describe("the swarm", () => {
     [{ Dispatcher: { HeartbeatPeriod: -1 } }, 400, "heartbeat time period cannot be a negative duration"],
     [{ Dispatcher: { HeartbeatPeriod: 5 } }, 400, "HeartbeatPeriod: 5 ns is not between 100ms and 1h"],
     [{ Dispatcher: { HeartbeatPeriod: 3_600_000_000_001 } }, 400, "is not between 100ms and 1h"],
-    [{ CAConfig: { ExternalCAs: [{ URL: "x" }] } }, 400, 'ExternalCAs[0].URL: "x" is no URL'],
+    [{ CAConfig: { ExternalCAs: [{ URL: "x" }] } }, 400, 'ExternalCAs[0].URL: "x" is not a valid URL'],
     [{ CAConfig: { ExternalCAs: [{ Protocol: "acme" }] } }, 400, '"acme" is not one of cfssl'],
-    [{ CAConfig: { SigningCAKey: "x" } }, 400, "SigningCAKey: the certificate of this key is missing"],
-    [{ Raft: { ElectionTick: 3 } }, 501, "Raft.ElectionTick: how soon managers miss their leader"],
+    [{ CAConfig: { SigningCAKey: "x" } }, 400, "SigningCAKey: the matching certificate is missing"],
+    [{ Raft: { ElectionTick: 3 } }, 501, "Raft.ElectionTick: the election timing cannot be changed"],
     [{ Raft: { HeartbeatTick: 2 } }, 501, "Raft.HeartbeatTick"],
-  ])("%j is refused", (json, http, text) => {
+  ])("rejects %j", (json, http, text) => {
     const found = refusalOf(() => validateSwarmSpec(parseSwarmSpec(json), defaultSwarmSpec));
     expect(found?.http).toBe(http);
     expect(found?.text).toContain(text);

@@ -1,7 +1,7 @@
 const pathBytesMax = 4095;
 const nameBytesMax = 255;
 
-/** Whether Linux can have that absolute path. */
+/** Returns whether the string is a valid absolute path on Linux. */
 export function isAbsolutePath(path: string): boolean {
   if (!path.startsWith("/") || path.includes("\0") || bytesIn(path) > pathBytesMax) return false;
   return path.split("/").every((name) => name.length <= nameBytesMax && bytesIn(name) <= nameBytesMax);

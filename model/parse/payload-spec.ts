@@ -4,7 +4,7 @@ import type { PayloadSpec } from "../secret.ts";
 import { isBase64 } from "./base64.ts";
 import { kept, labels, readDocument, shape, text, textUpTo } from "./schema.ts";
 
-/** Reads the body of a request that creates or updates a secret or config. */
+/** Parses the body of a request that creates or updates a secret or config. */
 export function parsePayloadSpec(json: unknown): PayloadSpec {
   const spec = readDocument(payloadSpec, json);
   if (spec.Data !== undefined && !isBase64(spec.Data)) {
@@ -30,7 +30,7 @@ export function validatePayloadSpec(kind: "secret" | "config", spec: PayloadSpec
   }
 }
 
-/** Docker Swarm accepts any name, and the node then rejects every task, so other names are refused here. */
+/** Docker Swarm accepts any templating driver and then fails every task, so Skein rejects unknown drivers up front. */
 function validateTemplating(templating: PayloadSpec["Templating"]): void {
   if (templating === undefined) return;
   if (templating.Name !== "golang") throw invalid(`Templating.Name: "${templating.Name}" is not "golang"`);

@@ -3,18 +3,18 @@ import type { ContainerSpec } from "../service-spec.ts";
 import { isAbsolutePath } from "./path.ts";
 import { unusable } from "./unusable.ts";
 
-/** Throws INVALID for settings with which no engine can start or stop a container's process. */
+/** Throws INVALID for settings that would prevent any engine from starting or stopping the container's process. */
 export function validateProcess(spec: ContainerSpec): void {
   const { Command: [program, ...words] = [], Args = [], Dir, StopSignal, Env = [] } = spec;
   if (program === "" && (words.length > 0 || Args.length === 0)) {
-    throw invalid("ContainerSpec: Command must begin with a program; leave it out for the image's own");
+    throw invalid("ContainerSpec: Command must start with an executable; omit it to use the image's entrypoint");
   }
   for (const entry of Env) {
     if (entry === "" || entry.startsWith("=") || entry.includes("\0")) throw unusable("Env entry", entry, "NAME=value");
   }
   if (Dir !== undefined && !isAbsolutePath(Dir)) throw unusable("Dir", Dir, "an absolute path");
   if (StopSignal !== undefined && !isSignal(StopSignal)) {
-    throw unusable("StopSignal", StopSignal, "the name or the number of a signal, such as SIGTERM or 15");
+    throw unusable("StopSignal", StopSignal, "a signal name or number, such as SIGTERM or 15");
   }
   validateOwner(spec);
   for (const field of ["CapabilityAdd", "CapabilityDrop"] as const) {
@@ -23,13 +23,13 @@ export function validateProcess(spec: ContainerSpec): void {
   }
 }
 
-/** Checks numbers only, because names are looked up in the image. */
+/** Validates only numeric ids, because names are resolved inside the image. */
 function validateOwner({ User = "", Groups = [] }: ContainerSpec): void {
   const isBeyond = (id: string): boolean => /^[+-]?\d+$/.test(id) && (Number(id) < 0 || Number(id) > idMax);
-  const range = `between 0 and ${idMax} where it is a number`;
+  const range = `between 0 and ${idMax} if it is numeric`;
   if (User.split(":").some(isBeyond)) throw unusable("User", User, range);
   for (const group of Groups) {
-    if (group === "" || group.includes(":")) throw unusable("Groups entry", group, "the name or the number of a group");
+    if (group === "" || group.includes(":")) throw unusable("Groups entry", group, "a group name or id");
     if (isBeyond(group)) throw unusable("Groups entry", group, range);
   }
 }
@@ -53,7 +53,7 @@ function isCapability(text: string): boolean {
   return name === "ALL" || capabilities.has(name.replace(/^CAP_/, ""));
 }
 
-/** An engine or a kernel may be too old for the last three. */
+/** Older engines and kernels may not support the last three capabilities. */
 const capabilities: ReadonlySet<string> = new Set([
   ...["AUDIT_CONTROL", "AUDIT_READ", "AUDIT_WRITE", "BLOCK_SUSPEND", "CHOWN", "DAC_OVERRIDE", "DAC_READ_SEARCH"],
   ...["FOWNER", "FSETID", "IPC_LOCK", "IPC_OWNER", "KILL", "LEASE", "LINUX_IMMUTABLE", "MAC_ADMIN", "MAC_OVERRIDE"],

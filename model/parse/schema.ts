@@ -3,16 +3,19 @@ import { limits } from "../../base/limit.ts";
 import type { Labels } from "../meta.ts";
 
 /*
- * Reads users' JSON as Docker does: keys match in any case, unknown keys are ignored, null means absent, and so does a
- * zero value unless the field is `kept` (a pointer in Docker's code). So two clients that mean the same store the same
- * spec.
+ * Parses user JSON the way Docker does. Keys are case-insensitive and unknown keys are ignored. Null is treated as
+ * absent, and so is a zero value unless the field uses `keepZero` (a pointer in Docker's code). Equivalent requests
+ * therefore store identical specs.
  */
 
-/** How one field is read. `read` returns undefined for "as if absent", and throws BAD_REQUEST that names `path`. */
+/**
+ * The parser for one field. `read` returns undefined to treat the field as absent, and throws BAD_REQUEST with `path`
+ * in the message.
+ */
 export interface Field<Value> {
-  /** Completes "X must be …". */
+  /** Describes the expected value in errors: "X must be …". */
   readonly what: string;
-  /** The same for a list of them: completes "a list of …". */
+  /** The plural description, used in "a list of …". */
   readonly whats: string;
   read(value: unknown, path: string): Value | undefined;
   /** If this is absent, zero values are kept. */
@@ -20,20 +23,20 @@ export interface Field<Value> {
 }
 
 type RequiredKeys<Value> = { [Key in keyof Value]-?: object extends Pick<Value, Key> ? never : Key }[keyof Value];
-/** Every field of the model has a reader: a field that is added there does not compile until it is read here. */
+/** Requires a parser for every field, so that adding a field to the model without a parser is a compile error. */
 type Fields<Value> = { readonly [Key in keyof Value]-?: Field<Exclude<Value[Key], undefined>> };
 interface ShapeOptions<Value> {
-  /** The values of required fields that the user leaves out. */
+  /** Default values for required fields that the user omits. */
   readonly defaults: Pick<Value, RequiredKeys<Value>>;
-  /** Known fields that Skein does not support, each with the error for a user who sets it. */
+  /** Known but unsupported fields, each with the error to return if it is set. */
   readonly refused?: Readonly<Record<string, string>>;
 }
 
-/** An object with these fields. */
+/** Returns a parser for an object with the given fields. */
 export function shape<Value extends object>(fields: Fields<Value>, options: ShapeOptions<Value>): Field<Value> {
   const names = Object.keys(fields);
   const members = entriesOf(fields).map(([name, field]) => ({ name, field }));
-  // Nearly every key is written as Docker writes it. These are found without creating a lower-case copy of each.
+  // Most keys use Docker's exact casing, so indexing both forms avoids lowercasing every key.
   const known = new Map(
     members.flatMap((member) => [member.name, member.name.toLowerCase()].map((key) => [key, member])),
   );
@@ -48,10 +51,10 @@ export function shape<Value extends object>(fields: Fields<Value>, options: Shap
       const parsed = entry.field.read(member, join(path, entry.name));
       if (parsed !== undefined && entry.field.isZero?.(parsed) !== true) given[entry.name] = parsed;
     }
-    // In the schema's order, not the client's, so that two specs that mean the same have the same JSON.
+    // Uses the schema's key order instead of the client's, so that equivalent specs serialize identically.
     const result: Record<string, unknown> = {};
     for (const name of names) if (name in given) result[name] = given[name];
-    return result as Value; // Defaults fill what is required, every other member came from its own field's reader.
+    return result as Value; // The defaults cover the required fields, and every other field was validated by its parser.
   };
   return { what: "an object", whats: "objects", read };
 }
@@ -75,8 +78,7 @@ export const flag: Field<boolean> = {
 };
 
 /**
- * A whole number, such as a duration, a size or a count. It is below 2^63, because larger JSON numbers no longer say
- * what was meant.
+ * An integer, such as a duration, size or count. It must be below 2^63, because larger JSON numbers are too imprecise.
  */
 export const whole: Field<number> = {
   what: "a whole number",
@@ -88,7 +90,7 @@ export const whole: Field<number> = {
   isZero: (value) => value === 0,
 };
 
-/** A whole number that cannot be negative. */
+/** A non-negative integer. */
 export const count: Field<number> = {
   ...whole,
   what: "a whole number, 0 or more",
@@ -117,7 +119,7 @@ export const labels: Field<Labels> = {
   isZero: (value) => Object.keys(value).length === 0,
 };
 
-/** An object of which only the presence counts. */
+/** An object whose contents are ignored; only its presence matters. */
 export const marker: Field<Readonly<Record<never, never>>> = {
   what: "an object",
   whats: "objects",
@@ -129,7 +131,7 @@ export const marker: Field<Readonly<Record<never, never>>> = {
 
 const word = textUpTo(limits.quantityLengthMax);
 
-/** One of these words, in any case; "" is absent. */
+/** Parses a case-insensitive enum value. An empty string is treated as absent. */
 export function choice<Word extends string>(...words: readonly Word[]): Field<Word> {
   const what = `one of ${words.join(", ")}`;
   const read = (value: unknown, path: string): Word | undefined => {
@@ -157,17 +159,17 @@ export function list<Item>(item: Field<Item>, lengthMax: number = limits.members
   return { what, whats: `lists of ${item.whats}`, read, isZero: (value) => value.length === 0 };
 }
 
-/** The field, but a zero value is kept and differs from an absent one, like pointers in Docker's code. */
+/** Wraps a parser so that a zero value is distinct from an absent value, like a pointer field in Docker's code. */
 export function kept<Value>(field: Field<Value>): Field<Value> {
   return { what: field.what, whats: field.whats, read: field.read };
 }
 
-/** Reads a whole document. */
+/** Parses a complete JSON document. */
 export function readDocument<Value>(field: Field<Value>, json: unknown): Value {
   return field.read(json ?? {}, "") ?? wrong("", field.what);
 }
 
-/** Throws BAD_REQUEST: the JSON at `path` is not `what`. */
+/** Throws BAD_REQUEST because the value at `path` does not have the expected type. */
 function wrong(path: string, what: string): never {
   throw new SkeinError("BAD_REQUEST", { reason: `invalid JSON: ${path === "" ? "the body" : path} must be ${what}` });
 }
@@ -175,9 +177,7 @@ function wrong(path: string, what: string): never {
 function membersOf(value: unknown, path: string): [string, unknown][] {
   if (typeof value !== "object" || value === null || Array.isArray(value)) return wrong(path, "an object");
   const members = Object.entries(value);
-  return members.length > limits.membersMax
-    ? wrong(path, `an object of at most ${limits.membersMax} members`)
-    : members;
+  return members.length > limits.membersMax ? wrong(path, `an object of at most ${limits.membersMax} fields`) : members;
 }
 
 function entriesOf<Value>(fields: Fields<Value>): [string, Field<unknown>][] {

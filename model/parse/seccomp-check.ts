@@ -3,11 +3,11 @@ import type { Privileges } from "../service-spec.ts";
 import { isBase64 } from "./base64.ts";
 import { unusable } from "./unusable.ts";
 
-/** Throws INVALID for a profile that has no effect in this mode, or that no engine can read. */
+/** Throws INVALID if the profile does not match the mode, or if no engine could parse it. */
 export function validateSeccomp(seccomp: Privileges["Seccomp"]): void {
   const { Mode = "default", Profile = "" } = seccomp ?? {};
   if ((Mode === "custom") !== (Profile !== "")) {
-    throw invalid('ContainerSpec: Seccomp.Profile goes with Seccomp.Mode "custom", and only with it');
+    throw invalid('ContainerSpec: Seccomp.Profile must be set if and only if Seccomp.Mode is "custom"');
   }
   if (!isBase64(Profile)) throw invalid("ContainerSpec: Seccomp.Profile must be standard base64");
   if (Profile === "") return;
@@ -25,9 +25,9 @@ function profileOf(text: string): Readonly<Record<string, unknown>> {
     const profile: unknown = JSON.parse(text);
     if (isObject(profile)) return profile;
   } catch {
-    // Not JSON: refused below.
+    // Invalid JSON is rejected below.
   }
-  throw invalid("ContainerSpec: Seccomp.Profile must be the base64 of a JSON object");
+  throw invalid("ContainerSpec: Seccomp.Profile must be a base64-encoded JSON object");
 }
 
 function isObject(value: unknown): value is Readonly<Record<string, unknown>> {

@@ -8,8 +8,8 @@ import { validateLogDriver } from "./log-driver-check.ts";
 import { validateName } from "./name.ts";
 
 /**
- * Throws INVALID for a spec that is wrong by itself, and 501 for what Skein does not support. Objects that the spec
- * refers to are checked elsewhere.
+ * Throws INVALID for an invalid spec, and 501 for features that Skein does not support. References to other objects are
+ * validated elsewhere.
  */
 export function validateServiceSpec(spec: ServiceSpec): void {
   validateName(spec.Name);
@@ -23,7 +23,7 @@ export function validateServiceSpec(spec: ServiceSpec): void {
   const orders = [spec.UpdateConfig?.Order, spec.RollbackConfig?.Order];
   if (onLostOf(spec.Labels).kind === "fence" && orders.includes("start-first")) {
     throw invalid(
-      "label skein.on-lost: fence never runs two tasks of a slot, which UpdateConfig.Order start-first asks for",
+      "label skein.on-lost: fence never runs two tasks of a slot at once, so it conflicts with UpdateConfig.Order start-first",
     );
   }
   const isJob = spec.Mode.ReplicatedJob !== undefined || spec.Mode.GlobalJob !== undefined;
@@ -34,7 +34,7 @@ function validateTaskSpec(task: TaskSpec): void {
   validateAmounts("Limits", task.Resources?.Limits, limitsMin);
   validateAmounts("Reservations", task.Resources?.Reservations, reservationsMin);
   if ((task.Resources?.Limits?.Pids ?? 0) < -1) {
-    throw invalid("TaskSpec: Resources.Limits.Pids cannot be negative, but for -1, which is no limit");
+    throw invalid("TaskSpec: Resources.Limits.Pids cannot be negative, except for -1 (unlimited)");
   }
   validateSwap(task.Resources ?? {});
   validateGenericResources(task);
@@ -47,7 +47,7 @@ function validateTaskSpec(task: TaskSpec): void {
   validateContainerSpec(task.ContainerSpec);
 }
 
-/** Expands the templates for an imaginary task. What fails for it fails for all tasks. */
+/** Expands the templates for a dummy task. A template that fails here would fail for every task. */
 function validateTemplates(spec: ServiceSpec): void {
   const task = {
     id: asId<"task">("taskid"),
@@ -69,7 +69,9 @@ interface Amounts {
 const mebibyte = 1024 * 1024;
 /** The smallest limits that engines accept for a container. */
 const limitsMin = { NanoCPUs: 10_000_000, MemoryBytes: 6 * mebibyte };
-/** Docker Swarm's smallest reservations. Engines need not accept them, because only the scheduler counts them. */
+/**
+ * Docker Swarm's minimum reservations. They can be below the engine's minimums because only the scheduler uses them.
+ */
 const reservationsMin = { NanoCPUs: 1_000_000, MemoryBytes: 4 * mebibyte };
 
 function validateAmounts(what: string, given: Amounts | undefined, least: Required<Amounts>): void {
@@ -107,7 +109,7 @@ function validateGenericResources(task: TaskSpec): void {
       throw invalid(`invalid generic resource ${discrete.Kind}: Value cannot be negative`);
     if (named === undefined) continue;
     const name = `${named.Kind}=${named.Value}`;
-    if (names.has(name)) throw invalid(`invalid generic resource ${name}: it is there once, and asked for twice`);
+    if (names.has(name)) throw invalid(`invalid generic resource ${name}: a named resource cannot be requested twice`);
     names.add(name);
   }
 }

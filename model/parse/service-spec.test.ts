@@ -8,7 +8,7 @@ interface Failure {
   readonly text: string;
 }
 
-/** The error that a client would get; undefined if the spec is accepted. */
+/** Returns the error that a client would receive, or undefined if the spec is accepted. */
 function refusal(json: unknown): Failure | undefined {
   try {
     validateServiceSpec(parseServiceSpec(json));
@@ -45,10 +45,10 @@ const wrongSpecs: readonly (readonly [what: string, spec: Loose, text: string])[
   [
     "a device that is none",
     container({ Labels: { "skein.devices": "/dev/null,ttyUSB0" } }),
-    'container label skein.devices: "ttyUSB0" is not like /dev/ttyUSB0',
+    'container label skein.devices: "ttyUSB0" is not a valid device, such as /dev/ttyUSB0',
   ],
   ["half a privilege", container({ Labels: { "skein.privileged": "yes" } }), '"yes" is not one of true, false'],
-  ["some cards", container({ Labels: { "skein.gpus": "some" } }), '"some" is not all, or a number of them'],
+  ["some cards", container({ Labels: { "skein.gpus": "some" } }), '"some" must be "all" or a number of GPUs'],
   ["processes of another", container({ Labels: { "skein.pid": "container:a" } }), '"container:a" is not host'],
   ["memory beyond all", container({ Labels: { "skein.shm-size": "99999p" } }), '"99999p" is not a size such as 256m'],
   ["a socket of nobody", container({ Labels: { "skein.docker-socket": "ours" } }), '"ours" is not engine or view'],
@@ -56,7 +56,7 @@ const wrongSpecs: readonly (readonly [what: string, spec: Loose, text: string])[
   [
     "a service's label on its containers",
     container({ Labels: { "skein.on-lost": "keep" } }),
-    "label skein.on-lost means nothing on containers: give it to the service (compose: deploy.labels)",
+    "label skein.on-lost has no effect on containers; set it on the service (compose: deploy.labels)",
   ],
   [
     "little CPU",
@@ -234,7 +234,7 @@ const wrongSpecs: readonly (readonly [what: string, spec: Loose, text: string])[
   ],
 ];
 
-test.each(wrongSpecs)("400: %s", (_, spec, text) => {
+test.each(wrongSpecs)("responds with 400 for %s", (_, spec, text) => {
   const found = refusal(spec);
   expect(found?.http).toBe(400);
   expect(found?.text).toContain(text);
@@ -248,18 +248,18 @@ const impossible: readonly (readonly [string, Loose])[] = [
   ["credential specs", container({ Privileges: { CredentialSpec: { File: "x" } } })],
 ];
 
-test.each(impossible)("501: %s", (_, spec) => {
+test.each(impossible)("responds with 501 for %s", (_, spec) => {
   expect(refusal(spec)?.http).toBe(501);
 });
 
-test("texts of validation carry swarmkit's prefix, texts of reading do not", () => {
+test("adds swarmkit's prefix to validation errors but not to parse errors", () => {
   expect(refusal(service({ Name: "" }))?.text).toBe(
     "rpc error: code = InvalidArgument desc = meta: name must be provided",
   );
   expect(refusal(service({ Name: 5 }))?.text).toBe("invalid JSON: Name must be a string");
 });
 
-test("a restart counter that is the time in nanoseconds can be counted on from", () => {
+test("keeps ForceUpdate incrementable when a client sends a nanosecond timestamp", () => {
   const read = (ForceUpdate: number) => parseServiceSpec(task({ ForceUpdate })).TaskTemplate.ForceUpdate;
   const first = read(1.8e18);
   expect(read(first)).toBe(first);
@@ -267,8 +267,8 @@ test("a restart counter that is the time in nanoseconds can be counted on from",
   expect(read(1.8e18 + 1e6)).not.toBe(first);
 });
 
-describe("specs as clients send them", () => {
-  test("docker service create", () => {
+describe("specs sent by real clients", () => {
+  test("parses the spec sent by docker service create", () => {
     const sent = {
       Name: "web",
       Labels: {},
@@ -289,7 +289,7 @@ describe("specs as clients send them", () => {
     });
   });
 
-  test("docker-py: any case, nulls, no mode", () => {
+  test("parses a docker-py spec with mixed-case keys, nulls and no mode", () => {
     const sent = {
       Name: "web",
       Labels: null,
@@ -307,7 +307,7 @@ describe("specs as clients send them", () => {
     });
   });
 
-  test("dockerode: keys that Docker does not know", () => {
+  test("ignores the unknown keys that dockerode sends", () => {
     const sent = {
       Name: "web",
       TaskTemplate: { ContainerSpec: { Image: "a" } },
@@ -317,7 +317,7 @@ describe("specs as clients send them", () => {
     expect(parseServiceSpec(sent)).toMatchObject({ Name: "web", EndpointSpec: { Mode: "vip" } });
   });
 
-  test("read again, a parsed spec is itself: clients send back what they were given", () => {
+  test("returns the same spec when a client sends a parsed spec back", () => {
     const sent = container({
       Init: false,
       StopGracePeriod: 0,
@@ -346,7 +346,7 @@ describe("specs as clients send them", () => {
   });
 });
 
-test("the order in which a client writes keys and labels does not matter", () => {
+test("ignores the order of keys and labels", () => {
   const container = { Image: "busybox", Healthcheck: { Retries: 3, Timeout: 2 }, StopGracePeriod: 5 };
   const turned = { StopGracePeriod: 5, Healthcheck: { Timeout: 2, Retries: 3 }, Image: "busybox" };
   const one = parseServiceSpec({ Name: "a", Labels: { x: "1", y: "2" }, TaskTemplate: { ContainerSpec: container } });
@@ -354,7 +354,7 @@ test("the order in which a client writes keys and labels does not matter", () =>
   expect(JSON.stringify(other)).toBe(JSON.stringify(one));
 });
 
-test("a mode without a kind, which no request leaves, is refused", () => {
+test("rejects an empty mode that bypassed the parser", () => {
   const spec = { ...parseServiceSpec(service({})), Mode: {} };
   expect(() => validateServiceSpec(spec)).toThrow("Unrecognized service mode");
 });

@@ -32,8 +32,8 @@ import {
 } from "./schema.ts";
 
 /**
- * Reads a service spec, and checks only its types; `validateServiceSpec` checks the values. A missing mode is filled in
- * as Docker does.
+ * Parses a service spec and checks only its types; `validateServiceSpec` checks the values. A missing mode gets
+ * Docker's default.
  */
 export function parseServiceSpec(json: unknown): ServiceSpec {
   const spec = readDocument(serviceSpec, json);
@@ -41,9 +41,8 @@ export function parseServiceSpec(json: unknown): ServiceSpec {
 }
 
 /**
- * A service without a mode is replicated. Docker's defaults for a job's counts are written out, so that equal specs are
- * equal however they were sent. Missing replicas are not filled in, because their number depends on how many the
- * service has.
+ * Fills in the default mode (replicated) and Docker's default job counts, so that equivalent specs compare equal. A
+ * missing replica count is left unset, because its default depends on the service's current count.
  */
 export function filledMode(mode: ServiceMode): ServiceMode {
   const { ReplicatedJob } = mode;
@@ -88,7 +87,7 @@ const resources: Field<Resources> = shape<Resources>(
   { defaults: {} },
 );
 
-/** Docker's answers always have the condition if there is a policy, so it is filled in. */
+/** Docker always returns a condition when a restart policy is set, so the default is filled in. */
 const restartPolicy: Field<RestartPolicy> = withDefaults(
   shape<RestartPolicy>(
     {
@@ -132,8 +131,8 @@ const placement: Field<Placement> = shape<Placement>(
 const unsupportedRuntime = "only container services are supported: ";
 
 /**
- * The value does not matter, only whether it changes. Some clients send the time in nanoseconds, a number so large that
- * adding one has no effect in JavaScript. So only its remainder is stored.
+ * Only changes to this counter matter, not its value. Some clients send a nanosecond timestamp, which is too large to
+ * increment in JavaScript, so the value is stored modulo the maximum safe integer.
  */
 const counter: Field<number> = {
   ...count,
@@ -160,9 +159,7 @@ const taskSpec: Field<TaskSpec> = shape<TaskSpec>(
   },
 );
 
-/**
- * As in Docker: if there is an update config, a missing parallelism is 0 (all at once), and the words are filled in.
- */
+/** As in Docker, a missing parallelism in an update config means 0 (all at once), and the enum fields get defaults. */
 const updateConfig: Field<UpdateConfig> = withDefaults(
   shape<UpdateConfig>(
     {
@@ -231,7 +228,7 @@ const serviceSpec: Field<ServiceSpec> = withDefaults(
   { EndpointSpec: { Mode: "vip" } },
 );
 
-/** The field, with defaults for optional members that Docker's answers always have. */
+/** Wraps a parser to add defaults for optional fields that Docker always includes in responses. */
 function withDefaults<Value extends object>(field: Field<Value>, defaults: Partial<Value>): Field<Value> {
   return {
     ...field,

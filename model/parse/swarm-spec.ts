@@ -5,15 +5,15 @@ import type { SwarmSpec } from "../cluster.ts";
 import { caConfigOver, defaultCaConfig, validateCaConfig } from "./ca-config.ts";
 import { count, type Field, flag, kept, labels, readDocument, shape, text, whole } from "./schema.ts";
 
-/** Reads a swarm spec. Zero values are replaced with those of `defaults`. */
+/** Parses a swarm spec. Zero values are replaced with the values from `defaults`. */
 export function parseSwarmSpec(json: unknown, defaults: SwarmSpec = defaultSwarmSpec): SwarmSpec {
   return readDocument(swarmSpecOver(defaults), json);
 }
 
-/** Raft settings that cannot be changed: managers with different timeouts would keep replacing their leaders. */
+/** Raft settings that cannot be changed, because managers with different timeouts would keep triggering elections. */
 const fixedRaftSettings = ["ElectionTick", "HeartbeatTick"] as const;
 
-/** Throws INVALID, or 501 for what this version cannot do. `before` is absent at init. */
+/** Throws INVALID, or 501 for unsupported settings. `before` is absent during swarm init. */
 export function validateSwarmSpec(spec: SwarmSpec, before: SwarmSpec | undefined): void {
   if (before !== undefined && spec.Name !== before.Name) throw invalid("modification of cluster name is not allowed");
   if (spec.Name !== "default") throw invalid('swarm spec must be named "default"');
@@ -22,13 +22,11 @@ export function validateSwarmSpec(spec: SwarmSpec, before: SwarmSpec | undefined
   for (const name of fixedRaftSettings) {
     const fixed = (before ?? defaultSwarmSpec).Raft[name];
     if (spec.Raft[name] === fixed) continue;
-    throw unsupported(
-      `Raft.${name}: how soon managers miss their leader is the same in every cluster; leave it at ${fixed}`,
-    );
+    throw unsupported(`Raft.${name}: the election timing cannot be changed; leave it at ${fixed}`);
   }
 }
 
-/** Limits the heartbeat period, because one that workers cannot keep takes every node down at once. */
+/** Bounds the heartbeat period, because a period that workers cannot meet would mark every node down at once. */
 function validateHeartbeat(period: number): void {
   if (period < 0) throw invalid("heartbeat time period cannot be a negative duration");
   const ms = period / nanosPerMs;
@@ -36,7 +34,7 @@ function validateHeartbeat(period: number): void {
   throw invalid(`Dispatcher.HeartbeatPeriod: ${period} ns is not between 100ms and 1h`);
 }
 
-/** The settings of a cluster for which the user gave none. */
+/** The default cluster settings. */
 export const defaultSwarmSpec: SwarmSpec = {
   Name: "default",
   Labels: {},

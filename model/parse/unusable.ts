@@ -1,9 +1,9 @@
 import { invalid, type SkeinError } from "../../base/error.ts";
 
-/** How many characters of a value are shown, because it may be a whole file. */
+/** Values in error messages are truncated to this length, because a value may be an entire file. */
 const shownMax = 100;
 
-/** The error for a field's value that no engine takes; `must` completes "must be …". */
+/** Returns the error for a field value that every engine rejects. The last argument completes "must be …". */
 export function unusable(field: string, value: string | number, must: string): SkeinError<"INVALID"> {
   const shown = typeof value === "number" ? value : `"${shortened(value)}"`;
   return invalid(`ContainerSpec: invalid ${field} ${shown}: must be ${must}`);

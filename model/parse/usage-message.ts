@@ -13,7 +13,7 @@ import { seriesMax } from "../usage-history.ts";
 import { usageBy } from "../usage-track.ts";
 import { count, decimal, type Field, list, readDocument, shape, text, textUpTo } from "./schema.ts";
 
-/* Parses what nodes say about their use of processor, memory, disk and network. Each function throws BAD_REQUEST. */
+/* Parses node reports of CPU, memory, disk and network usage. Each function throws BAD_REQUEST. */
 
 export function parseCurrentUsage(json: unknown): CurrentUsage {
   return readDocument(current, json);
@@ -34,7 +34,7 @@ const amount: Field<number> = {
 
 const instant: Field<number> = {
   ...amount,
-  // Beyond this, adding 1 to a step might not change it.
+  // Above this value, adding 1 to a step number may have no effect.
   read: (value, path) => Math.min(amount.read(value, path) ?? 0, Number.MAX_SAFE_INTEGER),
 };
 

@@ -2,7 +2,7 @@ import { toPrintable } from "../../base/printable.ts";
 import { type ReportedVolume, type VolumeInventory, type VolumeUsage, volumesPerNodeMax } from "../volume.ts";
 import { choice, count, type Field, flag, kept, list, readDocument, shape, text } from "./schema.ts";
 
-/* Parses what nodes report about their volumes, by the rules of node-message.ts. */
+/* Parses node reports about volumes, following the same rules as node-message.ts. */
 
 interface InventoryReply {
   readonly version: number;

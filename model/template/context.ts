@@ -3,7 +3,7 @@ import type { TaskItem } from "../assignment.ts";
 import { taskName } from "../service.ts";
 import type { Struct } from "./value.ts";
 
-/** The node's fields that templates can use. */
+/** The node fields available to templates. */
 export interface TemplateNode {
   readonly id: NodeId;
   readonly hostname: string;
@@ -11,7 +11,7 @@ export interface TemplateNode {
   readonly os: string;
 }
 
-/** The task's fields that templates can use. */
+/** The task fields available to templates. */
 export type TemplateTask = Pick<TaskItem, "id" | "serviceId" | "serviceName" | "serviceLabels" | "slot">;
 
 /** The value of `.` in every template: Service, Node, Task. */

@@ -67,7 +67,7 @@ test("a node whose name cannot be read is set aside by whoever asks for names, w
   expect(placesOf(leader, "lost")).toEqual([
     `undefined pending (no suitable node (${others}; 1 node not available for new tasks))`,
   ]);
-  expect(leader.log).toEqual(["node w1 is set aside: description.hostname is not a text"]);
+  expect(leader.log).toEqual(["node w1 is set aside: description.hostname is not a string"]);
 });
 
 test("a node that describes itself anew is used again at once", () => {

@@ -36,7 +36,7 @@ test.each<[string, number, Partial<ContainerSpec>]>([
   expect(reasonOf(spec, minor)).toBeUndefined();
   const reason = reasonOf(spec, minor - 1);
   expect(reason).toContain(`${field} needs engine API 1.${minor} (Docker Engine `);
-  expect(reason).toContain(`this node's engine speaks 1.${minor - 1}`);
+  expect(reason).toContain(`this node's engine supports 1.${minor - 1}`);
 });
 
 test("an ordinary spec is supported", () => {

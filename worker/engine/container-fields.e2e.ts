@@ -56,7 +56,9 @@ test("a field newer than the oldest engine is honoured or refused by name", asyn
   );
   expect([
     expect.objectContaining({ Healthcheck: expect.objectContaining({ StartInterval: 5_000_000 }) }),
-    expect.stringMatching(/Healthcheck\.StartInterval needs engine API 1\.44 .*; this node's engine speaks 1\.4[123]$/),
+    expect.stringMatching(
+      /Healthcheck\.StartInterval needs engine API 1\.44 .*; this node's engine supports 1\.4[123]$/,
+    ),
   ]).toContainEqual(outcome);
 });
 
