@@ -33,6 +33,7 @@ test.each([
   ["a {{- .Name -}} b", "awebb"],
   ["{{/* note */}}x", "x"],
   ["{{$n := .Name}}{{$n}}", "web"],
+  ["{{$n := .Name}}{{if .Count}}{{$n = .Count}}{{end}}{{$n}}", "3"],
   ['{{join (split "a,b" ",") "+"}}', "a+b"],
   ["{{.Nothing}}", "<nil>"],
   ["{{if eq .Nothing nil}}nothing{{end}}", "nothing"],
@@ -49,12 +50,14 @@ test.each([
   ["{{.Name.More}}", "can't evaluate field More in web"],
   ["{{$x}}", 'undefined variable "$x"'],
   ["{{.Name !}}", 'unexpected "!"'],
-  ["{{$x := .Name}}{{$x = .Count}}", "only := is supported"],
+  ["{{$x = .Count}}", 'undefined variable "$x"'],
   ["{{.Name | }}", "missing value"],
 ])("%s is refused", (template, message) => {
   expect(() => render(template, data)).toThrow(message);
 });
 
 test("a list's row refuses fields that it does not have, and names those it has", () => {
-  expect(() => render("{{.Nope}}", { Name: "x" }, { strict: true })).toThrow("unknown field .Nope; there are: Name");
+  expect(() => render("{{.Nope}}", { Name: "x" }, { strict: true })).toThrow(
+    "unknown field .Nope; available fields: Name",
+  );
 });

@@ -1,171 +1,103 @@
-import { type Part, type Pipe, parseTemplate, type Term } from "../../base/template/parse.ts";
+import { type Dialect, evaluateParts } from "../../base/template/evaluator.ts";
+import { type Part, type Pipe, parseTemplate } from "../../base/template/parse.ts";
 import { TemplateProblem } from "../../base/template/problem.ts";
 import { CliFailure } from "../failure.ts";
 import { call, makesText } from "./functions.ts";
 import { goText, isTrue, mapTexts } from "./value.ts";
 
-type Variables = ReadonlyMap<string, unknown>;
-type Show = (text: string) => string;
+type Sanitizer = (text: string) => string;
 
 interface Options {
-  /** A first-level field that is absent is an error, as for docker's lists. */
+  /** Makes an unknown top-level field an error, as in the list commands of the docker CLI. */
   readonly strict?: boolean;
-  /** Applied to the texts of `data` that go into the result. The template's own texts stay as they are. */
-  readonly show?: Show | undefined;
+  /** Sanitizes the strings from `data` that reach the output. Text written in the template is left unchanged. */
+  readonly show?: Sanitizer | undefined;
 }
 
-/** Characters that one template may make. An action costs as much as a hundred of them. */
-const effortMax = 100_000_000;
-const actionEffort = 100;
+/** The work limit for one template, in characters of output. */
+const maxCost = 100_000_000;
+const stepCost = 100;
 
-/** Fills a template with `data`. */
+/** Renders a `--format` template with `data`. */
 export function render(source: string, data: unknown, { strict = false, show }: Options = {}): string {
-  const root = strict ? strictly(data) : data;
-  return renderNodes(partsOf(source), root, new Map([["$", root]]), { show, effort: 0 });
+  const parts = parse(source);
+  try {
+    return evaluateParts(parts, strict ? rejectUnknownFields(data) : data, createDialect(show));
+  } catch (error) {
+    throw error instanceof TemplateProblem ? new CliFailure(`template: ${error.message}`, 64) : error;
+  }
 }
 
-interface Rendering {
-  readonly show: Show | undefined;
-  effort: number;
-}
-
-function partsOf(source: string): readonly Part[] {
+function parse(source: string): readonly Part[] {
   try {
     return parseTemplate(source);
   } catch (error) {
-    if (!(error instanceof TemplateProblem)) throw error;
-    throw new CliFailure(`template parsing error: ${error.message}`, 64);
+    throw error instanceof TemplateProblem ? new CliFailure(`template parsing error: ${error.message}`, 64) : error;
   }
 }
 
-function renderNodes(nodes: readonly Part[], dot: unknown, outer: Variables, rendering: Rendering): string {
-  let variables = outer;
-  let text = "";
-  for (const node of nodes) {
-    spend(rendering, variables.size); // To add a variable copies all others.
-    if (node.kind === "text") text += node.text;
-    else if (node.kind === "output") {
-      const value = evaluate(node.pipe, dot, variables, rendering);
-      variables = bound(variables, node.pipe, [value]);
-      if (node.pipe.keeps.length === 0) text += outputOf(value, node.pipe, rendering);
-    } else text += renderBlock(node, dot, variables, rendering);
-  }
-  spend(rendering, text.length);
-  return text;
+function createDialect(sanitize: Sanitizer | undefined): Dialect<unknown> {
+  let cost = 0;
+  const addCost = (characters: number): void => {
+    cost += characters;
+    if (cost > maxCost)
+      throw new TemplateProblem("the output is too large: nest fewer ranges, or shorten the template");
+  };
+  return {
+    isTrue,
+    getField,
+    getEntries,
+    callMethod,
+    countSteps: (steps) => addCost(steps * stepCost),
+    countOutput: addCost,
+    format: (value, pipe) => goText(isGeneratedText(pipe) ? value : mapTexts(value, sanitize)),
+    callFunction: (name, args) => {
+      // String functions get sanitized arguments, because the newlines and tabs that they add must reach the output.
+      const values = args.map(({ value, isLiteral }) =>
+        isLiteral || !makesText(name) ? value : mapTexts(value, sanitize),
+      );
+      const result = call(name, values);
+      addCost(stepCost + (typeof result === "string" ? result.length : 0));
+      return result;
+    },
+  };
 }
 
-function outputOf(value: unknown, pipe: Pipe, { show }: Rendering): string {
-  return goText(isMade(pipe) ? value : mapTexts(value, show));
-}
-
-function renderBlock(
-  node: Extract<Part, { kind: "if" | "with" | "range" }>,
-  dot: unknown,
-  variables: Variables,
-  rendering: Rendering,
-): string {
-  const value = evaluate(node.pipe, dot, variables, rendering);
-  if (!isTrue(value)) return renderNodes(node.otherwise, dot, variables, rendering);
-  if (node.kind !== "range") {
-    const inner = bound(variables, node.pipe, [value]);
-    return renderNodes(node.body, node.kind === "with" ? value : dot, inner, rendering);
-  }
-  return entriesOf(value)
-    .map(([key, item]) => {
-      const values = node.pipe.keeps.length > 1 ? [key, item] : [item];
-      return renderNodes(node.body, item, bound(variables, node.pipe, values), rendering);
-    })
-    .join("");
-}
-
-function entriesOf(value: unknown): readonly (readonly [unknown, unknown])[] {
-  if (Array.isArray(value)) return value.map((item: unknown, index) => [index, item]);
-  if (typeof value === "object" && value !== null) {
-    return Object.entries(value).sort(([left], [right]) => (left < right ? -1 : 1));
-  }
-  throw new CliFailure(`template: range can't iterate over ${goText(value)}`, 64);
-}
-
-function bound(variables: Variables, { keeps, declares }: Pipe, values: readonly unknown[]): Variables {
-  if (keeps.length === 0) return variables;
-  if (!declares) throw new CliFailure(`template: ${keeps.join(", ")}: only := is supported, not =`, 64);
-  return new Map([...variables, ...keeps.map((name, index) => [name, values[index]] as const)]);
-}
-
-function evaluate(pipe: Pipe, dot: unknown, variables: Variables, rendering: Rendering): unknown {
-  let carried: readonly unknown[] = [];
-  for (const [head, ...rest] of pipe.commands) {
-    if (head === undefined) throw new CliFailure("template: empty command", 64);
-    // Functions that make texts get inputs that `show` has changed already: the lines and tabs that they add have to
-    // stay.
-    const show = head.kind === "call" && makesText(head.name) ? rendering.show : undefined;
-    const inputs = [
-      ...rest.map((term) =>
-        term.kind === "literal" ? term.value : mapTexts(termValue(term, dot, variables, rendering), show),
-      ),
-      ...carried.map((value) => mapTexts(value, show)),
-    ];
-    const value =
-      head.kind === "call" ? call(head.name, inputs) : applied(termValue(head, dot, variables, rendering), inputs);
-    spend(rendering, typeof value === "string" ? value.length : 0);
-    carried = [value];
-  }
-  return carried[0];
-}
-
-/** Whether the pipe's result is text that a function or the template made, and no longer data. */
-function isMade({ commands }: Pipe): boolean {
+/** Checks whether a pipeline ends in a literal or a string function, so that its result is no longer raw data. */
+function isGeneratedText({ commands }: Pipe): boolean {
   const head = commands.at(-1)?.[0];
   return head?.kind === "literal" || (head?.kind === "call" && (makesText(head.name) || head.name === "json"));
 }
 
-function spend(rendering: Rendering, characters: number): void {
-  rendering.effort += actionEffort + characters;
-  if (rendering.effort > effortMax) throw new CliFailure("template: it makes more text than anybody could read", 64);
+function getEntries(value: unknown): readonly (readonly [unknown, unknown])[] {
+  if (!isTrue(value)) return [];
+  if (Array.isArray(value)) return value.map((item: unknown, index) => [index, item]);
+  if (typeof value === "object" && value !== null) {
+    return Object.entries(value).sort(([left], [right]) => (left < right ? -1 : 1));
+  }
+  throw new TemplateProblem(`range can't iterate over ${goText(value)}`);
 }
 
-/** Some row fields are methods: {{.Label "key"}}. */
-function applied(value: unknown, inputs: readonly unknown[]): unknown {
-  if (typeof value === "function") return (value as (...args: readonly unknown[]) => unknown)(...inputs); // Ours: rows only.
-  if (inputs.length > 0) throw new CliFailure("template: a field takes no arguments", 64);
+function getField(value: unknown, name: string): unknown {
+  if (value === null || value === undefined) return undefined;
+  if (typeof value !== "object") throw new TemplateProblem(`can't evaluate field ${name} in ${goText(value)}`);
+  return Reflect.get(value, name);
+}
+
+/** Some fields of a table row are methods, such as `{{.Label "key"}}`. */
+function callMethod(value: unknown, args: readonly unknown[]): unknown {
+  if (typeof value === "function") return Reflect.apply(value, undefined, args);
+  if (args.length > 0) throw new TemplateProblem("a field takes no arguments");
   return value;
 }
 
-function termValue(term: Term, dot: unknown, variables: Variables, rendering: Rendering): unknown {
-  switch (term.kind) {
-    case "literal":
-      return term.value;
-    case "path":
-      if (term.variable === undefined) return follow(dot, term.names);
-      if (!variables.has(term.variable)) throw new CliFailure(`template: undefined variable "${term.variable}"`, 64);
-      return follow(variables.get(term.variable), term.names);
-    case "pipe":
-      return follow(evaluate(term.pipe, dot, variables, rendering), term.names);
-    case "call":
-      return call(term.name, []);
-    default:
-      return term satisfies never;
-  }
-}
-
-function follow(value: unknown, path: readonly string[]): unknown {
-  let at = value;
-  for (const name of path) {
-    if (at === null || at === undefined) return undefined;
-    if (typeof at !== "object") throw new CliFailure(`template: can't evaluate field ${name} in ${goText(at)}`, 64);
-    at = (at as Readonly<Record<string, unknown>>)[name]; // Any object can be asked for a property.
-  }
-  return at;
-}
-
-function strictly(data: unknown): unknown {
+function rejectUnknownFields(data: unknown): unknown {
   if (typeof data !== "object" || data === null) return data;
   return new Proxy(data, {
     get: (target, name): unknown => {
       if (typeof name === "symbol" || name === "toJSON" || Object.hasOwn(target, name))
         return Reflect.get(target, name);
-      const known = Object.keys(target).join(", ");
-      throw new CliFailure(`template: unknown field .${name}; there are: ${known}`, 64);
+      throw new TemplateProblem(`unknown field .${name}; available fields: ${Object.keys(target).join(", ")}`);
     },
   });
 }

@@ -59,7 +59,7 @@ test("a global service's slot is its node", () => {
 });
 
 test.each([
-  ["{{.Secret}}", "can't evaluate field Secret: it is not something that a task knows"],
+  ["{{.Secret}}", "can't evaluate field Secret: no such field is available to tasks"],
   ["{{.Service.Labels.absent}}", 'map has no entry for key "absent"'],
   ["{{.Service.ID.Length}}", "can't evaluate field Length"],
   ["{{.Node.constructor}}", "can't evaluate field constructor"],
@@ -79,7 +79,7 @@ test.each([
   ["{{if true}}{{$x := 1}}{{end}}{{$x}}", 'undefined variable "$x"'],
   ["{{(.Node).Length}}", "can't evaluate field Length"],
   ["{{(.Node).}}", 'unexpected ")" in an action'],
-  [`{{$x := "12345678"}}${"{{$x = print $x $x}}".repeat(30)}`, "it takes more than 100000 steps"],
+  [`{{$x := "12345678"}}${"{{$x = print $x $x}}".repeat(30)}`, "evaluation takes more than 100000 steps"],
   [
     `{{$x := printf "%1000s" "a"}}${"{{$x = print $x $x}}".repeat(11)}{{$x}}{{$x}}{{$x}}`,
     "the result has more than 4194304 characters",
@@ -111,7 +111,7 @@ test("the templates of a task share what they may do", () => {
       node,
     );
   expect(expand(1)).not.toThrow();
-  expect(expand(10)).toThrow("expanding Env A failed: template: it takes more than 100000 steps");
+  expect(expand(10)).toThrow("expanding Env A failed: template: evaluation takes more than 100000 steps");
 });
 
 test("whatever a template says, it is expanded or refused", () => {

@@ -1,0 +1,166 @@
+import type { Part, Pipe, Term } from "./parse.ts";
+import { TemplateProblem } from "./problem.ts";
+
+/**
+ * The values, functions and limits of one kind of template. Templates in service specs follow SwarmKit, where a missing
+ * field is an error. `--format` templates follow the docker CLI, which works on arbitrary JSON.
+ */
+export interface Dialect<Value> {
+  isTrue(value: Value): boolean;
+  getField(value: Value, name: string): Value;
+  /** Returns the keys and values that `range` iterates over. Throws if the value is not iterable. */
+  getEntries(value: Value): readonly (readonly [Value, Value])[];
+  callFunction(name: string, args: readonly Argument<Value>[]): Value;
+  /** Evaluates a field or variable that starts a command. It is called with arguments in `{{.Label "key"}}`. */
+  callMethod(value: Value, args: readonly Value[]): Value;
+  /** Converts the result of a pipeline to output. */
+  format(value: Value, pipe: Pipe): string;
+  /** Counts evaluation steps. Throws when the template exceeds its limit. */
+  countSteps(steps: number): void;
+  /** Counts characters of output. Throws when the template exceeds its limit. */
+  countOutput(length: number): void;
+}
+
+export interface Argument<Value> {
+  readonly value: Value;
+  /** True if the value is written in the template instead of read from the data. */
+  readonly isLiteral: boolean;
+}
+
+type Literal = string | number | boolean;
+type Block = Extract<Part, { kind: "if" | "with" | "range" }>;
+
+interface Scope<Value> {
+  readonly dot: Value;
+  /** Each block has a copy of the map, so its declarations end with the block but its assignments remain visible. */
+  readonly variables: Map<string, { value: Value }>;
+}
+
+/** Evaluates a parsed Go template with `root` as the value of `.` and `$`. Throws TemplateProblem. */
+export function evaluateParts<Value>(
+  parts: readonly Part[],
+  root: Value | Literal,
+  dialect: Dialect<Value | Literal>,
+): string {
+  return new Evaluator(dialect).render(parts, { dot: root, variables: new Map([["$", { value: root }]]) });
+}
+
+class Evaluator<Data> {
+  readonly #dialect: Dialect<Data | Literal>;
+
+  constructor(dialect: Dialect<Data | Literal>) {
+    this.#dialect = dialect;
+  }
+
+  render(parts: readonly Part[], scope: Scope<Data | Literal>): string {
+    return parts.map((part) => this.#renderPart(part, scope)).join("");
+  }
+
+  #renderPart(part: Part, scope: Scope<Data | Literal>): string {
+    this.#dialect.countSteps(1);
+    switch (part.kind) {
+      case "text":
+        return this.#emit(part.text);
+      case "output": {
+        const value = this.#evaluatePipe(part.pipe, scope);
+        return part.pipe.keeps.length > 0 ? "" : this.#emit(this.#dialect.format(value, part.pipe));
+      }
+      case "if":
+      case "with": {
+        const inner = this.#enterBlock(scope);
+        const value = this.#evaluatePipe(part.pipe, inner);
+        if (!this.#dialect.isTrue(value)) return this.render(part.otherwise, inner);
+        return this.render(part.body, part.kind === "with" ? { ...inner, dot: value } : inner);
+      }
+      case "range":
+        return this.#renderRange(part, scope);
+    }
+  }
+
+  #renderRange({ pipe, body, otherwise }: Block, scope: Scope<Data | Literal>): string {
+    const entries = this.#dialect.getEntries(this.#evaluatePipe({ ...pipe, keeps: [] }, scope));
+    if (entries.length === 0) return this.render(otherwise, this.#enterBlock(scope));
+    this.#dialect.countSteps(entries.length);
+    const iterations = entries.map(([key, value]) => {
+      const inner = this.#enterBlock({ ...scope, dot: value });
+      assignVariables(pipe, pipe.keeps.length === 2 ? [key, value] : [value], inner);
+      return this.render(body, inner);
+    });
+    return iterations.join("");
+  }
+
+  #emit(text: string): string {
+    this.#dialect.countOutput(text.length);
+    return text;
+  }
+
+  #enterBlock(scope: Scope<Data | Literal>): Scope<Data | Literal> {
+    this.#dialect.countSteps(scope.variables.size);
+    return { ...scope, variables: new Map(scope.variables) };
+  }
+
+  /** The result of each command becomes the last argument of the next command. */
+  #evaluatePipe(pipe: Pipe, scope: Scope<Data | Literal>): Data | Literal {
+    let piped: Argument<Data | Literal> | undefined;
+    for (const [head, ...terms] of pipe.commands) {
+      if (head === undefined) break;
+      const args = terms.map((term) => ({
+        value: this.#evaluateTerm(term, scope),
+        isLiteral: term.kind === "literal",
+      }));
+      if (piped !== undefined) args.push(piped);
+      const value =
+        head.kind === "call"
+          ? this.#dialect.callFunction(head.name, args)
+          : this.#dialect.callMethod(
+              this.#evaluateTerm(head, scope),
+              args.map((arg) => arg.value),
+            );
+      piped = { value, isLiteral: false };
+    }
+    if (piped === undefined) throw new TemplateProblem("missing value for command");
+    const { value } = piped;
+    assignVariables(
+      pipe,
+      pipe.keeps.map(() => value),
+      scope,
+    );
+    return value;
+  }
+
+  #evaluateTerm(term: Term, scope: Scope<Data | Literal>): Data | Literal {
+    this.#dialect.countSteps(1);
+    switch (term.kind) {
+      case "literal":
+        return term.value;
+      case "path":
+        return this.#getPath(
+          term.variable === undefined ? scope.dot : getVariable(term.variable, scope).value,
+          term.names,
+        );
+      case "call":
+        return this.#dialect.callFunction(term.name, []);
+      case "pipe":
+        return this.#getPath(this.#evaluatePipe(term.pipe, scope), term.names);
+    }
+  }
+
+  #getPath(start: Data | Literal, names: readonly string[]): Data | Literal {
+    return names.reduce<Data | Literal>((value, name) => this.#dialect.getField(value, name), start);
+  }
+}
+
+function assignVariables<Value>({ keeps, declares }: Pipe, values: readonly Value[], scope: Scope<Value>): void {
+  for (const [index, value] of values.entries()) {
+    const name = keeps[index];
+    if (name === undefined) return;
+    if (declares) scope.variables.set(name, { value });
+    else getVariable(name, scope).value = value;
+  }
+}
+
+function getVariable<Value>(name: string, { variables }: Scope<Value>): { value: Value } {
+  const variable = variables.get(name);
+  if (variable === undefined) throw new TemplateProblem(`undefined variable "${name}"`);
+  return variable;
+}
