@@ -1,6 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { Service, Task } from "../model/answer.ts";
-import type { TaskUse } from "../model/usage.ts";
+import type { TaskUsageSummary } from "../model/usage.ts";
 import { filtersOf } from "./api/filters.ts";
 import { type Context, command } from "./command.ts";
 import { CliFailure } from "./failure.ts";
@@ -55,7 +55,7 @@ interface Usage {
   readonly name: string;
   readonly node: string;
   /** Undefined if the node does not answer, or the container has ended meanwhile. */
-  readonly used: (Pick<TaskUse, "cpu" | "memory" | "memoryLimit"> & Partial<TaskUse>) | undefined;
+  readonly used: (Pick<TaskUsageSummary, "cpu" | "memory" | "memoryLimit"> & Partial<TaskUsageSummary>) | undefined;
 }
 
 function listing(found: readonly Usage[]): Listing {
@@ -115,9 +115,9 @@ async function usages({ api }: Context, names: readonly string[]): Promise<reado
 }
 
 /** Nodes and leaders of former versions measure nothing. About their tasks the engines are asked, one by one. */
-async function measuredOf(api: Context["api"], services: readonly string[]): Promise<readonly TaskUse[]> {
+async function measuredOf(api: Context["api"], services: readonly string[]): Promise<readonly TaskUsageSummary[]> {
   try {
-    return await api.get<readonly TaskUse[]>("/skein/v1/usage/tasks", { services: services.join() });
+    return await api.get<readonly TaskUsageSummary[]>("/skein/v1/usage/tasks", { services: services.join() });
   } catch (error) {
     if (error instanceof CliFailure) return [];
     throw error;

@@ -1,7 +1,7 @@
 import { networkInterfaces } from "node:os";
 import { getErrorMessage, SkeinError } from "../base/error.ts";
 import { canonicalAddress, familyOf, type IpFamily, isIpAddress, isMachineAddress } from "../base/ip/address.ts";
-import { hostOf, joinHostPort, splitHostPort } from "../model/host-port.ts";
+import { getHost, joinHostPort, splitHostPort } from "../model/host-port.ts";
 import { type InterfaceAddress, interfaceAddresses, sourceTowards } from "./address-source.ts";
 import { isAny } from "./hosts.ts";
 
@@ -71,7 +71,7 @@ export function withPort(address: string): string {
 
 /** The family of the first of these that is a particular address; IPv4 if none is. */
 function familyIn(texts: readonly (string | undefined)[]): IpFamily {
-  return familyOf(texts.map((text = "") => hostOf(text)).find((host) => isIpAddress(host) && !isAny(host)) ?? "");
+  return familyOf(texts.map((text = "") => getHost(text)).find((host) => isIpAddress(host) && !isAny(host)) ?? "");
 }
 
 function requireFamily(advertised: string, byFlag: Readonly<Record<string, string>>): void {
@@ -131,7 +131,7 @@ async function ownAddress(peer: string | undefined, family: IpFamily): Promise<s
 }
 
 async function addressTowards(peer: string, preferred: IpFamily): Promise<string> {
-  const host = hostOf(peer);
+  const host = getHost(peer);
   // A name may have addresses of either family.
   const families = isIpAddress(host) ? [familyOf(host)] : new Set([preferred, 4, 6] as const);
   const reasons: string[] = [];

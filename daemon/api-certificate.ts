@@ -11,7 +11,7 @@ import { renewalRetryMs, rootValidity } from "../manager/ca/renewal.ts";
 import { splitNames, unavailableReasons } from "../manager/io/api-relay.ts";
 import type { Credentials } from "../manager/io/trust.ts";
 import type { Cluster } from "../model/cluster.ts";
-import { signingRoot } from "../model/root.ts";
+import { getSigningRoot } from "../model/root.ts";
 import { type ApiRelayTarget, openApiRelay } from "./api-relay-client.ts";
 import type { IssuedServerCertificate, MemoryCredentials } from "./locked/memory-credentials.ts";
 import type { Logger } from "./log.ts";
@@ -136,7 +136,7 @@ export class ApiCertificate {
 
   async #bySwarm(cluster: Cluster, subject: ServerNames, credentials: Credentials): Promise<ServerCertificate> {
     const { clock, log, node } = this.#options;
-    const purpose = JSON.stringify([subject, signingRoot(cluster).certificate, apiChain(cluster)]);
+    const purpose = JSON.stringify([subject, getSigningRoot(cluster).certificate, apiChain(cluster)]);
     const former = this.#issued?.clusterId === cluster.id && this.#isValid(this.#issued) ? this.#issued : undefined;
     if (former?.purpose === purpose && clock.now() < former.renewAt) return former;
     if (former !== undefined && clock.monotonic() < this.#retry.at) return former;

@@ -5,7 +5,7 @@ import type { CommittedChange } from "../manager/api/port.ts";
 import { managerAddresses } from "../manager/io/manager-addresses.ts";
 import type { Store } from "../manager/io/store.ts";
 import type { Node } from "../model/node.ts";
-import { unlockKeysOf } from "../model/unlock-keys.ts";
+import { getActiveUnlockKeys } from "../model/unlock-keys.ts";
 import type { DiskLock, Identity } from "./identity.ts";
 import type { Logger } from "./log.ts";
 
@@ -86,7 +86,7 @@ export class Autolock {
     const cluster = state?.cluster();
     if (state === undefined || cluster === undefined || this.#ended.aborted) return;
     const { lock = { unlockKeys: [], version: 0 }, managers } = this.#member.identity;
-    const unlockKeys = unlockKeysOf(cluster);
+    const unlockKeys = getActiveUnlockKeys(cluster);
     const { version } = cluster.meta;
     if (version < lock.version) return;
     const addresses = managerAddresses(state).map(({ address }) => address);

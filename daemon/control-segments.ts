@@ -1,5 +1,5 @@
 import type { Server } from "node:net";
-import { hostOf } from "../model/host-port.ts";
+import { getHost } from "../model/host-port.ts";
 import { limitSegments } from "../overlay-net/io/kernel/foreign.ts";
 import { pathMtuMin } from "../overlay-net/path-mtu.ts";
 import { isLoopback } from "./hosts.ts";
@@ -14,6 +14,6 @@ const headerBytes = 60;
  */
 export function clampControlSegments(server: Server, advertiseAddress: string): void {
   const descriptor = descriptorOf(server);
-  if (descriptor !== undefined && !isLoopback(hostOf(advertiseAddress)))
+  if (descriptor !== undefined && !isLoopback(getHost(advertiseAddress)))
     limitSegments(descriptor, pathMtuMin - headerBytes);
 }

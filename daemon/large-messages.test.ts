@@ -17,7 +17,7 @@ import { callOnce, unary } from "../manager/io/rpc.ts";
 import { post } from "../manager/io/webhook.ts";
 import { parsePastUsage } from "../model/parse/usage-message.ts";
 import { minuteMs, seriesMax, UsageHistory } from "../model/usage-history.ts";
-import { usageBy } from "../model/usage-track.ts";
+import { buildUsage } from "../model/usage-track.ts";
 import { listenAsPlugin } from "../overlay-net/io/plugin-server.ts";
 import { fromServiceError } from "../proto/grpc-error.ts";
 import { authority } from "../proto/rpc.ts";
@@ -108,7 +108,7 @@ test.each([
 
 test("the usage history of a full node fits into one reply after a day", async () => {
   const history = new UsageHistory();
-  const usage = usageBy(() => 1);
+  const usage = buildUsage(() => 1);
   const name = (task: number): string => `${task}`.padStart(25, "0");
   let now = 0;
   // 253 tasks at a time, of which so many are replaced that the history reaches its largest number of tasks.

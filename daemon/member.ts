@@ -19,11 +19,11 @@ import type { Manager } from "../manager/io/manager.ts";
 import { managerAddresses } from "../manager/io/manager-addresses.ts";
 import { callLeader, type LeaderCallSettings } from "../manager/io/rpc.ts";
 import { Trust } from "../manager/io/trust.ts";
-import type { AttachedTask, HandContainer } from "../model/attached-task.ts";
-import { connectedContainer } from "../model/attachment-label.ts";
+import type { AttachedTask, StandaloneContainer } from "../model/attached-task.ts";
+import { getConnectedContainerId } from "../model/attachment-label.ts";
 import type { Cluster } from "../model/cluster.ts";
 import type { Role } from "../model/node.ts";
-import { signingRoot, trustedRoots } from "../model/root.ts";
+import { getSigningRoot, getTrustedRoots } from "../model/root.ts";
 import type { PortConfig } from "../model/service-spec.ts";
 import { dispatcher, managers as managersRpc } from "../proto/rpc.ts";
 import { Autolock } from "./autolock.ts";
@@ -299,7 +299,7 @@ export class Member {
       const { task, networking } = await worker.attachedTask(taskId, awaited, signal);
       // A leader of a former version takes every request for that of a new container.
       const isUnderstood =
-        request.Id === undefined ? connectedContainer(task.spec) === request.Container : request.Id === id;
+        request.Id === undefined ? getConnectedContainerId(task.spec) === request.Container : request.Id === id;
       if (isUnderstood) return { id, taskId, networking };
       throw new SkeinError("NOT_IMPLEMENTED", {
         reason: "the leader's version cannot change the networks of a container: upgrade the managers",
@@ -310,12 +310,12 @@ export class Member {
     }
   }
 
-  async attachmentOf(container: HandContainer, signal: AbortSignal): Promise<AttachedTask | undefined> {
+  async attachmentOf(container: StandaloneContainer, signal: AbortSignal): Promise<AttachedTask | undefined> {
     await abortable(this.#autolock.idle(), signal);
     return await this.#worker?.attachmentOf(container, signal);
   }
 
-  async reportContainer(container: HandContainer): Promise<void> {
+  async reportContainer(container: StandaloneContainer): Promise<void> {
     await this.#worker?.reportContainer(container);
   }
 
@@ -545,7 +545,7 @@ export class Member {
   async #signOwn(): Promise<void> {
     const cluster = this.#manager?.store.state.cluster();
     const { nodeId, clusterId, role, key, certificate } = this.#identity;
-    if (cluster === undefined || role !== "manager" || signingRoot(cluster).key === "") return;
+    if (cluster === undefined || role !== "manager" || getSigningRoot(cluster).key === "") return;
     // A certificate by a wrong clock would hide what is wrong.
     const clocks = await clockFault(this.#others(), this.#ended.signal);
     if (clocks !== undefined) throw new Error(clocks);
@@ -571,7 +571,7 @@ export class Member {
       const cluster = manager.store.state.cluster();
       if (cluster === known || cluster?.rootMoveMs === undefined) return;
       known = cluster;
-      this.#renewal.follow({ roots: trustedRoots(cluster), spreadMs: cluster.rootMoveMs });
+      this.#renewal.follow({ roots: getTrustedRoots(cluster), spreadMs: cluster.rootMoveMs });
     };
     manager.store.onCommit(look);
     look();

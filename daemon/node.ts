@@ -17,9 +17,9 @@ import type {
   SwarmState,
 } from "../manager/api/port.ts";
 import type { Credentials } from "../manager/io/trust.ts";
-import type { AttachedTask, HandContainer } from "../model/attached-task.ts";
+import type { AttachedTask, StandaloneContainer } from "../model/attached-task.ts";
 import type { RestoreResult } from "../model/backup.ts";
-import { hostOf } from "../model/host-port.ts";
+import { getHost } from "../model/host-port.ts";
 import type { PortConfig } from "../model/service-spec.ts";
 import type { View } from "../model/view.ts";
 import type { RaftStatus } from "../raft/io/types.ts";
@@ -132,7 +132,7 @@ export class SwarmNode implements NodePort {
       ...(isExpired ? { error: membership.member.expiredText } : {}),
       role: identity.role,
       nodeId: identity.nodeId,
-      nodeAddress: hostOf(identity.advertiseAddress),
+      nodeAddress: getHost(identity.advertiseAddress),
       clusterId: identity.clusterId,
       controlAvailable: manager?.isReady === true,
       hasLeader: manager?.hasLeader === true,
@@ -299,13 +299,13 @@ export class SwarmNode implements NodePort {
     return await this.#membership.member.attach(request, signal);
   }
 
-  async attachmentOf(container: HandContainer, signal: AbortSignal): Promise<AttachedTask | undefined> {
+  async attachmentOf(container: StandaloneContainer, signal: AbortSignal): Promise<AttachedTask | undefined> {
     await abortable(this.#resumed.promise, signal);
     if (this.#membership.kind !== "member") return undefined;
     return await this.#membership.member.attachmentOf(container, signal);
   }
 
-  async reportContainer(container: HandContainer): Promise<void> {
+  async reportContainer(container: StandaloneContainer): Promise<void> {
     if (this.#membership.kind === "member") await this.#membership.member.reportContainer(container);
   }
 
@@ -475,7 +475,7 @@ function lockedState(identity: LockedIdentity): Partial<SwarmState> {
     error: new SkeinError("LOCKED", {}).message,
     role,
     nodeId,
-    nodeAddress: hostOf(advertiseAddress),
+    nodeAddress: getHost(advertiseAddress),
     clusterId,
     remoteManagers: managers.map((address) => ({ nodeId: "", address })),
   };

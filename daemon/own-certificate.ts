@@ -16,7 +16,7 @@ export async function ownCertificate(
   { clock, random }: Pick<NodeOptions, "clock" | "random">,
   former?: { readonly key: string; readonly validity: Validity },
 ): Promise<Pick<Identity, "certificate" | "key" | "root">> {
-  const [{ signerOf }, { createRequest }, { apiChain }, { trustedRoots }] = await Promise.all([
+  const [{ signerOf }, { createRequest }, { apiChain }, { getTrustedRoots: trustedRoots }] = await Promise.all([
     import("../manager/ca/io/signer.ts"),
     import("../manager/ca/io/request.ts"),
     import("../manager/ca/api-chain.ts"),

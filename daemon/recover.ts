@@ -5,7 +5,7 @@ import type { InitRequest } from "../manager/api/port.ts";
 import { validityOf } from "../manager/ca/io/validity.ts";
 import type { Manager } from "../manager/io/manager.ts";
 import type { Cluster } from "../model/cluster.ts";
-import { hostOf } from "../model/host-port.ts";
+import { getHost } from "../model/host-port.ts";
 import { type Addresses, isOwnAddress } from "./address.ts";
 import { isAny } from "./hosts.ts";
 import { type Identity, type RaftIdentity, writeIdentity } from "./identity.ts";
@@ -85,12 +85,12 @@ export async function recover(
 /** The addresses that apply if the user names none: the former ones, if this machine still has them. */
 export function formerAddresses(identity: Identity, request: InitRequest): Partial<Pick<NodeOptions, "defaults">> {
   const { advertiseAddress: advertise, listenAddress: listen, dataPathAddress: dataPath } = identity;
-  if (request.advertiseAddress !== "" || !isOwnAddress(hostOf(advertise))) return {};
+  if (request.advertiseAddress !== "" || !isOwnAddress(getHost(advertise))) return {};
   const wantedListen = ["", "0.0.0.0:2377"].includes(request.listenAddress) ? listen : request.listenAddress;
   if (wantedListen === listen) return { defaults: { advertise, listen, dataPath } };
   // The advertised address follows a new --listen-addr, or other nodes would connect to an address that nothing listens on.
-  const host = isAny(hostOf(wantedListen)) ? hostOf(advertise) : "";
-  return { defaults: { advertise: host, listen, dataPath: dataPath === hostOf(advertise) ? "" : dataPath } };
+  const host = isAny(getHost(wantedListen)) ? getHost(advertise) : "";
+  return { defaults: { advertise: host, listen, dataPath: dataPath === getHost(advertise) ? "" : dataPath } };
 }
 
 function requireLost(manager: Manager | undefined): Cluster {

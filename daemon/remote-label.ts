@@ -1,5 +1,5 @@
 import { familyOf } from "../base/ip/address.ts";
-import { hostOf } from "../model/host-port.ts";
+import { getHost } from "../model/host-port.ts";
 import type { Labels } from "../model/meta.ts";
 import { apiLabel } from "../model/node.ts";
 import { isAny, isLoopback, urlOf } from "./hosts.ts";
@@ -12,7 +12,7 @@ export function remoteLabel(
   identity: Pick<Identity, "role" | "advertiseAddress"> | undefined,
 ): Labels {
   if (tls === undefined || identity?.role !== "manager") return {};
-  const ownAddress = hostOf(identity.advertiseAddress);
+  const ownAddress = getHost(identity.advertiseAddress);
   const reachable = hosts
     .filter((host) => host.kind === "tcp")
     .filter(({ address }) => address !== "0.0.0.0" || familyOf(ownAddress) === 4)

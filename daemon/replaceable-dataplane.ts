@@ -3,7 +3,7 @@ import type { ContainerNetworking } from "../model/dataplane.ts";
 import type { DoctorStep, ProbeResult } from "../model/doctor.ts";
 import type { NodeEncryption } from "../model/encryption.ts";
 import { type NodeDescription, pathMtuMax } from "../model/node.ts";
-import type { MeshReach } from "../model/node-reach.ts";
+import type { MeshReachability } from "../model/node-reach.ts";
 import { createDataplane, type Dataplane, type DataplaneOptions } from "../overlay-net/io/dataplane.ts";
 import { addressBehindNat } from "../overlay-net/io/host-links.ts";
 
@@ -28,7 +28,7 @@ export class ReplaceableDataplane {
       this.#dataplane.networkingOf(task, assignments),
     onEncryption: (listener: (state: NodeEncryption) => void): void => this.#dataplane.encryption.onState(listener),
     onPathMtu: (listener: (mtu: number) => void): void => this.#dataplane.underlay.onOwnMtu(listener),
-    onMeshReach: (listener: (reach: MeshReach) => void): void => this.#dataplane.meshReach.onChange(listener),
+    onMeshReach: (listener: (reach: MeshReachability) => void): void => this.#dataplane.meshReach.onChange(listener),
     onCutOff: (listener: (reason: string | undefined) => void): void => this.#dataplane.onCutOff(listener),
   };
 

@@ -8,8 +8,8 @@ import { draftOf } from "../manager/store/draft.ts";
 import { apply, type State } from "../manager/store/state.ts";
 import type { RestoreResult } from "../model/backup.ts";
 import type { JoinCommand } from "../model/command.ts";
-import { hostnameOf } from "../model/description.ts";
-import { unlockKeysOf } from "../model/unlock-keys.ts";
+import { getHostname } from "../model/description.ts";
+import { getActiveUnlockKeys } from "../model/unlock-keys.ts";
 import { importSnapshot } from "../raft/io/import-snapshot.ts";
 import type { Addresses } from "./address.ts";
 import { firstManagerOf } from "./create-swarm.ts";
@@ -42,7 +42,7 @@ export async function prepareRestore(
   const who = { nodeId: newId<"node">(options.random), clusterId: cluster.id, role: "manager" } as const;
   const formerIds = [...state.nodes()].flatMap(({ manager }) => manager?.raftId ?? []);
   const raft = { ...newRaftIdentity(), formerIds };
-  const unlockKeys = unlockKeysOf(cluster);
+  const unlockKeys = getActiveUnlockKeys(cluster);
   const identity: Identity = {
     ...who,
     ...(await ownCertificate(who, cluster, options)),
@@ -113,11 +113,11 @@ function resultOf(
     Services: [...backup.services()].filter(({ removedAt, attachedTo }) => (removedAt ?? attachedTo) === undefined)
       .length,
     SuspendedJobs: scheduledJobsOf(backup).map(({ spec }) => spec.Name),
-    Autolock: unlockKeysOf(cluster).length > 0,
+    Autolock: getActiveUnlockKeys(cluster).length > 0,
     IsKnownAddress: nodes.some(({ manager }) => manager?.address === address),
     OtherNodes: nodes.map((other) => ({
       ID: other.id,
-      Hostname: hostnameOf(other),
+      Hostname: getHostname(other),
       WasManager: isManager(other),
       IsReplaced: other === predecessor,
     })),

@@ -6,7 +6,7 @@ import type { Meta } from "./meta.ts";
 export const accessRoles = ["view", "deploy", "admin"] as const;
 export type AccessRole = (typeof accessRoles)[number];
 
-export interface Rights {
+export interface Permissions {
   readonly role: AccessRole;
   /** If set, the permissions apply only to these stacks. */
   readonly stacks?: readonly string[];
@@ -15,7 +15,7 @@ export interface Rights {
 }
 
 /** The authenticated sender of an API request. */
-export interface Caller extends Rights {
+export interface Caller extends Permissions {
   /** The grant's name, or the Unix user on the local socket. */
   readonly name: string;
   /** The origin of the request, such as the client's IP address. */
@@ -25,7 +25,7 @@ export interface Caller extends Rights {
 }
 
 /** Permissions granted to a remote API client. */
-export interface Grant extends Rights {
+export interface Grant extends Permissions {
   readonly id: GrantId;
   readonly meta: Meta;
   readonly name: string;
@@ -34,6 +34,6 @@ export interface Grant extends Rights {
   readonly expiresAt?: Instant;
 }
 
-export function isAtLeast(role: AccessRole, wanted: AccessRole): boolean {
-  return accessRoles.indexOf(role) >= accessRoles.indexOf(wanted);
+export function isAtLeast(role: AccessRole, required: AccessRole): boolean {
+  return accessRoles.indexOf(role) >= accessRoles.indexOf(required);
 }

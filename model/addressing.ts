@@ -13,41 +13,41 @@ export interface Ipv6Pool extends Pool {
 }
 
 /** A network's optional subnets, in addition to its first IPv4 subnet. */
-export interface MoreSubnets {
+export interface ExtraSubnets {
   /** Additional IPv4 subnets. Each subnet is used once the previous subnets are full. */
   readonly morePools?: readonly Pool[];
   readonly ipv6?: Ipv6Pool;
 }
 
-export type Addressing = Pool & MoreSubnets;
+export type Addressing = Pool & ExtraSubnets;
 
 /** The kernel disables IPv6 on an interface with a smaller MTU. */
 export const ipv6MtuMin = 1_280;
 
 /** Returns an empty list if the network's addresses are assigned by each Docker Engine. */
-export function ipv4PoolsOf({ subnet, gateway, morePools = [] }: Addressing): readonly Pool[] {
+export function getIpv4Pools({ subnet, gateway, morePools = [] }: Addressing): readonly Pool[] {
   return subnet === "" ? [] : [{ subnet, gateway }, ...morePools];
 }
 
 /** Returns the IPv4 pools, followed by the IPv6 pool. */
-export function poolsOf(network: Addressing): readonly Pool[] {
-  return [...ipv4PoolsOf(network), ...(network.ipv6 === undefined ? [] : [network.ipv6])];
+export function getPools(network: Addressing): readonly Pool[] {
+  return [...getIpv4Pools(network), ...(network.ipv6 === undefined ? [] : [network.ipv6])];
 }
 
-export function hasSeveralSubnets(network: MoreSubnets | undefined): boolean {
+export function hasMultipleSubnets(network: ExtraSubnets | undefined): boolean {
   return network?.ipv6 !== undefined || network?.morePools !== undefined;
 }
 
-export function moreSubnetsOf({ morePools, ipv6 }: MoreSubnets): MoreSubnets {
+export function getExtraSubnets({ morePools, ipv6 }: ExtraSubnets): ExtraSubnets {
   return { ...(morePools !== undefined && { morePools }), ...(ipv6 !== undefined && { ipv6 }) };
 }
 
 /** Returns the IPAM.Config entries for one address family, in the same order as the network's pools. */
-export function configsOf({ IPAM }: NetworkSpec, family: IpFamily): NetworkSpec["IPAM"]["Config"] {
+export function getIpamConfigs({ IPAM }: NetworkSpec, family: IpFamily): NetworkSpec["IPAM"]["Config"] {
   return IPAM.Config.filter(({ Subnet = "" }) => familyOf(Subnet) === family);
 }
 
 /** An IPv6 subnet implies IPv6, because `docker stack deploy` cannot send EnableIPv6. */
-export function asksForIpv6(spec: NetworkSpec): boolean {
-  return spec.EnableIPv6 || configsOf(spec, 6).length > 0;
+export function requestsIpv6(spec: NetworkSpec): boolean {
+  return spec.EnableIPv6 || getIpamConfigs(spec, 6).length > 0;
 }

@@ -12,21 +12,21 @@ export interface Alert {
   readonly url: string;
   readonly format: AlertFormat;
   /** The unresolved problems already sent to the webhook. Stored so that a new leader does not send duplicates. */
-  readonly told: readonly ToldProblem[];
+  readonly told: readonly NotifiedProblem[];
   /** Whether the initial test message was delivered. */
   readonly isGreeted: boolean;
   /** The error from the last failed delivery. */
   readonly failure?: string;
 }
 
-export interface ToldProblem {
+export interface NotifiedProblem {
   readonly id: string;
   readonly title: string;
   readonly since: number;
 }
 
 /** Infers the message format from the webhook's hostname. */
-export function formatFor(url: string): AlertFormat {
+export function detectAlertFormat(url: string): AlertFormat {
   const { hostname } = new URL(url);
   if (hostname === "hooks.slack.com") return "slack";
   if (hostname === "discord.com" || hostname === "discordapp.com") return "discord";

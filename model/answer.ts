@@ -5,7 +5,7 @@ import type { Labels } from "./meta.ts";
 import type { NetworkSpec } from "./network.ts";
 import type { NodeSpec, Node as StoredNode } from "./node.ts";
 import type { RebalanceStatus } from "./rebalance.ts";
-import type { PayloadSpec } from "./secret.ts";
+import type { SecretOrConfigSpec } from "./secret.ts";
 import type { Service as StoredService } from "./service.ts";
 import type { EndpointSpec, GenericResource, PortConfig, ServiceSpec, TaskSpec } from "./service-spec.ts";
 import type { DesiredState, TaskState } from "./task.ts";
@@ -176,8 +176,8 @@ export interface Network {
 }
 
 /** A config, or a secret without its data. */
-export interface Stored extends Meta {
-  readonly Spec: PayloadSpec;
+export interface SecretOrConfig extends Meta {
+  readonly Spec: SecretOrConfigSpec;
 }
 
 /** The swarm object in the `/info` response. */
@@ -230,15 +230,15 @@ export interface ClusterInfo {
 }
 
 /** `POST /secrets/create` and `POST /configs/create`. */
-export interface Created {
+export interface CreateResponse {
   readonly ID: string;
 }
 
 /** `POST /services/create`. */
-export interface ServiceCreated extends Created, Warnings {}
+export interface ServiceCreateResponse extends CreateResponse, Warnings {}
 
 /** `POST /networks/create`. */
-export interface NetworkCreated {
+export interface NetworkCreateResponse {
   readonly Id: string;
   /** "" if there is no warning. */
   readonly Warning: string;
@@ -254,7 +254,7 @@ export interface Warnings {
   readonly Warnings: readonly string[] | null;
 }
 
-export interface ServiceUpdated extends Warnings {
+export interface ServiceUpdateResponse extends Warnings {
   /** Skein extension: the pinned image that the service kept because the requested tag could not be resolved. */
   readonly KeptImage?: string;
 }
@@ -312,10 +312,10 @@ export interface Alert {
 export interface Explanation {
   readonly ServiceID: string;
   readonly ServiceName: string;
-  readonly Nodes: readonly NodeVerdict[];
+  readonly Nodes: readonly NodeEligibility[];
 }
 
-export interface NodeVerdict {
+export interface NodeEligibility {
   readonly NodeID: string;
   readonly Hostname: string;
   readonly Fits: boolean;

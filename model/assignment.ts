@@ -1,5 +1,5 @@
 import type { NetworkId, NodeId, ServiceId, TaskId } from "../base/id.ts";
-import type { MoreSubnets } from "./addressing.ts";
+import type { ExtraSubnets } from "./addressing.ts";
 import type { ClusterEncryption, PeerEncryption } from "./encryption.ts";
 import type { Labels } from "./meta.ts";
 import type { GenericResource, PortConfig, TaskSpec } from "./service-spec.ts";
@@ -19,7 +19,7 @@ export type AssignmentItem =
   | EndpointItem
   | ServiceItem
   | PortItem
-  | PayloadItem;
+  | SecretOrConfigItem;
 
 /** The node's own settings. Key "self". */
 export interface SelfItem {
@@ -92,7 +92,7 @@ export interface PeerItem {
 }
 
 /** A network on which this node has a task. Key "network/<id>". */
-export interface NetworkItem extends MoreSubnets {
+export interface NetworkItem extends ExtraSubnets {
   readonly kind: "network";
   readonly id: NetworkId;
   readonly name: string;
@@ -177,7 +177,7 @@ export interface PortItem {
 }
 
 /** A secret or config used by a task on this node. Key "secret/<id>" or "config/<id>". */
-export interface PayloadItem {
+export interface SecretOrConfigItem {
   readonly kind: "secret" | "config";
   readonly id: string;
   readonly name: string;
@@ -188,7 +188,7 @@ export interface PayloadItem {
 }
 
 /** The key of the item in the node's assignments. */
-export function keyOf(item: AssignmentItem): string {
+export function getItemKey(item: AssignmentItem): string {
   switch (item.kind) {
     case "self":
       return "self";

@@ -2,7 +2,7 @@ import type { TaskItem } from "./assignment.ts";
 import type { ContainerNetworking } from "./dataplane.ts";
 
 /** A standalone container (`docker run`). */
-export interface HandContainer {
+export interface StandaloneContainer {
   readonly id: string;
   /** The task id from the container's label, or "" if the container was not created on a swarm network. */
   readonly taskId: string;

@@ -30,6 +30,6 @@ export const reconnectedOption = "skein.reconnected";
 export const containerLabel = "skein.container";
 
 /** Returns the container id if the task was created by `docker network connect`. */
-export function connectedContainer({ Runtime, ContainerSpec }: TaskSpec): string | undefined {
+export function getConnectedContainerId({ Runtime, ContainerSpec }: TaskSpec): string | undefined {
   return Runtime === "attachment" ? ContainerSpec.Labels?.[containerLabel] : undefined;
 }

@@ -4,7 +4,7 @@ import type { Meta } from "./meta.ts";
  * The audit records of one planning cycle, written in the same Raft entry as the changes. Also used for a rejected
  * change.
  */
-export interface AuditedTurn {
+export interface AuditBatch {
   readonly id: string;
   readonly meta: Meta;
   /** In execution order. */
@@ -30,7 +30,7 @@ export interface AuditedChange {
 }
 
 /** Requests denied by role-based access control before they became commands. `asked` is the HTTP method and path. */
-export interface RefusedRequest extends Pick<AuditedChange, "by" | "from" | "asked"> {
+export interface DeniedRequest extends Pick<AuditedChange, "by" | "from" | "asked"> {
   readonly reason: string;
   readonly count: number;
 }

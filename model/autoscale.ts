@@ -3,7 +3,7 @@ import { parseDurationMs } from "../base/duration.ts";
 import { invalid } from "../base/error.ts";
 import { limits } from "../base/limit.ts";
 import type { Labels } from "./meta.ts";
-import { modeOf, type Service } from "./service.ts";
+import { getMode, type Service } from "./service.ts";
 import type { ServiceSpec } from "./service-spec.ts";
 
 /** Service label that sets the autoscaler's replica range, such as `2..10`. */
@@ -23,7 +23,7 @@ export interface Autoscale {
 }
 
 /** Records how the replica count of an autoscaled service was set. Stored with the service. */
-export interface Scale {
+export interface ScaleState {
   /**
    * The replica count that the user last requested. Requesting it again, such as by redeploying the same compose file,
    * has no effect.
@@ -34,8 +34,8 @@ export interface Scale {
 }
 
 /** Undefined for services without autoscaling. */
-export function autoscaleOf({ Labels }: Pick<ServiceSpec, "Labels">): Autoscale | undefined {
-  const range = rangeOf(Labels);
+export function parseAutoscale({ Labels }: Pick<ServiceSpec, "Labels">): Autoscale | undefined {
+  const range = parseRange(Labels);
   if (range === undefined) return undefined;
   const cpu = Number((Labels[cpuLabel] ?? "80%").replace("%", "")) / 100;
   return { ...range, cpu, settleMs: parseDurationMs(Labels[settleLabel]) ?? 300_000 };
@@ -45,12 +45,12 @@ export function autoscaleOf({ Labels }: Pick<ServiceSpec, "Labels">): Autoscale 
 export function validateAutoscale(spec: Pick<ServiceSpec, "Labels" | "Mode">): void {
   const [label, value] = Object.entries(spec.Labels).find(([name]) => autoscaleLabels.includes(name)) ?? [];
   if (label === undefined) return;
-  if (modeOf(spec.Mode).kind !== "replicated") {
+  if (getMode(spec.Mode).kind !== "replicated") {
     throw invalid(`label ${label}: only replicated services can be autoscaled; remove the label`);
   }
   const { [autoscaleLabel]: range, [cpuLabel]: cpu = "80%", [settleLabel]: settle = "5m" } = spec.Labels;
   if (range === undefined) throw invalid(`label ${label}=${value} requires the label ${autoscaleLabel}, such as 2..10`);
-  if (rangeOf(spec.Labels) === undefined) {
+  if (parseRange(spec.Labels) === undefined) {
     throw invalid(
       `label ${autoscaleLabel}: "${range}" is not a valid replica range; use values from 1 to ${limits.serviceTasksMax}, such as 2..10`,
     );
@@ -64,20 +64,21 @@ export function validateAutoscale(spec: Pick<ServiceSpec, "Labels" | "Mode">): v
  * Returns the requested spec with the effective replica count. For an autoscaled service, a requested count is ignored
  * if it is missing or equals the previously requested or current count. `service` is the service being updated.
  */
-export function scaledAsAsked(spec: ServiceSpec, service?: Service): Pick<Service, "spec" | "scale"> {
-  const range = autoscaleOf(spec);
-  const mode = modeOf(spec.Mode);
+export function applyRequestedReplicas(spec: ServiceSpec, service?: Service): Pick<Service, "spec" | "scale"> {
+  const range = parseAutoscale(spec);
+  const mode = getMode(spec.Mode);
   if (mode.kind !== "replicated") return { spec };
   if (range === undefined) return { spec: withReplicas(spec, mode.replicas) };
-  const before = service === undefined ? undefined : modeOf(service.spec.Mode);
+  const before = service === undefined ? undefined : getMode(service.spec.Mode);
   const current = before?.kind === "replicated" ? before.replicas : undefined;
   // The service may have a stale `scale` from when it was last autoscaled.
-  const scale = service !== undefined && autoscaleOf(service.spec) !== undefined ? service.scale : undefined;
-  const said = spec.Mode.Replicated?.Replicas;
-  const isNoWish = current !== undefined && (said === undefined || said === scale?.asked || said === current);
+  const scale = service !== undefined && parseAutoscale(service.spec) !== undefined ? service.scale : undefined;
+  const requested = spec.Mode.Replicated?.Replicas;
+  const keepsCurrent =
+    current !== undefined && (requested === undefined || requested === scale?.asked || requested === current);
   return {
-    spec: withReplicas(spec, allowed(isNoWish ? current : mode.replicas, range)),
-    scale: isNoWish && scale !== undefined ? scale : { asked: mode.replicas },
+    spec: withReplicas(spec, clampUnlessZero(keepsCurrent ? current : mode.replicas, range)),
+    scale: keepsCurrent && scale !== undefined ? scale : { asked: mode.replicas },
   };
 }
 
@@ -85,10 +86,12 @@ export function scaledAsAsked(spec: ServiceSpec, service?: Service): Pick<Servic
  * Returns the spec to use for a rollback. An autoscaled service keeps its current replica count, because a rollback
  * does not undo scaling.
  */
-export function scaledAsNow(spec: ServiceSpec, service: Service): ServiceSpec {
-  const range = autoscaleOf(spec);
-  const now = modeOf(service.spec.Mode);
-  return range === undefined || now.kind !== "replicated" ? spec : withReplicas(spec, allowed(now.replicas, range));
+export function keepCurrentReplicas(spec: ServiceSpec, service: Service): ServiceSpec {
+  const range = parseAutoscale(spec);
+  const currentMode = getMode(service.spec.Mode);
+  return range === undefined || currentMode.kind !== "replicated"
+    ? spec
+    : withReplicas(spec, clampUnlessZero(currentMode.replicas, range));
 }
 
 export function withReplicas(spec: ServiceSpec, replicas: number): ServiceSpec {
@@ -99,7 +102,7 @@ export function withReplicas(spec: ServiceSpec, replicas: number): ServiceSpec {
  * A count of 0 is kept regardless of the range until the user changes it, so that a service can be scaled to zero for a
  * migration.
  */
-function allowed(replicas: number, range: Autoscale): number {
+function clampUnlessZero(replicas: number, range: Autoscale): number {
   return replicas === 0 ? 0 : clamp(replicas, range);
 }
 
@@ -107,7 +110,7 @@ export function clamp(replicas: number, { min, max }: Pick<Autoscale, "min" | "m
   return Math.min(Math.max(replicas, min), max);
 }
 
-function rangeOf(labels: Labels): Pick<Autoscale, "min" | "max"> | undefined {
+function parseRange(labels: Labels): Pick<Autoscale, "min" | "max"> | undefined {
   const [, first, last] = /^([1-9]\d*)\.\.([1-9]\d*)$/.exec(labels[autoscaleLabel] ?? "") ?? [];
   const [min, max] = [Number(first), Number(last)];
   return min <= max && max <= limits.serviceTasksMax ? { min, max } : undefined;

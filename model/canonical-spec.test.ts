@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { isSameSpec, isSameWork } from "./canonical-spec.ts";
+import { hasSameTasks, isSameSpec } from "./canonical-spec.ts";
 import { parseServiceSpec } from "./parse/service-spec.ts";
 import type { ServiceSpec } from "./service-spec.ts";
 
@@ -22,7 +22,7 @@ const files = ["s1", "s2"].map((id) => ({
 const [http, https] = [80, 443].map((TargetPort) => ({ TargetPort, PublishedPort: TargetPort, Protocol: "tcp" }));
 const amd64 = { Placement: { Platforms: [{ OS: "linux", Architecture: "amd64" }] } };
 
-const alike: readonly (readonly [what: string, before: ServiceSpec, after: ServiceSpec])[] = [
+const equivalentCases: readonly (readonly [what: string, before: ServiceSpec, after: ServiceSpec])[] = [
   ["order of variables", container({ Env: ["A=1", "B=2"] }), container({ Env: ["B=2", "A=1"] })],
   ["order of labels", spec({ Labels: { a: "1", b: "2" } }), spec({ Labels: { b: "2", a: "1" } })],
   ["order of mounts", container({ Mounts: mounts }), container({ Mounts: mounts.toReversed() })],
@@ -62,7 +62,7 @@ const alike: readonly (readonly [what: string, before: ServiceSpec, after: Servi
   ["a pinned image, asked for without its digest", image(`nginx:1@${digest}`, amd64), image("nginx:1")],
 ];
 
-const different: readonly (readonly [what: string, before: ServiceSpec, after: ServiceSpec])[] = [
+const differentCases: readonly (readonly [what: string, before: ServiceSpec, after: ServiceSpec])[] = [
   ["a folder called library", image("a/b:1"), image("library/a/b:1")],
   ["which of two values counts", container({ Env: ["A=1", "A=2"] }), container({ Env: ["A=2", "A=1"] })],
   ["order of words", container({ Args: ["a", "b"] }), container({ Args: ["b", "a"] })],
@@ -83,14 +83,14 @@ const different: readonly (readonly [what: string, before: ServiceSpec, after: S
 ];
 
 describe("equivalent specs", () => {
-  test.each(alike)("%s", (_, before, after) => {
+  test.each(equivalentCases)("%s", (_, before, after) => {
     expect(isSameSpec(before, after)).toBe(true);
   });
 });
 
 describe("different specs", () => {
-  test.each(different)("%s", (_, before, after) => {
-    expect([isSameSpec(before, after), isSameWork(before, after)]).toEqual([false, false]);
+  test.each(differentCases)("%s", (_, before, after) => {
+    expect([isSameSpec(before, after), hasSameTasks(before, after)]).toEqual([false, false]);
   });
 
   test.each([
@@ -100,6 +100,6 @@ describe("different specs", () => {
     ["mode", spec({ Mode: { Global: {} } })],
     ["update settings", spec({ UpdateConfig: { Parallelism: 2 } })],
   ])("%s, without replacing tasks", (_, after) => {
-    expect([isSameSpec(spec({}), after), isSameWork(spec({}), after)]).toEqual([false, true]);
+    expect([isSameSpec(spec({}), after), hasSameTasks(spec({}), after)]).toEqual([false, true]);
   });
 });

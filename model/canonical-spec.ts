@@ -1,100 +1,103 @@
 import { nanosPerMs } from "../base/clock.ts";
 import { times } from "../base/limit.ts";
-import { modeOf } from "./service.ts";
+import { getMode } from "./service.ts";
 import type { ContainerSpec, RestartPolicy, ServiceSpec, TaskSpec, UpdateConfig } from "./service-spec.ts";
 
 /** Returns whether two specs are semantically equal. `before` is the stored spec, and `after` comes from a client. */
 export function isSameSpec(before: ServiceSpec, after: ServiceSpec): boolean {
-  return isSameWork(before, after) && textOf(frame(before)) === textOf(frame(after));
+  return (
+    hasSameTasks(before, after) &&
+    toCanonicalJson(normalizeServiceFields(before)) === toCanonicalJson(normalizeServiceFields(after))
+  );
 }
 
 /** Returns whether both specs produce identical tasks. Changes to other fields do not replace running tasks. */
-export function isSameWork(before: ServiceSpec, after: ServiceSpec): boolean {
-  return textOf(work(before, before)) === textOf(work(after, before));
+export function hasSameTasks(before: ServiceSpec, after: ServiceSpec): boolean {
+  return toCanonicalJson(normalizeTaskFields(before, before)) === toCanonicalJson(normalizeTaskFields(after, before));
 }
 
 /** Whether `image` is `pinned` without its digest. */
 export function isTagOf(image: string, pinned: string): boolean {
-  const [tag, whole] = [wholeName(image), wholeName(pinned)];
-  return tag !== whole && tag === whole.split("@", 1)[0];
+  const [tag, pinnedName] = [normalizeImageName(image), normalizeImageName(pinned)];
+  return tag !== pinnedName && tag === pinnedName.split("@", 1)[0];
 }
 
 /** The parts of a spec that do not affect its tasks. */
-function frame({ Name, Labels, Mode, UpdateConfig, RollbackConfig }: ServiceSpec): unknown {
+function normalizeServiceFields({ Name, Labels, Mode, UpdateConfig, RollbackConfig }: ServiceSpec): unknown {
   return {
     Name,
-    labels: sorted(Labels),
-    mode: modeOf(Mode),
-    update: update(UpdateConfig),
-    rollback: update(RollbackConfig),
+    labels: sortKeys(Labels),
+    mode: getMode(Mode),
+    update: normalizeUpdateConfig(UpdateConfig),
+    rollback: normalizeUpdateConfig(RollbackConfig),
   };
 }
 
-function work(spec: ServiceSpec, stored: ServiceSpec): unknown {
+function normalizeTaskFields(spec: ServiceSpec, stored: ServiceSpec): unknown {
   const { Ports, Mode = "vip" } = spec.EndpointSpec ?? {};
   const networks = [...(spec.TaskTemplate.Networks ?? []), ...(spec.Networks ?? [])];
   return {
-    ...task(spec.TaskTemplate, stored.TaskTemplate),
-    RestartPolicy: restart(spec),
-    Networks: set(networks.map((network) => ({ ...network, Aliases: set(network.Aliases) }))),
-    endpoint: { Mode, Ports: set(Ports?.map((port) => ({ ...port, PublishedPort: port.PublishedPort ?? 0 }))) },
+    ...normalizeTaskSpec(spec.TaskTemplate, stored.TaskTemplate),
+    RestartPolicy: normalizeRestartPolicy(spec),
+    Networks: sortList(networks.map((network) => ({ ...network, Aliases: sortList(network.Aliases) }))),
+    endpoint: { Mode, Ports: sortList(Ports?.map((port) => ({ ...port, PublishedPort: port.PublishedPort ?? 0 }))) },
   };
 }
 
-function task(spec: TaskSpec, stored: TaskSpec): object {
+function normalizeTaskSpec(spec: TaskSpec, stored: TaskSpec): object {
   const { Image } = stored.ContainerSpec;
   // A client that cannot reach the registry sends the image name without a digest. This must not unpin the image.
   const isUnpinned = isTagOf(spec.ContainerSpec.Image, Image);
-  const Platforms = set(isUnpinned ? stored.Placement?.Platforms : spec.Placement?.Platforms);
+  const Platforms = sortList(isUnpinned ? stored.Placement?.Platforms : spec.Placement?.Platforms);
   const { Reservations } = spec.Resources ?? {};
   return {
     ...spec,
     ContainerSpec: {
-      ...container(spec.ContainerSpec),
-      Image: wholeName(isUnpinned ? Image : spec.ContainerSpec.Image),
+      ...normalizeContainerSpec(spec.ContainerSpec),
+      Image: normalizeImageName(isUnpinned ? Image : spec.ContainerSpec.Image),
     },
-    Placement: { ...spec.Placement, Constraints: set(spec.Placement?.Constraints), Platforms },
+    Placement: { ...spec.Placement, Constraints: sortList(spec.Placement?.Constraints), Platforms },
     Resources: {
       ...spec.Resources,
-      Reservations: { ...Reservations, GenericResources: set(Reservations?.GenericResources) },
+      Reservations: { ...Reservations, GenericResources: sortList(Reservations?.GenericResources) },
     },
   };
 }
 
-function restart({ TaskTemplate, Mode }: ServiceSpec): RestartPolicy {
+function normalizeRestartPolicy({ TaskTemplate, Mode }: ServiceSpec): RestartPolicy {
   const { Condition = "any", ...policy } = TaskTemplate.RestartPolicy ?? {};
   // A job's task is never restarted after it succeeds, so `on-failure` and `any` are equivalent.
   const isAny = Condition === "on-failure" && (Mode.ReplicatedJob ?? Mode.GlobalJob) !== undefined;
-  const defaults = { Delay: nanos(times.restartDelayMs), MaxAttempts: 0, Window: 0 };
+  const defaults = { Delay: toNanos(times.restartDelayMs), MaxAttempts: 0, Window: 0 };
   return { ...defaults, ...policy, Condition: isAny ? "any" : Condition };
 }
 
 /**
  * Sorts the lists whose order is irrelevant. Arguments, addresses and hosts are order-sensitive and are left unsorted.
  */
-function container(spec: ContainerSpec): object {
+function normalizeContainerSpec(spec: ContainerSpec): object {
   const { Env = [], Mounts, Secrets, Configs, CapabilityAdd, CapabilityDrop, Groups, Ulimits } = spec;
   return {
-    StopGracePeriod: nanos(times.stopGraceMs),
+    StopGracePeriod: toNanos(times.stopGraceMs),
     ...spec,
     // If an environment variable is set twice, the last value wins. A stable sort by name preserves that order.
-    Env: Env.toSorted((left, right) => compare(nameOf(left), nameOf(right))),
-    Mounts: set(Mounts),
-    Secrets: set(Secrets),
-    Configs: set(Configs?.map((config) => ({ ...config, Runtime: config.Runtime !== undefined }))),
-    CapabilityAdd: set(CapabilityAdd),
-    CapabilityDrop: set(CapabilityDrop),
-    Groups: set(Groups),
-    Ulimits: set(Ulimits),
+    Env: Env.toSorted((left, right) => compare(getEnvName(left), getEnvName(right))),
+    Mounts: sortList(Mounts),
+    Secrets: sortList(Secrets),
+    Configs: sortList(Configs?.map((config) => ({ ...config, Runtime: config.Runtime !== undefined }))),
+    CapabilityAdd: sortList(CapabilityAdd),
+    CapabilityDrop: sortList(CapabilityDrop),
+    Groups: sortList(Groups),
+    Ulimits: sortList(Ulimits),
   };
 }
 
-function update(config: UpdateConfig | undefined): object {
+function normalizeUpdateConfig(config: UpdateConfig | undefined): object {
   return {
     Parallelism: 1,
     Delay: 0,
     FailureAction: "pause",
-    Monitor: nanos(times.updateMonitorMs),
+    Monitor: toNanos(times.updateMonitorMs),
     MaxFailureRatio: 0,
     Order: "stop-first",
     ...config,
@@ -102,7 +105,7 @@ function update(config: UpdateConfig | undefined): object {
 }
 
 /** Expands Docker's short image names, such as "nginx" to docker.io/library/nginx:latest. */
-function wholeName(image: string): string {
+function normalizeImageName(image: string): string {
   const [name = "", digest] = image.split("@");
   const path = name.replace(/^(index\.)?docker\.io\//, "").replace(/^library\/(?=[^/]+$)/, "");
   const colon = path.indexOf(":", path.lastIndexOf("/") + 1);
@@ -111,28 +114,28 @@ function wholeName(image: string): string {
   return digest === undefined ? tagged : `${tagged}@${digest}`;
 }
 
-function nameOf(variable: string): string {
+function getEnvName(variable: string): string {
   return variable.split("=", 1)[0] ?? "";
 }
 
-function set(items: readonly unknown[] = []): readonly unknown[] {
-  return items.toSorted((left, right) => compare(textOf(left), textOf(right)));
+function sortList(items: readonly unknown[] = []): readonly unknown[] {
+  return items.toSorted((left, right) => compare(toCanonicalJson(left), toCanonicalJson(right)));
 }
 
 /**
  * Serializes to JSON with sorted keys. Empty fields are omitted, because clients send empty objects for unset fields.
  */
-function textOf(value: unknown): string {
-  return JSON.stringify(sorted(value)) ?? "";
+function toCanonicalJson(value: unknown): string {
+  return JSON.stringify(sortKeys(value)) ?? "";
 }
 
-function sorted(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(sorted);
+function sortKeys(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(sortKeys);
   if (typeof value !== "object" || value === null) return value;
-  const members = Object.entries(value)
-    .map(([key, member]: [string, unknown]) => [key, sorted(member)] as const)
-    .filter(([, member]) => !isEmpty(member));
-  return Object.fromEntries(members.sort(([left], [right]) => compare(left, right)));
+  const fields = Object.entries(value)
+    .map(([key, field]: [string, unknown]) => [key, sortKeys(field)] as const)
+    .filter(([, field]) => !isEmpty(field));
+  return Object.fromEntries(fields.sort(([left], [right]) => compare(left, right)));
 }
 
 function isEmpty(value: unknown): boolean {
@@ -143,6 +146,6 @@ function compare(left: string, right: string): number {
   return left < right ? -1 : left > right ? 1 : 0;
 }
 
-function nanos(ms: number): number {
+function toNanos(ms: number): number {
   return ms * nanosPerMs;
 }

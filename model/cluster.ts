@@ -12,7 +12,7 @@ export interface Cluster {
   /** The new root CA during a CA rotation. */
   readonly nextRoot?: NextRoot;
   /** Previous root CAs that nodes or clients may still trust, oldest first. */
-  readonly formerRoots?: readonly FormerRoot[];
+  readonly formerRoots?: readonly PreviousRoot[];
   /** The window over which nodes spread their certificate renewals. Set by the first CA rotation. */
   readonly rootMoveMs?: number;
   readonly joinTokens: { readonly worker: string; readonly manager: string };
@@ -63,7 +63,7 @@ export interface NextRoot extends RootCa {
   readonly crossSigned: string;
 }
 
-interface FormerRoot {
+interface PreviousRoot {
   readonly certificate: string;
   /** The next root's certificate, cross-signed by this root. */
   readonly successor: string;

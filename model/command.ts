@@ -1,14 +1,14 @@
 import type { AlertId, ClusterId, ConfigId, GrantId, NetworkId, NodeId, SecretId, ServiceId } from "../base/id.ts";
 import type { Grant } from "./access.ts";
 import type { Alert } from "./alert.ts";
-import type { RefusedRequest } from "./audit.ts";
+import type { DeniedRequest } from "./audit.ts";
 import type { Cluster, SwarmSpec } from "./cluster.ts";
-import type { ChangeKey } from "./keyed-change.ts";
+import type { IdempotencyKey } from "./keyed-change.ts";
 import type { Labels } from "./meta.ts";
 import type { NetworkSpec } from "./network.ts";
 import type { CertificateRecord, NodeDescription, NodeSpec, Role, TlsDescription } from "./node.ts";
 import type { RootChange } from "./root.ts";
-import type { PayloadSpec } from "./secret.ts";
+import type { SecretOrConfigSpec } from "./secret.ts";
 import type { NetworkAttachmentConfig, PortConfig, ServiceSpec } from "./service-spec.ts";
 import type { PortBinding } from "./standalone.ts";
 import type { VolumeInventory } from "./volume.ts";
@@ -19,7 +19,7 @@ import type { VolumeInventory } from "./volume.ts";
  */
 
 export type Command = CommandKind & {
-  readonly key?: ChangeKey;
+  readonly key?: IdempotencyKey;
   /** The name of the requesting user. Absent for commands that managers and nodes issue automatically. */
   readonly by?: string;
   /** The origin of the user's request, if known. */
@@ -117,11 +117,21 @@ type CommandKind =
     }
   /** Sent before the unlock key is shown to a user. */
   | { readonly kind: "tellUnlockKey"; readonly unlockKey: string }
-  | { readonly kind: "createSecret"; readonly spec: PayloadSpec }
-  | { readonly kind: "updateSecret"; readonly id: SecretId; readonly version: number; readonly spec: PayloadSpec }
+  | { readonly kind: "createSecret"; readonly spec: SecretOrConfigSpec }
+  | {
+      readonly kind: "updateSecret";
+      readonly id: SecretId;
+      readonly version: number;
+      readonly spec: SecretOrConfigSpec;
+    }
   | { readonly kind: "removeSecret"; readonly id: SecretId }
-  | { readonly kind: "createConfig"; readonly spec: PayloadSpec }
-  | { readonly kind: "updateConfig"; readonly id: ConfigId; readonly version: number; readonly spec: PayloadSpec }
+  | { readonly kind: "createConfig"; readonly spec: SecretOrConfigSpec }
+  | {
+      readonly kind: "updateConfig";
+      readonly id: ConfigId;
+      readonly version: number;
+      readonly spec: SecretOrConfigSpec;
+    }
   | { readonly kind: "removeConfig"; readonly id: ConfigId }
   /** Sent by the leader with a node's reply. */
   | { readonly kind: "reportVolumes"; readonly nodeId: NodeId; readonly inventory: VolumeInventory }
@@ -136,7 +146,7 @@ type CommandKind =
   | ({ readonly kind: "noteTold"; readonly id: AlertId } & Pick<Alert, "told" | "isGreeted" | "failure">)
   /** Records a rejected command and the reason in the audit log, and changes nothing else. */
   | { readonly kind: "noteRefusal"; readonly refused: Command; readonly reason: string }
-  | { readonly kind: "noteRefusedRequests"; readonly requests: readonly RefusedRequest[] }
+  | { readonly kind: "noteRefusedRequests"; readonly requests: readonly DeniedRequest[] }
   /** Records a backup in the audit log, and changes nothing else. */
   | { readonly kind: "noteBackup"; readonly recipients: readonly string[] }
   /** Executed on the state from a backup, before the restored manager starts. */

@@ -1,7 +1,7 @@
 import { invalid } from "../base/error.ts";
 import { parseSize } from "../base/size.ts";
 import type { Labels } from "./meta.ts";
-import { isServiceLabel, ours, refuseLongLabel } from "./service-label.ts";
+import { isServiceLabel, skeinLabelPrefix, validateLabelLength } from "./service-label.ts";
 
 /*
  * Container labels for settings that Docker's API supports for containers but not for services. They are part of the
@@ -37,19 +37,19 @@ export function isPrivileged(labels: Labels): boolean {
   return labels[privilegedLabel] === "true";
 }
 
-export function devicesOf(labels: Labels): readonly Device[] {
+export function parseDevices(labels: Labels): readonly Device[] {
   const devices = labels[devicesLabel] ?? "";
-  return devices === "" ? [] : devices.split(",").flatMap((device) => deviceOf(device) ?? []);
+  return devices === "" ? [] : devices.split(",").flatMap((device) => parseDevice(device) ?? []);
 }
 
 /** Returns the number of GPUs, or -1 for all GPUs on the node. */
-export function gpusOf(labels: Labels): number | undefined {
+export function parseGpuCount(labels: Labels): number | undefined {
   const text = labels[gpusLabel] ?? "";
   if (text === "all") return -1;
   return /^[1-9]\d?$/.test(text) ? Number(text) : undefined;
 }
 
-export function shmBytesOf(labels: Labels): number | undefined {
+export function parseShmSize(labels: Labels): number | undefined {
   return parseSize(labels[shmSizeLabel] ?? "");
 }
 
@@ -57,7 +57,7 @@ export function keepsEngineSocket(labels: Labels): boolean {
   return labels[dockerSocketLabel] === "engine";
 }
 
-export function viewsDockerSocket(labels: Labels): boolean {
+export function usesReadOnlySocket(labels: Labels): boolean {
   return labels[dockerSocketLabel] === "view";
 }
 
@@ -69,29 +69,29 @@ export function isDockerSocket(path: string | undefined): boolean {
 /** Throws INVALID if a label has an invalid value or belongs on the service instead of the container. */
 export function validateContainerLabels(labels: Labels): void {
   for (const [label, value] of Object.entries(labels)) {
-    if (label.startsWith(ours)) refuseLongLabel(`container label ${label}`, value);
+    if (label.startsWith(skeinLabelPrefix)) validateLabelLength(`container label ${label}`, value);
   }
   const privileged = labels[privilegedLabel] ?? "false";
   if (!["true", "false"].includes(privileged)) {
     throw invalid(`container label ${privilegedLabel}: "${privileged}" is not one of true, false`);
   }
-  for (const [label, words] of [
+  for (const [label, allowedValues] of [
     [pidLabel, ["host"]],
     [ipcLabel, ["host", "none"]],
     [dockerSocketLabel, ["engine", "view"]],
   ] as const) {
     const value = labels[label];
-    if (value === undefined || words.some((word) => word === value)) continue;
-    throw invalid(`container label ${label}: "${value}" is not ${words.join(" or ")}`);
+    if (value === undefined || allowedValues.some((allowed) => allowed === value)) continue;
+    throw invalid(`container label ${label}: "${value}" is not ${allowedValues.join(" or ")}`);
   }
-  const wrong = labels[devicesLabel]?.split(",").find((device) => deviceOf(device) === undefined);
-  if (wrong !== undefined) {
+  const invalidDevice = labels[devicesLabel]?.split(",").find((device) => parseDevice(device) === undefined);
+  if (invalidDevice !== undefined) {
     throw invalid(
-      `container label ${devicesLabel}: "${wrong}" is not a valid device, such as /dev/ttyUSB0 or /dev/a:/dev/b:rwm`,
+      `container label ${devicesLabel}: "${invalidDevice}" is not a valid device, such as /dev/ttyUSB0 or /dev/a:/dev/b:rwm`,
     );
   }
   const gpus = labels[gpusLabel];
-  if (gpus !== undefined && gpusOf(labels) === undefined) {
+  if (gpus !== undefined && parseGpuCount(labels) === undefined) {
     throw invalid(`container label ${gpusLabel}: "${gpus}" must be "all" or a number of GPUs`);
   }
   const size = labels[shmSizeLabel];
@@ -105,7 +105,7 @@ export function validateContainerLabels(labels: Labels): void {
 }
 
 /** `/dev/a`, `/dev/a:/dev/b`, `/dev/a:rw` or `/dev/a:/dev/b:rw`. */
-function deviceOf(text: string): Device | undefined {
+function parseDevice(text: string): Device | undefined {
   const [, pathOnHost, pathInContainer, permissions] =
     /^(\/[^:]+)(?::(\/[^:]+))?(?::([rwm]{1,3}))?$/.exec(text.trim()) ?? [];
   if (pathOnHost === undefined) return undefined;

@@ -1,8 +1,8 @@
-import type { MoreSubnets } from "./addressing.ts";
+import type { ExtraSubnets } from "./addressing.ts";
 import type { Labels } from "./meta.ts";
 
 /** A network that must exist on this node's engine before a container can be attached to it. */
-export interface EngineNetwork extends MoreSubnets {
+export interface EngineNetwork extends ExtraSubnets {
   readonly name: string;
   readonly driver: string;
   readonly ipamDriver: string;

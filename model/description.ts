@@ -5,21 +5,21 @@ import type { Node } from "./node.ts";
  * wrong type. Such a field is treated as missing.
  */
 
-export function hostnameOf({ description }: Node): string {
+export function getHostname({ description }: Node): string {
   const hostname: unknown = description?.hostname;
   return typeof hostname === "string" ? hostname : "";
 }
 
 /** Returns the subnets of the node's host. The caller must validate them. */
-export function networksOfMachine({ description }: Node): readonly string[] {
-  return listOf(description?.networks).filter((network) => typeof network === "string");
+export function getHostSubnets({ description }: Node): readonly string[] {
+  return toList(description?.networks).filter((network) => typeof network === "string");
 }
 
 /** Returns whether the node is up and a host process is listening on the TCP port. */
 export function isListening({ status, description }: Node, port: number): boolean {
-  return status?.state === "ready" && listOf(description?.listening).includes(port);
+  return status?.state === "ready" && toList(description?.listening).includes(port);
 }
 
-function listOf(value: unknown): readonly unknown[] {
+function toList(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? value : [];
 }

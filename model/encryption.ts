@@ -45,7 +45,7 @@ export interface PeerEncryption {
 }
 
 /** Returns whether the driver options request encryption. As in Docker, the option does not need a value. */
-export function asksEncryption(options: Labels): boolean {
+export function requestsEncryption(options: Labels): boolean {
   return (options["encrypted"] ?? "false") !== "false";
 }
 
@@ -58,7 +58,7 @@ export function isEncrypted(network: { readonly vni: number } | undefined): bool
 }
 
 /** Returns the network's actual (positive) VXLAN identifier. */
-export function vniOf(network: { readonly vni: number }): number {
+export function getVni(network: { readonly vni: number }): number {
   return isEncrypted(network) ? -network.vni : network.vni;
 }
 
@@ -67,7 +67,7 @@ export function isMeshEncrypted(holder: Pick<Cluster, "encryption"> | undefined)
 }
 
 /** Returns the encryption settings of the cluster or SelfItem, or undefined if nothing is encrypted. */
-export function encryptionOf(holder: Pick<Cluster, "encryption"> | undefined): ClusterEncryption | undefined {
+export function getEncryption(holder: Pick<Cluster, "encryption"> | undefined): ClusterEncryption | undefined {
   return holder?.encryption?.covers === "nothing" ? undefined : holder?.encryption;
 }
 
@@ -77,7 +77,7 @@ export function withoutSecret<Holder extends Pick<Cluster, "encryption">>(holder
 }
 
 /** Returns the reason the node cannot encrypt and how to fix it, or undefined if the node can encrypt. */
-export function whyCannotEncrypt({ description }: Pick<Node, "description">): string | undefined {
+export function getEncryptionProblem({ description }: Pick<Node, "description">): string | undefined {
   const problem = description?.encryption?.problem ?? "its Skein version does not support encryption; upgrade the node";
   return problem === "" ? undefined : problem;
 }

@@ -1,7 +1,7 @@
 import type { Node } from "./node.ts";
 
 /** The directories of a node that have no space or no inodes left. Empty on a healthy node. */
-export function exhaustedDirectoriesOf({ description, fullLogDirectory }: Node): readonly string[] {
+export function getExhaustedDirectories({ description, fullLogDirectory }: Node): readonly string[] {
   const reported = description?.exhaustedDisks ?? none;
   if (fullLogDirectory === undefined) return reported;
   // The Raft log is in skeind's state directory.
@@ -13,14 +13,14 @@ export function exhaustedDirectoriesOf({ description, fullLogDirectory }: Node):
 const none: readonly string[] = [];
 
 /** Describes the full directories and their impact. Returns undefined if the node has free space. */
-export function fullDiskMessageOf(node: Node): string | undefined {
-  const directories = exhaustedDirectoriesOf(node);
+export function formatFullDiskMessage(node: Node): string | undefined {
+  const directories = getExhaustedDirectories(node);
   if (directories.length === 0) return undefined;
   const raft = node.fullLogDirectory === undefined ? "" : ", and this manager does not count towards quorum";
   return `disk full: no space or inodes left in ${directories.join(" and ")}; the node accepts no new tasks${raft}`;
 }
 
 /** Returns the node's user-facing status message, including any full disk warning. */
-export function statusMessageOf(node: Node): string {
-  return [node.status.message, fullDiskMessageOf(node)].filter(Boolean).join("; ");
+export function formatStatusMessage(node: Node): string {
+  return [node.status.message, formatFullDiskMessage(node)].filter(Boolean).join("; ");
 }

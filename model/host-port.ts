@@ -11,6 +11,6 @@ export function joinHostPort(host: string, port: number): string {
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-export function hostOf(address: string): string {
+export function getHost(address: string): string {
   return splitHostPort(address).host;
 }

@@ -26,34 +26,34 @@ export interface JobRun {
 }
 
 /** How a run ended. */
-export interface RunEnd {
+export interface RunResult {
   readonly outcome: "complete" | "failed" | "replaced";
   readonly endedAt: Instant;
   readonly error?: string;
 }
 
 /** The run in progress. A job has at most one. */
-export function openRun(runs: JobRuns): JobRun | undefined {
+export function findActiveRun(runs: JobRuns): JobRun | undefined {
   return runs.history.findLast((run) => run.outcome === "running");
 }
 
 /**
  * Returns the last finished run. A failed run takes precedence over runs that were skipped while it was in progress.
  */
-export function lastRun({ history }: JobRuns): JobRun | undefined {
-  const over = history.filter(({ outcome }) => outcome !== "running");
-  const tried = over.findLast(({ outcome }) => outcome !== "skipped");
-  return tried?.outcome === "failed" ? tried : over.at(-1);
+export function findLastRun({ history }: JobRuns): JobRun | undefined {
+  const finished = history.filter(({ outcome }) => outcome !== "running");
+  const lastAttempt = finished.findLast(({ outcome }) => outcome !== "skipped");
+  return lastAttempt?.outcome === "failed" ? lastAttempt : finished.at(-1);
 }
 
 /** Appends a run. If the history is full, the oldest finished run is dropped. */
-export function withRun(history: readonly JobRun[], run: JobRun): readonly JobRun[] {
-  const longer = [...history, run];
-  const oldest = longer.findIndex(({ outcome }) => outcome !== "running");
-  return longer.length <= limits.jobRunsMax ? longer : longer.toSpliced(oldest, 1);
+export function appendRun(history: readonly JobRun[], run: JobRun): readonly JobRun[] {
+  const extended = [...history, run];
+  const oldest = extended.findIndex(({ outcome }) => outcome !== "running");
+  return extended.length <= limits.jobRunsMax ? extended : extended.toSpliced(oldest, 1);
 }
 
 /** Ends the run in progress. */
-export function withEnd(history: readonly JobRun[], end: RunEnd): readonly JobRun[] {
+export function endActiveRun(history: readonly JobRun[], end: RunResult): readonly JobRun[] {
   return history.map((run) => (run.outcome === "running" ? { ...run, ...end } : run));
 }

@@ -38,7 +38,7 @@ export interface LiveNetwork {
 }
 
 /** A secret or a config. */
-export interface LivePayload {
+export interface LiveSecretOrConfig {
   readonly id: string;
   readonly name: string;
   readonly stack: string;
@@ -88,8 +88,8 @@ export interface LiveTask {
 export interface LiveRows {
   readonly node: LiveNode;
   readonly network: LiveNetwork;
-  readonly secret: LivePayload;
-  readonly config: LivePayload;
+  readonly secret: LiveSecretOrConfig;
+  readonly config: LiveSecretOrConfig;
   readonly service: LiveService;
   readonly task: LiveTask;
 }

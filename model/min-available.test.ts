@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { isAllNeeded, isMinAvailable, minAvailableOf } from "./min-available.ts";
-import { movesFirst, orderOf, validateMinAvailable } from "./move-first.ts";
+import { getMinAvailable, isValidMinAvailable, requiresAllReplicas } from "./min-available.ts";
+import { getUpdateOrder, startsReplacementFirst, validateMinAvailable } from "./move-first.ts";
 import type { ServiceSpec } from "./service-spec.ts";
 
 type Part = Partial<Omit<ServiceSpec, "Labels">> & { readonly label?: string; readonly onLost?: string };
@@ -8,7 +8,7 @@ type Part = Partial<Omit<ServiceSpec, "Labels">> & { readonly label?: string; re
 const volume = { Type: "volume", Source: "data", Target: "/data" } as const;
 const stateful = { ContainerSpec: { Image: "x", Mounts: [volume] }, ForceUpdate: 0, Runtime: "container" } as const;
 
-function specOf({ label, onLost, ...part }: Part): ServiceSpec {
+function makeSpec({ label, onLost, ...part }: Part): ServiceSpec {
   return {
     Name: "web",
     Labels: {
@@ -22,13 +22,13 @@ function specOf({ label, onLost, ...part }: Part): ServiceSpec {
 }
 
 test.each(["0", "2", "100", "0%", "50%", "100%"])("accepts %s as a task count", (text) => {
-  expect(isMinAvailable(text)).toBe(true);
+  expect(isValidMinAvailable(text)).toBe(true);
 });
 
 test.each(["", "half", "-1", "+1", "1.5", "50 %", "%", "101%", "1e3", "0x2", "9999999999"])(
   "rejects %s as a task count",
   (text) => {
-    expect(isMinAvailable(text)).toBe(false);
+    expect(isValidMinAvailable(text)).toBe(false);
   },
 );
 
@@ -44,9 +44,9 @@ test.each<[string | undefined, number, number]>([
   ["100%", 5, 5],
   ["3", 0, 0],
 ])("label %s with %i replicas requires %i running tasks", (label, Replicas, needed) => {
-  const spec = specOf({ ...(label === undefined ? {} : { label }), Mode: { Replicated: { Replicas } } });
-  expect(minAvailableOf(spec)).toBe(needed);
-  expect(isAllNeeded(spec)).toBe(Replicas > 0 && needed === Replicas);
+  const spec = makeSpec({ ...(label === undefined ? {} : { label }), Mode: { Replicated: { Replicas } } });
+  expect(getMinAvailable(spec)).toBe(needed);
+  expect(requiresAllReplicas(spec)).toBe(Replicas > 0 && needed === Replicas);
 });
 
 describe("update order (stop-first or start-first)", () => {
@@ -60,9 +60,9 @@ describe("update order (stop-first or start-first)", () => {
     ["all of them, with volume data", { label: "100%", TaskTemplate: stateful }, false, false],
     ["global", { UpdateConfig: { Order: "start-first" }, Mode: { Global: {} } }, true, false],
   ])("%s", (_, part, updates, moves) => {
-    const spec = specOf(part);
-    expect(orderOf(spec, spec.UpdateConfig)).toBe(updates ? "start-first" : "stop-first");
-    expect(movesFirst(spec)).toBe(moves);
+    const spec = makeSpec(part);
+    expect(getUpdateOrder(spec, spec.UpdateConfig)).toBe(updates ? "start-first" : "stop-first");
+    expect(startsReplacementFirst(spec)).toBe(moves);
   });
 });
 
@@ -89,7 +89,7 @@ describe("rejects settings that can never be satisfied", () => {
       "label skein.min-available: 5 keeps all replicas running, but slots with volume data",
     ],
   ])("%s", (_, part, text) => {
-    expect(() => validateMinAvailable(specOf(part))).toThrow(text);
+    expect(() => validateMinAvailable(makeSpec(part))).toThrow(text);
   });
 
   test.each<[string, Part]>([
@@ -98,6 +98,6 @@ describe("rejects settings that can never be satisfied", () => {
     ["nothing to keep", { label: "1", onLost: "fence", Mode: { Replicated: { Replicas: 0 } } }],
     ["volume data, side by side", { label: "5", TaskTemplate: stateful, UpdateConfig: { Order: "start-first" } }],
   ])("accepts %s", (_, part) => {
-    expect(() => validateMinAvailable(specOf(part))).not.toThrow();
+    expect(() => validateMinAvailable(makeSpec(part))).not.toThrow();
   });
 });

@@ -1,4 +1,4 @@
-import { modeOf } from "./service.ts";
+import { getMode } from "./service.ts";
 import type { ServiceSpec } from "./service-spec.ts";
 
 /** Service label: the number of tasks that must keep running during planned disruptions, such as `2` or `50%`. */
@@ -8,24 +8,27 @@ export const minAvailableLabel = "skein.min-available";
  * Returns the required number of running tasks, or 0 without the label. Percentages are rounded up, and the result is
  * capped at the replica count.
  */
-export function minAvailableOf({ Labels, Mode }: Pick<ServiceSpec, "Labels" | "Mode">): number {
-  const mode = modeOf(Mode);
-  const asked = amountOf(Labels[minAvailableLabel] ?? "0");
-  if (mode.kind !== "replicated" || asked === undefined) return 0;
-  return Math.min(mode.replicas, asked.isShare ? Math.ceil((mode.replicas * asked.value) / 100) : asked.value);
+export function getMinAvailable({ Labels, Mode }: Pick<ServiceSpec, "Labels" | "Mode">): number {
+  const mode = getMode(Mode);
+  const requested = parseAmount(Labels[minAvailableLabel] ?? "0");
+  if (mode.kind !== "replicated" || requested === undefined) return 0;
+  return Math.min(
+    mode.replicas,
+    requested.isShare ? Math.ceil((mode.replicas * requested.value) / 100) : requested.value,
+  );
 }
 
 /**
  * Returns whether all replicas must stay available, so that a task can be stopped only after its replacement is
  * running.
  */
-export function isAllNeeded(spec: Pick<ServiceSpec, "Labels" | "Mode">): boolean {
-  const mode = modeOf(spec.Mode);
-  return mode.kind === "replicated" && mode.replicas > 0 && minAvailableOf(spec) === mode.replicas;
+export function requiresAllReplicas(spec: Pick<ServiceSpec, "Labels" | "Mode">): boolean {
+  const mode = getMode(spec.Mode);
+  return mode.kind === "replicated" && mode.replicas > 0 && getMinAvailable(spec) === mode.replicas;
 }
 
-export function isMinAvailable(text: string): boolean {
-  return amountOf(text) !== undefined;
+export function isValidMinAvailable(text: string): boolean {
+  return parseAmount(text) !== undefined;
 }
 
 interface Amount {
@@ -34,7 +37,7 @@ interface Amount {
   readonly isShare: boolean;
 }
 
-function amountOf(text: string): Amount | undefined {
+function parseAmount(text: string): Amount | undefined {
   const [, digits, percent] = /^(\d{1,9})(%?)$/.exec(text) ?? [];
   if (digits === undefined) return undefined;
   const amount = { value: Number(digits), isShare: percent === "%" };

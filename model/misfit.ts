@@ -1,49 +1,51 @@
 import type { Node } from "./node.ts";
 
 /** Validates a named value. Returns an error message, or undefined if the value is valid. */
-type Shape = (value: unknown, name: string) => string | undefined;
+type Validator = (value: unknown, name: string) => string | undefined;
 
 /**
  * Returns an error for the first field of the node that has the wrong type. Only fields used for planning are checked.
  * Older versions stored node descriptions without validation.
  */
-export function misfitOf(node: Node): string | undefined {
-  return nodeShape(node, "");
+export function findSchemaViolation(node: Node): string | undefined {
+  return validateNode(node, "");
 }
 
 const ofType =
-  (type: "string" | "number", what: string): Shape =>
+  (type: "string" | "number", expected: string): Validator =>
   (value, name) =>
-    typeof value === type ? undefined : `${name} is not ${what}`;
+    typeof value === type ? undefined : `${name} is not ${expected}`;
 
 const text = ofType("string", "a string");
 const number = ofType("number", "a number");
 
 const optional =
-  (shape: Shape): Shape =>
+  (validate: Validator): Validator =>
   (value, name) =>
-    value === undefined ? undefined : shape(value, name);
+    value === undefined ? undefined : validate(value, name);
 
 const list =
-  (shape: Shape): Shape =>
+  (validate: Validator): Validator =>
   (value, name) =>
-    Array.isArray(value) ? first(value.map((one) => shape(one, `an entry of ${name}`))) : `${name} is not a list`;
+    Array.isArray(value)
+      ? firstViolation(value.map((entry) => validate(entry, `an entry of ${name}`)))
+      : `${name} is not a list`;
 
 const record =
-  (shapeOf: (key: string) => Shape | undefined, keys: readonly string[] = []): Shape =>
+  (getValidator: (key: string) => Validator | undefined, keys: readonly string[] = []): Validator =>
   (value, name) => {
     if (typeof value !== "object" || value === null || Array.isArray(value)) return `${name || "it"} is not an object`;
     const names = new Set([...keys, ...Object.keys(value)]);
-    return first(
-      [...names].map((key) => shapeOf(key)?.(Reflect.get(value, key), name === "" ? key : `${name}.${key}`)),
+    return firstViolation(
+      [...names].map((key) => getValidator(key)?.(Reflect.get(value, key), name === "" ? key : `${name}.${key}`)),
     );
   };
 
-const object = (shapes: Readonly<Record<string, Shape>>): Shape =>
-  record((key) => (Object.hasOwn(shapes, key) ? shapes[key] : undefined), Object.keys(shapes));
+const object = (validators: Readonly<Record<string, Validator>>): Validator =>
+  record((key) => (Object.hasOwn(validators, key) ? validators[key] : undefined), Object.keys(validators));
 
-function first(misfits: readonly (string | undefined)[]): string | undefined {
-  return misfits.find((misfit) => misfit !== undefined);
+function firstViolation(violations: readonly (string | undefined)[]): string | undefined {
+  return violations.find((violation) => violation !== undefined);
 }
 
 const labels = record(() => text);
@@ -53,7 +55,7 @@ const resource = object({
   DiscreteResourceSpec: optional(object({ Kind: text, Value: number })),
 });
 
-const nodeShape = object({
+const validateNode = object({
   role: text,
   slice: number,
   dataPathAddress: text,

@@ -1,15 +1,15 @@
 import { asId, type NodeId } from "../base/id.ts";
 import { familyOf } from "../base/ip/address.ts";
-import { hasSeveralSubnets, ipv6MtuMin } from "./addressing.ts";
-import { isEncrypted, isMeshEncrypted, needsEncryption, whyCannotEncrypt } from "./encryption.ts";
+import { hasMultipleSubnets, ipv6MtuMin } from "./addressing.ts";
+import { getEncryptionProblem, isEncrypted, isMeshEncrypted, needsEncryption } from "./encryption.ts";
 import { lacksLocalNetworks, needsLocalNetworks } from "./local-network.ts";
 import type { Network } from "./network.ts";
 import type { Node } from "./node.ts";
-import { findFallbackManager, isTranslated, whyUnreachable } from "./node-reach.ts";
+import { connectsThroughNat, findFallbackManager, getUnreachableReason } from "./node-reach.ts";
 import type { PortConfig, TaskSpec } from "./service-spec.ts";
 import type { View } from "./view.ts";
 
-interface Need {
+interface Requirement {
   concerns(spec: TaskSpec, view: View, ports: readonly PortConfig[]): boolean;
   /** Returns the reason shown by `service explain` if the node does not meet the requirement, otherwise undefined. */
   lack(node: Node): string | undefined;
@@ -22,9 +22,10 @@ interface Need {
 const ipv6PathMin = ipv6MtuMin + 70;
 
 /** Network requirements that not every node meets. */
-const needs = {
+const requirements = {
   subnets: {
-    concerns: ({ Networks = [] }, view) => Networks.some(({ Target }) => hasSeveralSubnets(view.network(asId(Target)))),
+    concerns: ({ Networks = [] }, view) =>
+      Networks.some(({ Target }) => hasMultipleSubnets(view.network(asId(Target)))),
     lack: ({ description }) =>
       description?.hasIpv6 === undefined
         ? "its Skein version does not support networks with IPv6 or multiple subnets; upgrade the node"
@@ -53,7 +54,7 @@ const needs = {
   encryption: {
     concerns: needsEncryption,
     lack(node) {
-      const problem = whyCannotEncrypt(node);
+      const problem = getEncryptionProblem(node);
       return problem && `cannot encrypt: ${problem}`;
     },
   },
@@ -61,14 +62,14 @@ const needs = {
     // Probes use the routing mesh, so they apply to an encrypted network only if the mesh is encrypted too.
     concerns: (spec, view, ports) =>
       ports.some(({ PublishMode }) => PublishMode === "ingress") ||
-      overlaysOf(spec, view).some((network) => !isEncrypted(network) || isMeshEncrypted(view.cluster())),
-    lack: whyUnreachable,
+      getOverlays(spec, view).some((network) => !isEncrypted(network) || isMeshEncrypted(view.cluster())),
+    lack: getUnreachableReason,
   },
   unencryptedPath: {
     concerns: (spec, view) =>
-      overlaysOf(spec, view).some((network) => !isEncrypted(network)) && isMeshEncrypted(view.cluster()),
+      getOverlays(spec, view).some((network) => !isEncrypted(network)) && isMeshEncrypted(view.cluster()),
     lack: (node) =>
-      isTranslated(node) && node.description?.localAddress === undefined
+      connectsThroughNat(node) && node.description?.localAddress === undefined
         ? `it is behind NAT (${node.status.address}) and can only use encrypted networks; recreate the network with encryption`
         : undefined,
   },
@@ -79,26 +80,26 @@ const needs = {
         ? "its Skein version cannot attach tasks to these networks; upgrade the node"
         : undefined,
   },
-} as const satisfies Record<string, Need>;
+} as const satisfies Record<string, Requirement>;
 
-function overlaysOf({ Networks = [] }: TaskSpec, view: View): readonly Network[] {
+function getOverlays({ Networks = [] }: TaskSpec, view: View): readonly Network[] {
   return Networks.flatMap(({ Target }) => view.network(asId(Target)) ?? []).filter(({ kind }) => kind === "overlay");
 }
 
-type NeedName = keyof typeof needs;
+type RequirementName = keyof typeof requirements;
 /** The object form is the `reachability` requirement with one node exempted. */
-export type NetworkNeed = NeedName | { readonly reachableOr: NodeId };
-const names = Object.keys(needs) as readonly NeedName[]; // Object.keys returns exactly these keys.
+export type NetworkRequirement = RequirementName | { readonly reachableOr: NodeId };
+const names = Object.keys(requirements) as readonly RequirementName[]; // Object.keys returns exactly these keys.
 
 /** `nodes` lets the planner pass its index, because listing the nodes of a modified draft copies all of them. */
-export function networkNeedsOf(
+export function getNetworkRequirements(
   spec: TaskSpec,
   view: View,
   ports: readonly PortConfig[] = [],
   nodes: () => Iterable<Node> = () => view.nodes(),
-): readonly NetworkNeed[] {
+): readonly NetworkRequirement[] {
   return names
-    .filter((name) => needs[name].concerns(spec, view, ports))
+    .filter((name) => requirements[name].concerns(spec, view, ports))
     .map((name) => {
       const fallback = name === "reachability" ? findFallbackManager(nodes()) : undefined;
       return fallback === undefined ? name : { reachableOr: fallback.id };
@@ -106,9 +107,9 @@ export function networkNeedsOf(
 }
 
 /** Returns a reason for each requirement that the node does not meet. */
-export function unmetNeeds(wanted: readonly NetworkNeed[], node: Node): readonly string[] {
-  return wanted.flatMap((need) => {
-    if (typeof need === "string") return needs[need].lack(node) ?? [];
-    return need.reachableOr === node.id ? [] : (whyUnreachable(node) ?? []);
+export function findUnmetRequirements(required: readonly NetworkRequirement[], node: Node): readonly string[] {
+  return required.flatMap((requirement) => {
+    if (typeof requirement === "string") return requirements[requirement].lack(node) ?? [];
+    return requirement.reachableOr === node.id ? [] : (getUnreachableReason(node) ?? []);
   });
 }

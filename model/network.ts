@@ -1,10 +1,10 @@
 import type { Instant } from "../base/clock.ts";
 import type { NetworkId } from "../base/id.ts";
-import type { MoreSubnets } from "./addressing.ts";
+import type { ExtraSubnets } from "./addressing.ts";
 import type { Labels, Meta } from "./meta.ts";
 
 /** A swarm-scoped network. */
-export interface Network extends MoreSubnets {
+export interface Network extends ExtraSubnets {
   readonly id: NetworkId;
   readonly meta: Meta;
   readonly spec: NetworkSpec;

@@ -1,4 +1,4 @@
-import { hostnameOf } from "./description.ts";
+import { getHostname } from "./description.ts";
 import type { Node } from "./node.ts";
 
 /*
@@ -8,7 +8,7 @@ import type { Node } from "./node.ts";
 
 /** The entries that a hostname refers to. More than one entry means that the hostname is ambiguous. */
 export function findCurrentEntries(nodes: Iterable<Node>, hostname: string): readonly Node[] {
-  const named = [...nodes].filter((node) => hostnameOf(node) === hostname);
+  const named = [...nodes].filter((node) => getHostname(node) === hostname);
   const live = named.filter(({ status }) => status.state !== "down");
   const candidates = live.length > 0 ? live : named;
   // The previous entry is not down yet if the host left without reaching a manager. Both entries are down if the host has failed since.
@@ -17,7 +17,7 @@ export function findCurrentEntries(nodes: Iterable<Node>, hostname: string): rea
 
 /** The entries whose hostname now refers to another entry. */
 export function findPreviousEntries(nodes: Iterable<Node>): ReadonlySet<Node> {
-  const groups = [...Map.groupBy(nodes, hostnameOf)].filter(([name, named]) => name !== "" && named.length > 1);
+  const groups = [...Map.groupBy(nodes, getHostname)].filter(([name, named]) => name !== "" && named.length > 1);
   return new Set(
     groups.flatMap(([hostname, named]) => {
       const current = new Set(findCurrentEntries(named, hostname));
@@ -31,7 +31,7 @@ export function isRejoinOf(node: Node, previous: Node): boolean {
   return (
     node.dataPathAddress !== "" &&
     node.dataPathAddress === previous.dataPathAddress &&
-    hostnameOf(node) === hostnameOf(previous) &&
+    getHostname(node) === getHostname(previous) &&
     node.meta.createdAt > previous.meta.createdAt
   );
 }

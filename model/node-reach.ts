@@ -1,29 +1,29 @@
 import { isIpv4 } from "../base/ip/address.ts";
-import { networksOfMachine } from "./description.ts";
+import { getHostSubnets } from "./description.ts";
 import type { Node } from "./node.ts";
 
 /**
  * The result of a node's probes over the routing mesh. `managers`: a manager responded, or there is no other manager.
  * `workers`: only workers responded. `none`: no node responded. `probing`: there is no result yet.
  */
-export const meshReaches = ["probing", "managers", "workers", "none"] as const;
-export type MeshReach = (typeof meshReaches)[number];
+export const meshReachabilities = ["probing", "managers", "workers", "none"] as const;
+export type MeshReachability = (typeof meshReachabilities)[number];
 
 /**
  * Returns whether the node is behind NAT: its session's source address is neither its data path address nor in any of
  * the host's subnets.
  */
-export function isTranslated(node: Node): boolean {
+export function connectsThroughNat(node: Node): boolean {
   const { address } = node.status;
   if (!isIpv4(address) || address === node.dataPathAddress) return false;
-  const own = ["127.0.0.0/8", ...networksOfMachine(node).filter((network) => !network.includes(":"))];
-  return !own.some((network) => isInSubnet(address, network));
+  const localSubnets = ["127.0.0.0/8", ...getHostSubnets(node).filter((network) => !network.includes(":"))];
+  return !localSubnets.some((network) => isInSubnet(address, network));
 }
 
 /** Returns the additional source addresses of the node's VXLAN packets when it is behind NAT. */
-export function otherSourceAddresses(node: Node): readonly string[] {
+export function getNatSourceAddresses(node: Node): readonly string[] {
   const local: unknown = node.description?.localAddress;
-  return [...(typeof local === "string" ? [local] : []), ...(isTranslated(node) ? [node.status.address] : [])];
+  return [...(typeof local === "string" ? [local] : []), ...(connectsThroughNat(node) ? [node.status.address] : [])];
 }
 
 /**
@@ -31,14 +31,14 @@ export function otherSourceAddresses(node: Node): readonly string[] {
  * node behind NAT needs a response from a manager, because peers behind the same router prove nothing. Any other node
  * is considered reachable until its probes fail.
  */
-export function whyUnreachable(node: Node): string | undefined {
+export function getUnreachableReason(node: Node): string | undefined {
   const reach = node.description?.meshReach;
   if (reach === undefined || reach === "managers") return undefined;
   const { dataPathAddress, status } = node;
-  const isBehindNat = otherSourceAddresses(node).length > 0;
+  const isBehindNat = getNatSourceAddresses(node).length > 0;
   if (reach === "probing") return isBehindNat ? "it is behind NAT, and is still probing the data plane" : undefined;
   if (reach === "workers" && !isBehindNat) return undefined;
-  const fix = isTranslated(node)
+  const fix = connectsThroughNat(node)
     ? `it connects from ${status.address}, so join it with that --advertise-addr (1:1 NAT), or encrypt the swarm`
     : "check the address and open the data plane's UDP port (`skein doctor` has details)";
   return `overlay traffic cannot reach it at ${dataPathAddress}: ${fix}`;

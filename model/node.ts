@@ -7,7 +7,7 @@ import type { GenericResource } from "./service-spec.ts";
 export type Role = "worker" | "manager";
 export type Availability = "active" | "pause" | "drain";
 
-import type { MeshReach } from "./node-reach.ts";
+import type { MeshReachability } from "./node-reach.ts";
 
 /** A cluster host that runs `skeind` and a Docker Engine. */
 export interface Node {
@@ -57,12 +57,12 @@ export const versionLabel = "skein.version";
 export const apiLabel = "skein.api";
 
 /** Parses a percentage into a fraction. Returns undefined if it is invalid. */
-export function shareOf(text: string): number | undefined {
+export function parsePercentage(text: string): number | undefined {
   return /^([1-9]\d?|100)%$/.test(text) ? Number(text.slice(0, -1)) / 100 : undefined;
 }
 
 /** Returns whether the node's tasks must stop without waiting for their replacements. */
-export function isDrainedAtOnce({ spec }: Pick<Node, "spec">): boolean {
+export function isImmediateDrain({ spec }: Pick<Node, "spec">): boolean {
   return spec.Availability === "drain" && spec.Labels[drainLabel] === "now";
 }
 
@@ -106,7 +106,7 @@ export interface NodeDescription {
   /** The host's local IPv4 address, if the data path address is not assigned to the host (1:1 NAT). */
   readonly localAddress?: string;
   /** Absent in versions that do not probe. */
-  readonly meshReach?: MeshReach;
+  readonly meshReach?: MeshReachability;
   /** The engine's and skeind's data directories, if their disk is nearly full. */
   readonly fullDisks?: readonly string[];
   /**
@@ -134,7 +134,7 @@ export interface NodeDescription {
 export const pathMtuMax = 65_535;
 
 /** Returns undefined only if the node is known to run an older version. */
-export function pathMtuOf({ description }: Pick<Node, "description">): number | undefined {
+export function getPathMtu({ description }: Pick<Node, "description">): number | undefined {
   return description === undefined ? pathMtuMax : description.pathMtu;
 }
 

@@ -9,12 +9,12 @@ import type { Labels } from "./meta.ts";
 export const publishOnLabel = "skein.publish-on";
 
 /** Returns the addresses and subnets in the label, or undefined if the ports are published everywhere. */
-export function publishOnOf(labels: Labels): readonly string[] | undefined {
+export function parsePublishOn(labels: Labels): readonly string[] | undefined {
   return labels[publishOnLabel]?.split(",").map((part) => part.trim());
 }
 
 /** Returns whether every entry is an address or subnet, and therefore safe to use in nftables rules. */
-export function isPublishOn(text: string): boolean {
+export function isValidPublishOn(text: string): boolean {
   return text.split(",").every((part) => isBlock(part.trim()));
 }
 

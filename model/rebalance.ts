@@ -1,7 +1,7 @@
 import type { Instant } from "../base/clock.ts";
 import type { NodeId } from "../base/id.ts";
-import { modeOf, type Service } from "./service.ts";
-import { settingsOf } from "./service-settings.ts";
+import { getMode, type Service } from "./service.ts";
+import { getServiceSettings } from "./service-settings.ts";
 import type { Task } from "./task.ts";
 
 /** A task that should move to another node. */
@@ -22,9 +22,9 @@ export interface RebalanceStatus {
 }
 
 /** Returns the reason the service cannot be rebalanced now, or undefined if it can. */
-export function reasonAgainstMoving(service: Service): string | undefined {
-  if (modeOf(service.spec.Mode).kind !== "replicated") return "is not replicated";
-  const settings = settingsOf(service.spec);
+export function getRebalanceBlocker(service: Service): string | undefined {
+  if (getMode(service.spec.Mode).kind !== "replicated") return "is not replicated";
+  const settings = getServiceSettings(service.spec);
   if (settings.isStopped) return "is stopped";
   if (settings.onLost.kind === "fence") return "never runs two tasks of a slot (skein.on-lost=fence)";
   if (settings.keepsVolumes) return "has local volume data on its nodes (skein.volume-affinity)";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { parseServiceSpec } from "./parse/service-spec.ts";
-import { authForImage, boundAuth, isSameRegistry, withBoundAuth } from "./registry-auth.ts";
+import { bindAuth, getAuthForImage, isSameRegistry, withBoundAuth } from "./registry-auth.ts";
 import type { Service } from "./service.ts";
 
 const spec = (Image: string) => parseServiceSpec({ Name: "web", TaskTemplate: { ContainerSpec: { Image } } });
@@ -19,14 +19,14 @@ const encoded = (text: string) => Buffer.from(text).toString("base64url");
 
 test("uses credentials stored by an older version until the image changes, then only for their original registry", () => {
   const stored = encoded('{"password":"p","serveraddress":"another.name"}\n');
-  expect(authForImage(stored, "registry.corp/web")).toBe(stored);
+  expect(getAuthForImage(stored, "registry.corp/web")).toBe(stored);
   const { registryAuth = "" } = withBoundAuth({ spec: spec("registry.corp/web"), registryAuth: stored } as Service);
-  expect(authForImage(registryAuth, "registry.corp/web:2")).toBe(registryAuth);
-  expect(authForImage(registryAuth, "elsewhere.example/web")).toBeUndefined();
+  expect(getAuthForImage(registryAuth, "registry.corp/web:2")).toBe(registryAuth);
+  expect(getAuthForImage(registryAuth, "elsewhere.example/web")).toBeUndefined();
 });
 
 test("encodes bound credentials as padded base64url and preserves escapes in the password", () => {
-  const bound = boundAuth(encoded(String.raw`{"password":"???>>>\u20ac"}`), spec("web"));
+  const bound = bindAuth(encoded(String.raw`{"password":"???>>>\u20ac"}`), spec("web"));
   expect(bound).toMatch(/^[\w-]+={0,2}$/);
   expect(bound.length % 4).toBe(0);
   expect(JSON.parse(Buffer.from(bound, "base64url").toString()).password).toBe("???>>>€");
@@ -35,6 +35,6 @@ test("encodes bound credentials as padded base64url and preserves escapes in the
 test.each(["", "no base64!", encoded("{ }"), encoded("null"), encoded('["a"]')])(
   "leaves %j unchanged because it is not valid credentials",
   (auth) => {
-    expect(boundAuth(auth, spec("web"))).toBe(auth);
+    expect(bindAuth(auth, spec("web"))).toBe(auth);
   },
 );

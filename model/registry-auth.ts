@@ -6,11 +6,11 @@ import type { ServiceSpec } from "./service-spec.ts";
  * preferred because the registry still accepts them. If the image of `to` is in a different registry, the credentials
  * sent with that image are used.
  */
-export function withAuthFor(service: Service, to: ServiceSpec): Service {
-  const { registryAuth: newest, previousRegistryAuth: former, ...rest } = withBoundAuth(service);
+export function withRollbackAuth(service: Service, to: ServiceSpec): Service {
+  const { registryAuth: newest, previousRegistryAuth: previous, ...rest } = withBoundAuth(service);
   const { spec, previousSpec } = service;
-  const isFormer = !isSameRegistry(spec, to) && previousSpec !== undefined && isSameRegistry(previousSpec, to);
-  const auth = isFormer ? former : newest;
+  const usesPrevious = !isSameRegistry(spec, to) && previousSpec !== undefined && isSameRegistry(previousSpec, to);
+  const auth = usesPrevious ? previous : newest;
   return {
     ...rest,
     ...(auth === undefined ? {} : { registryAuth: auth }),
@@ -20,8 +20,8 @@ export function withAuthFor(service: Service, to: ServiceSpec): Service {
 
 /** Whether the images of both specs are in the same registry, so that the same credentials work. */
 export function isSameRegistry(left: ServiceSpec, right: ServiceSpec): boolean {
-  const [own, other] = [left, right].map((spec) => registryOf(spec.TaskTemplate.ContainerSpec.Image));
-  return own === other;
+  const [leftRegistry, rightRegistry] = [left, right].map((spec) => getRegistry(spec.TaskTemplate.ContainerSpec.Image));
+  return leftRegistry === rightRegistry;
 }
 
 /*
@@ -30,15 +30,15 @@ export function isSameRegistry(left: ServiceSpec, right: ServiceSpec): boolean {
  * through this field, which the engine ignores. `serveraddress` is not usable, because clients leave it empty or use a
  * registry alias.
  */
-const registryMember = "skeinregistry";
+const registryField = "skeinregistry";
 
 /** Binds the credentials to the registry of the spec's image. */
-export function boundAuth(auth: string, spec: ServiceSpec): string {
-  const login = loginIn(auth);
-  if (login === undefined) return auth;
+export function bindAuth(auth: string, spec: ServiceSpec): string {
+  const credentials = decodeCredentials(auth);
+  if (credentials === undefined) return auth;
   // Appends to the JSON instead of re-serializing it, to preserve the exact bytes of the password.
-  const member = `,"${registryMember}":"${bindingOf(spec.TaskTemplate.ContainerSpec.Image)}"}`;
-  return btoa(login.text.trimEnd().slice(0, -1) + member)
+  const suffix = `,"${registryField}":"${getRegistryBinding(spec.TaskTemplate.ContainerSpec.Image)}"}`;
+  return btoa(credentials.text.trimEnd().slice(0, -1) + suffix)
     .replaceAll("+", "-")
     .replaceAll("/", "_");
 }
@@ -47,7 +47,7 @@ export function boundAuth(auth: string, spec: ServiceSpec): string {
 export function withBoundAuth(service: Service): Service {
   const { registryAuth, previousRegistryAuth, spec, previousSpec = spec } = service;
   const bound = (auth: string, to: ServiceSpec): string =>
-    loginIn(auth)?.registry === undefined ? boundAuth(auth, to) : auth;
+    decodeCredentials(auth)?.registry === undefined ? bindAuth(auth, to) : auth;
   return {
     ...service,
     ...(registryAuth !== undefined && { registryAuth: bound(registryAuth, spec) }),
@@ -56,40 +56,40 @@ export function withBoundAuth(service: Service): Service {
 }
 
 /** Returns the credentials, unless they are bound to a registry other than the image's. */
-export function authForImage(auth: string, image: string): string | undefined {
-  const registry = loginIn(auth)?.registry;
-  return registry === undefined || registry === bindingOf(image) ? auth : undefined;
+export function getAuthForImage(auth: string, image: string): string | undefined {
+  const registry = decodeCredentials(auth)?.registry;
+  return registry === undefined || registry === getRegistryBinding(image) ? auth : undefined;
 }
 
 /** Returns undefined for empty or malformed credentials. `text` has one character per byte. */
-function loginIn(auth: string): { readonly text: string; readonly registry: unknown } | undefined {
+function decodeCredentials(auth: string): { readonly text: string; readonly registry: unknown } | undefined {
   try {
     const text = atob(auth.replaceAll("-", "+").replaceAll("_", "/"));
-    const login: Readonly<Record<string, unknown>> = JSON.parse(text);
-    return /^\s*\{\s*"/.test(text) ? { text, registry: login[registryMember] } : undefined;
+    const credentials: Readonly<Record<string, unknown>> = JSON.parse(text);
+    return /^\s*\{\s*"/.test(text) ? { text, registry: credentials[registryField] } : undefined;
   } catch {
     return undefined;
   }
 }
 
-function bindingOf(image: string): string {
-  return registryOf(image).replace(/[^\w.:[\]-]/g, "?");
+function getRegistryBinding(image: string): string {
+  return getRegistry(image).replace(/[^\w.:[\]-]/g, "?");
 }
 
 /** Returns a hint if the registry error is an authentication failure. The wording varies between registries. */
-export function credentialsHint(error: string): string | undefined {
+export function getCredentialsHint(error: string): string | undefined {
   const isDenied = /credentials|unauthorized|authentication required/i.test(error);
   return isDenied ? "run docker login, then create or update the service with --with-registry-auth" : undefined;
 }
 
-export function registryOf(image: string): string {
+export function getRegistry(image: string): string {
   const [first = "", ...path] = image.split("/");
   const isHost = path.length > 0 && (/[.:A-Z]/.test(first) || first === "localhost");
   return isHost ? first.replace("index.docker.io", "docker.io") : "docker.io";
 }
 
 /** The image's name as the engine lists it: without tag, digest and Docker Hub's prefixes. */
-export function repositoryOf(image: string): string {
+export function getRepository(image: string): string {
   const name = (image.split("@", 1)[0] ?? "").replace(/:[^/]*$/, "");
   return name.replace(/^(index\.)?docker\.io\//, "").replace(/^library\//, "");
 }

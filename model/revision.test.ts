@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { asId } from "../base/id.ts";
 import { limits } from "../base/limit.ts";
 import { newMeta } from "./meta.ts";
-import { returned, revised, revisionOf, revisionsOf } from "./revision.ts";
+import { getCurrentRevision, listRevisions, reviseForRollback, reviseForUpdate } from "./revision.ts";
 import type { Service } from "./service.ts";
 import type { ServiceSpec } from "./service-spec.ts";
 
@@ -22,13 +22,13 @@ const first: Service = {
 
 function updated(service: Service, text: string): Service {
   const to = { spec: { ...spec, Labels: { text } }, specVersion: 1 };
-  return { ...service, ...revised(service, to, { now: 2_000 }) };
+  return { ...service, ...reviseForUpdate(service, to, { now: 2_000 }) };
 }
 
-const numbers = (service: Service) => revisionsOf(service).map(({ number }) => number);
+const numbers = (service: Service) => listRevisions(service).map(({ number }) => number);
 
 test("reports revision 1, dated at creation, for a service that was never updated", () => {
-  expect(revisionOf(first)).toEqual({ number: 1, at: 1_000, spec, specVersion: 1 });
+  expect(getCurrentRevision(first)).toEqual({ number: 1, at: 1_000, spec, specVersion: 1 });
 });
 
 test("keeps ten revisions in addition to the current revision", () => {
@@ -46,14 +46,14 @@ test("keeps only as many large revisions as fit in the size limit", () => {
 
 test("restores the revision number on rollback and keeps the replaced revision", () => {
   const third = updated(updated(first, "two"), "three");
-  const back = { ...third, ...returned(third, { spec, specVersion: 1 }, { now: 3_000 }) };
-  expect(revisionOf(back).number).toBe(1);
+  const back = { ...third, ...reviseForRollback(third, { spec, specVersion: 1 }, { now: 3_000 }) };
+  expect(getCurrentRevision(back).number).toBe(1);
   expect(numbers(back)).toEqual([1, 2, 3]);
   expect(numbers(updated(back, "four"))).toEqual([1, 2, 3, 4]);
 });
 
 test("assigns a new number when rolling back to a spec that is no longer in the history", () => {
   const { revisions: _, ...second } = updated(first, "two");
-  const back = { ...second, ...returned(second, { spec, specVersion: 1 }, { now: 3_000 }) };
+  const back = { ...second, ...reviseForRollback(second, { spec, specVersion: 1 }, { now: 3_000 }) };
   expect(numbers(back)).toEqual([2, 3]);
 });

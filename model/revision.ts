@@ -1,7 +1,7 @@
 import type { Instant } from "../base/clock.ts";
 import { limits } from "../base/limit.ts";
 import { omit } from "../base/omit.ts";
-import { autoscaleOf, withReplicas } from "./autoscale.ts";
+import { parseAutoscale, withReplicas } from "./autoscale.ts";
 import { isSame } from "./same.ts";
 import type { Service } from "./service.ts";
 import type { ServiceSpec } from "./service-spec.ts";
@@ -25,50 +25,56 @@ export interface Origin {
 }
 
 type Target = Pick<Revision, "spec" | "specVersion">;
-type Revised = Pick<Service, "spec" | "specVersion" | "revision" | "revisions">;
+type RevisionFields = Pick<Service, "spec" | "specVersion" | "revision" | "revisions">;
 
 /** Returns the service's current revision. */
-export function revisionOf(service: Service): Revision {
+export function getCurrentRevision(service: Service): Revision {
   const { spec, specVersion, meta, revision = { number: 1, at: meta.createdAt } } = service;
   return { ...revision, spec, specVersion };
 }
 
 /** Returns all stored revisions of a service, including the current revision, sorted by number. */
-export function revisionsOf(service: Service): readonly Revision[] {
-  return [...(service.revisions ?? []), revisionOf(service)].sort((left, right) => left.number - right.number);
+export function listRevisions(service: Service): readonly Revision[] {
+  return [...(service.revisions ?? []), getCurrentRevision(service)].sort((left, right) => left.number - right.number);
 }
 
 /**
  * Returns the rollback target: the previous spec or, if the only changes since were restarts, the previous revision.
  */
-export function formerOf(service: Service): Target | undefined {
+export function getRollbackTarget(service: Service): Target | undefined {
   const { previousSpec: spec, previousSpecVersion: specVersion = service.specVersion } = service;
   if (spec === undefined) return undefined;
-  const { number } = revisionOf(service);
+  const { number } = getCurrentRevision(service);
   const before = service.revisions?.findLast((revision) => revision.number < number);
-  return before !== undefined && isSame(unforced(service.spec), unforced(spec)) ? before : { spec, specVersion };
+  return before !== undefined && isSame(withoutForceUpdate(service.spec), withoutForceUpdate(spec))
+    ? before
+    : { spec, specVersion };
 }
 
 /**
  * Returns the revision fields after an update. Creates a new revision unless only unversioned fields changed (see
  * `withoutUnversionedFields`).
  */
-export function revised(service: Service, to: Target, origin: Origin): Revised {
-  if (isSameRevision(service.spec, to.spec)) return unrevised(service, to);
-  const last = Math.max(...revisionsOf(service).map(({ number }) => number));
-  return { ...to, revision: newRevision(last + 1, origin), revisions: kept(service.revisions ?? [], service) };
+export function reviseForUpdate(service: Service, to: Target, origin: Origin): RevisionFields {
+  if (isSameRevision(service.spec, to.spec)) return keepRevision(service, to);
+  const last = Math.max(...listRevisions(service).map(({ number }) => number));
+  return {
+    ...to,
+    revision: newRevision(last + 1, origin),
+    revisions: archiveRevision(service.revisions ?? [], service),
+  };
 }
 
 /**
  * Returns the revision fields after a rollback. Reuses the revision that had this spec if it is still in the history.
  */
-export function returned(service: Service, to: Target, origin: Origin): Revised {
-  if (isSameRevision(service.spec, to.spec)) return unrevised(service, to);
+export function reviseForRollback(service: Service, to: Target, origin: Origin): RevisionFields {
+  if (isSameRevision(service.spec, to.spec)) return keepRevision(service, to);
   const { revisions = [] } = service;
   const known = revisions.findLast((revision) => isSameRevision(revision.spec, to.spec));
-  if (known === undefined) return revised(service, to, origin);
-  const others = revisions.filter((revision) => revision !== known);
-  return { ...to, revision: omit(known, ["spec", "specVersion"]), revisions: kept(others, service) };
+  if (known === undefined) return reviseForUpdate(service, to, origin);
+  const history = revisions.filter((revision) => revision !== known);
+  return { ...to, revision: omit(known, ["spec", "specVersion"]), revisions: archiveRevision(history, service) };
 }
 
 /** Returns the metadata that a service stores for its current revision. */
@@ -76,34 +82,34 @@ export function newRevision(number: number, { now, by }: Origin): NonNullable<Se
   return { number, at: now, ...(by !== undefined && { by }) };
 }
 
-function unrevised({ revision, revisions }: Service, to: Target): Revised {
+function keepRevision({ revision, revisions }: Service, to: Target): RevisionFields {
   return { ...to, ...(revision && { revision }), ...(revisions && { revisions }) };
 }
 
 /**
  * Adds the current revision to the history. The oldest revisions are dropped to stay within the count and size limits.
  */
-function kept(others: readonly Revision[], service: Service): readonly Revision[] {
-  const all = [...others, revisionOf(service)].sort((left, right) => left.number - right.number);
+function archiveRevision(history: readonly Revision[], service: Service): readonly Revision[] {
+  const all = [...history, getCurrentRevision(service)].sort((left, right) => left.number - right.number);
   const sizes = all.map((revision) => JSON.stringify(revision).length);
   let first = Math.max(0, all.length - limits.revisionsMax);
-  let size = sizes.slice(first).reduce((sum, one) => sum + one, 0);
+  let size = sizes.slice(first).reduce((sum, bytes) => sum + bytes, 0);
   for (; size > limits.revisionBytesMax; first += 1) size -= sizes[first] ?? size;
   return all.slice(first);
 }
 
 function isSameRevision(left: ServiceSpec, right: ServiceSpec): boolean {
-  return isSame(essence(left), essence(right));
+  return isSame(withoutUnversionedFields(left), withoutUnversionedFields(right));
 }
 
 /**
  * Strips the fields that do not create a new revision: restarts, stops and the replica count of an autoscaled service.
  */
-function essence(spec: ServiceSpec): ServiceSpec {
-  const counted = autoscaleOf(spec) === undefined ? spec : withReplicas(spec, 0);
-  return withStopped(unforced(counted), false);
+function withoutUnversionedFields(spec: ServiceSpec): ServiceSpec {
+  const normalized = parseAutoscale(spec) === undefined ? spec : withReplicas(spec, 0);
+  return withStopped(withoutForceUpdate(normalized), false);
 }
 
-function unforced(spec: ServiceSpec): ServiceSpec {
+function withoutForceUpdate(spec: ServiceSpec): ServiceSpec {
   return { ...spec, TaskTemplate: { ...spec.TaskTemplate, ForceUpdate: 0 } };
 }

@@ -3,13 +3,13 @@ import type { CaConfig, Cluster, ExternalCa, NextRoot, RootCa } from "./cluster.
 type Roots = Pick<Cluster, "rootCa" | "nextRoot">;
 
 /** Returns the root CA that currently signs certificates. During a CA rotation, this is the next root. */
-export function signingRoot({ rootCa, nextRoot }: Roots): RootCa {
+export function getSigningRoot({ rootCa, nextRoot }: Roots): RootCa {
   return nextRoot ?? rootCa;
 }
 
 /** Returns the root certificates (PEM) that nodes trust. The first root is the issuer of the node certificates. */
-export function trustedRoots({ rootCa, nextRoot }: Roots): string {
-  return nextRoot === undefined ? rootCa.certificate : joinedPem([nextRoot.certificate, rootCa.certificate]);
+export function getTrustedRoots({ rootCa, nextRoot }: Roots): string {
+  return nextRoot === undefined ? rootCa.certificate : joinPem([nextRoot.certificate, rootCa.certificate]);
 }
 
 /** The effect of a CA configuration change on the root certificate. */
@@ -26,7 +26,7 @@ export interface PreparedCa {
 }
 
 /** The external CAs that sign for this root (PEM). */
-export function externalCasOf(all: readonly ExternalCa[] = [], root: string): readonly ExternalCa[] {
+export function findExternalCas(all: readonly ExternalCa[] = [], root: string): readonly ExternalCa[] {
   return all.filter(({ CACert = "" }) => isSamePem(CACert, root));
 }
 
@@ -35,6 +35,6 @@ export function isSamePem(left: string, right: string): boolean {
 }
 
 /** Concatenates PEM blocks. */
-export function joinedPem(blocks: readonly string[]): string {
+export function joinPem(blocks: readonly string[]): string {
   return blocks.map((block) => `${block.trim()}\n`).join("");
 }

@@ -5,17 +5,17 @@ export function isSame(left: unknown, right: unknown): boolean {
     return isEmpty(left) && isEmpty(right);
   }
   if (Array.isArray(left) || Array.isArray(right)) return isSameList(left, right);
-  return isSameObject(left as Members, right as Members); // The checks above ensure that both values are objects.
+  return isSameObject(left as Fields, right as Fields); // The checks above ensure that both values are objects.
 }
 
-type Members = Readonly<Record<string, unknown>>;
+type Fields = Readonly<Record<string, unknown>>;
 
 function isSameList(left: object, right: object): boolean {
   if (!Array.isArray(left) || !Array.isArray(right)) return isEmpty(left) && isEmpty(right);
-  return left.length === right.length && left.every((member, at) => isSame(member, right[at]));
+  return left.length === right.length && left.every((item, at) => isSame(item, right[at]));
 }
 
-function isSameObject(left: Members, right: Members): boolean {
+function isSameObject(left: Fields, right: Fields): boolean {
   for (const key of Object.keys(left)) if (!isSame(left[key], right[key])) return false;
   for (const key of Object.keys(right)) if (!Object.hasOwn(left, key) && !isEmpty(right[key])) return false;
   return true;

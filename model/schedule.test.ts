@@ -1,11 +1,11 @@
 import { describe, expect, test } from "vitest";
-import { nextRun, scheduleOf, validateSchedule } from "./schedule.ts";
+import { getNextRun, parseSchedule, validateSchedule } from "./schedule.ts";
 
 function nextRuns(expression: string, timezone: string, after: string, count: number): readonly string[] {
-  const schedule = scheduleOf({ "skein.schedule": expression, "skein.schedule.timezone": timezone });
+  const schedule = parseSchedule({ "skein.schedule": expression, "skein.schedule.timezone": timezone });
   if (schedule === undefined) throw new Error("no schedule");
   const times: number[] = [Date.parse(after)];
-  for (let run = 0; run < count; run += 1) times.push(nextRun(schedule, times.at(-1) ?? 0) ?? Number.NaN);
+  for (let run = 0; run < count; run += 1) times.push(getNextRun(schedule, times.at(-1) ?? 0) ?? Number.NaN);
   return times.slice(1).map((time) => new Date(time).toISOString().slice(0, 16));
 }
 
@@ -63,7 +63,7 @@ describe("daylight saving", () => {
 });
 
 test("defaults to UTC regardless of the host's time zone", () => {
-  expect(scheduleOf({ "skein.schedule": "@daily" })).toMatchObject({ timezone: "UTC" });
+  expect(parseSchedule({ "skein.schedule": "@daily" })).toMatchObject({ timezone: "UTC" });
   expect(nextRuns("@daily", "UTC", "2026-07-01T00:00:00Z", 1)).toEqual(["2026-07-02T00:00"]);
 });
 
@@ -80,5 +80,5 @@ test.each([
 });
 
 test("ignores unrelated labels", () => {
-  expect(scheduleOf({ "com.example.schedule": "x", "skein.scheduler": "y" })).toBeUndefined();
+  expect(parseSchedule({ "com.example.schedule": "x", "skein.scheduler": "y" })).toBeUndefined();
 });

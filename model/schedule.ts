@@ -18,65 +18,68 @@ export interface Schedule {
 }
 
 /** Parses the schedule labels, if present. Throws INVALID with the name of the offending label. */
-export function scheduleOf(labels: Labels): Schedule | undefined {
-  const expression = labels[name];
+export function parseSchedule(labels: Labels): Schedule | undefined {
+  const expression = labels[scheduleLabel];
   for (const label of Object.keys(labels)) {
-    if (!label.startsWith(`${name}.`)) continue;
+    if (!label.startsWith(`${scheduleLabel}.`)) continue;
     if (!options.includes(label))
-      throw invalid(`label ${label} is unknown; the options for ${name} are ${options.join(", ")}`);
-    if (expression === undefined) throw invalid(`label ${label} requires the label ${name}`);
+      throw invalid(`label ${label} is unknown; the options for ${scheduleLabel} are ${options.join(", ")}`);
+    if (expression === undefined) throw invalid(`label ${label} requires the label ${scheduleLabel}`);
   }
   if (expression === undefined) return undefined;
   return {
     expression: expression.trim(),
     timezone: labels[option.timezone] ?? "UTC",
-    overlap: wordOf(labels, option.overlap, ["skip", "queue", "replace"]),
-    misfire: wordOf(labels, option.misfire, ["run", "skip"]),
-    suspend: wordOf(labels, option.suspend, ["false", "true"]) === "true",
+    overlap: parseEnumLabel(labels, option.overlap, ["skip", "queue", "replace"]),
+    misfire: parseEnumLabel(labels, option.misfire, ["run", "skip"]),
+    suspend: parseEnumLabel(labels, option.suspend, ["false", "true"]) === "true",
   };
 }
 
 /** Throws INVALID with the name of the offending label if the schedule is invalid or would never run. */
 export function validateSchedule(labels: Labels, isJob: boolean): void {
-  const schedule = scheduleOf(labels);
+  const schedule = parseSchedule(labels);
   if (schedule === undefined) return;
-  if (!isJob) throw invalid(`label ${name}: only services in mode replicated-job or global-job can have a schedule`);
+  if (!isJob)
+    throw invalid(`label ${scheduleLabel}: only services in mode replicated-job or global-job can have a schedule`);
   if (!isTimezone(schedule.timezone))
     throw invalid(`label ${option.timezone}: '${schedule.timezone}' is not a valid time zone`);
   const { expression } = schedule;
   if (expression.length > limits.scheduleLengthMax) {
     throw invalid(
-      `label ${name}: a schedule can have at most ${limits.scheduleLengthMax} characters; use ranges or steps`,
+      `label ${scheduleLabel}: a schedule can have at most ${limits.scheduleLengthMax} characters; use ranges or steps`,
     );
   }
-  if (!shape.test(expression)) {
-    throw invalid(`label ${name}: '${expression}' must have five fields or be one of @hourly, @daily, @weekly, …`);
+  if (!expressionPattern.test(expression)) {
+    throw invalid(
+      `label ${scheduleLabel}: '${expression}' must have five fields or be one of @hourly, @daily, @weekly, …`,
+    );
   }
-  if (isDue(schedule)) return;
-  throw invalid(`label ${name}: '${expression}' does not match any date`);
+  if (hasNextRun(schedule)) return;
+  throw invalid(`label ${scheduleLabel}: '${expression}' does not match any date`);
 }
 
 /** Returns the first due time after `after`. The result depends only on the expression and the time zone. */
-export function nextRun(schedule: Schedule, after: Instant): Instant | undefined {
-  return cronOf(schedule).nextRun(new Date(after))?.getTime();
+export function getNextRun(schedule: Schedule, after: Instant): Instant | undefined {
+  return createCron(schedule).nextRun(new Date(after))?.getTime();
 }
 
 /**
  * Scans the due times starting at `first`. `last` is the latest due time after `since` and up to `now`. `next` is the
  * first due time after `now`.
  */
-export function passedRuns(
+export function scanDueTimes(
   schedule: Schedule,
   { first, since, now }: { readonly first: Instant; readonly since: Instant; readonly now: Instant },
 ): { readonly last: Instant | undefined; readonly next: Instant | undefined } {
-  const cron = cronOf(schedule);
+  const cron = createCron(schedule);
   let last = first > since ? first : undefined;
   let next = cron.nextRun(new Date(last ?? since));
   for (; next !== null && next.getTime() <= now; next = cron.nextRun(next)) last = next.getTime();
   return { last, next: next?.getTime() };
 }
 
-const name = "skein.schedule";
+const scheduleLabel = "skein.schedule";
 const option = {
   timezone: "skein.schedule.timezone",
   overlap: "skein.schedule.overlap",
@@ -84,11 +87,11 @@ const option = {
   suspend: "skein.schedule.suspend",
 } as const;
 const options: readonly string[] = Object.values(option);
-export const scheduleLabels: readonly string[] = [name, ...options];
-const shape = /^(\S+\s+\S+\s+\S+\s+\S+\s+\S+|@(hourly|daily|midnight|weekly|monthly|yearly|annually))$/i;
+export const scheduleLabels: readonly string[] = [scheduleLabel, ...options];
+const expressionPattern = /^(\S+\s+\S+\s+\S+\s+\S+\s+\S+|@(hourly|daily|midnight|weekly|monthly|yearly|annually))$/i;
 
 /** The Cron object is paused and has no callback, so it only computes times. */
-function cronOf({ expression, timezone }: Schedule): Cron {
+function createCron({ expression, timezone }: Schedule): Cron {
   return new Cron(withExplicitRanges(expression), { paused: true, mode: "5-part", timezone });
 }
 
@@ -108,19 +111,25 @@ function withExplicitRanges(expression: string): string {
 }
 
 /** The first allowed value is the default. */
-function wordOf<Word extends string>(labels: Labels, label: string, words: readonly [Word, ...Word[]]): Word {
+function parseEnumLabel<Word extends string>(
+  labels: Labels,
+  label: string,
+  allowedValues: readonly [Word, ...Word[]],
+): Word {
   const value = labels[label];
-  if (value === undefined) return words[0];
-  const word = words.find((candidate) => candidate === value);
-  if (word === undefined) throw invalid(`label ${label}: '${value}' must be one of ${words.join(", ")}`);
-  return word;
+  if (value === undefined) return allowedValues[0];
+  const match = allowedValues.find((candidate) => candidate === value);
+  if (match === undefined) throw invalid(`label ${label}: '${value}' must be one of ${allowedValues.join(", ")}`);
+  return match;
 }
 
-function isDue(schedule: Schedule): boolean {
+function hasNextRun(schedule: Schedule): boolean {
   try {
-    return nextRun(schedule, 0) !== undefined;
+    return getNextRun(schedule, 0) !== undefined;
   } catch (error) {
-    throw invalid(`label ${name}: '${schedule.expression}' is not a valid cron expression (${getErrorMessage(error)})`);
+    throw invalid(
+      `label ${scheduleLabel}: '${schedule.expression}' is not a valid cron expression (${getErrorMessage(error)})`,
+    );
   }
 }
 

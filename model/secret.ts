@@ -4,19 +4,19 @@ import type { Labels, Meta } from "./meta.ts";
 export interface Secret {
   readonly id: SecretId;
   readonly meta: Meta;
-  readonly spec: PayloadSpec;
+  readonly spec: SecretOrConfigSpec;
 }
 
 export interface Config {
   readonly id: ConfigId;
   readonly meta: Meta;
-  readonly spec: PayloadSpec;
+  readonly spec: SecretOrConfigSpec;
 }
 
 /**
  * Uses Docker's field names. `Data` is standard base64. Managers send a secret's data only to the nodes that need it.
  */
-export interface PayloadSpec {
+export interface SecretOrConfigSpec {
   readonly Name: string;
   readonly Labels: Labels;
   readonly Data?: string;

@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 import { validateServiceLabels } from "./service-label.ts";
 
-interface Wrong {
+interface InvalidCase {
   readonly what: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly text: string;
 }
 
-const wrong: readonly Wrong[] = [
+const invalidCases: readonly InvalidCase[] = [
   {
     what: "a back-off limit that is no duration",
     labels: { "skein.restart.max-delay": "soon" },
@@ -101,7 +101,7 @@ const wrong: readonly Wrong[] = [
   },
 ];
 
-test.each(wrong)("$what", ({ labels, text }) => {
+test.each(invalidCases)("$what", ({ labels, text }) => {
   expect(() => validateServiceLabels(labels)).toThrow(text);
 });
 

@@ -4,9 +4,9 @@ import { limits, times } from "../base/limit.ts";
 import { affinityLabels } from "./affinity.ts";
 import { autoscaleLabels } from "./autoscale.ts";
 import type { Labels } from "./meta.ts";
-import { isMinAvailable, minAvailableLabel } from "./min-available.ts";
+import { isValidMinAvailable, minAvailableLabel } from "./min-available.ts";
 import { publishIpv6Label } from "./publish-ipv6.ts";
-import { isPublishOn, publishOnLabel } from "./publish-on.ts";
+import { isValidPublishOn, publishOnLabel } from "./publish-on.ts";
 import { scheduleLabels } from "./schedule.ts";
 import { stoppedLabel } from "./service-stop.ts";
 import { stickyLabel } from "./sticky.ts";
@@ -28,17 +28,17 @@ export interface BackOff {
   readonly stableAfterMs?: number;
 }
 
-export function backOffOf(labels: Labels): BackOff {
-  const stableAfterMs = parseDurationMs(labels[known.stableAfter]);
+export function parseBackOff(labels: Labels): BackOff {
+  const stableAfterMs = parseDurationMs(labels[labelNames.stableAfter]);
   return {
-    isOn: !["off", "false"].includes(labels[known.backOff] ?? "on"),
-    maxDelayMs: parseDurationMs(labels[known.maxDelay]) ?? times.restartDelayMaxMs,
+    isOn: !["off", "false"].includes(labels[labelNames.backOff] ?? "on"),
+    maxDelayMs: parseDurationMs(labels[labelNames.maxDelay]) ?? times.restartDelayMaxMs,
     ...(stableAfterMs === undefined ? {} : { stableAfterMs }),
   };
 }
 
 /** The policy for tasks whose node is down. */
-export type OnLost =
+export type NodeLossPolicy =
   /**
    * Replace the task after `afterMs` (immediately by default). If the node returns with the task still running, the
    * task is kept and its replacement is removed.
@@ -49,10 +49,10 @@ export type OnLost =
   /** Like `keep`, but a slot's next task also never starts until the previous task is confirmed to have stopped. */
   | { readonly kind: "fence" };
 
-export function onLostOf(labels: Labels): OnLost {
-  const kind = labels[known.onLost];
+export function parseOnLost(labels: Labels): NodeLossPolicy {
+  const kind = labels[labelNames.onLost];
   if (kind === "keep" || kind === "fence") return { kind };
-  return { kind: "replace", afterMs: parseDurationMs(labels[known.lostAfter]) ?? 0 };
+  return { kind: "replace", afterMs: parseDurationMs(labels[labelNames.lostAfter]) ?? 0 };
 }
 
 /** Service label: `auto` rebalances the tasks when a node joins or returns. */
@@ -76,31 +76,31 @@ export function isServiceLabel(label: string): boolean {
 export function validateServiceLabels(labels: Labels): void {
   for (const [label, value] of Object.entries(labels)) {
     const rule = rules.get(label);
-    if (label.startsWith(ours)) refuseLongLabel(`label ${label}`, value, rule?.lengthMax);
-    if (rule !== undefined && !rule.accepts(value)) throw invalid(`label ${label}: "${value}" is not ${rule.wanted}`);
-    if (rule !== undefined || !label.startsWith(ours) || checkedElsewhere.includes(label)) continue;
+    if (label.startsWith(skeinLabelPrefix)) validateLabelLength(`label ${label}`, value, rule?.lengthMax);
+    if (rule !== undefined && !rule.accepts(value)) throw invalid(`label ${label}: "${value}" is not ${rule.expected}`);
+    if (rule !== undefined || !label.startsWith(skeinLabelPrefix) || checkedElsewhere.includes(label)) continue;
     const names = [...rules.keys(), ...checkedElsewhere].sort();
     throw invalid(`label ${label} is unknown; valid labels are ${names.join(", ")}`);
   }
-  const onLost = labels[known.onLost];
-  if (labels[known.lostAfter] !== undefined && (onLost === "keep" || onLost === "fence")) {
-    throw invalid(`label ${known.lostAfter} cannot be combined with ${known.onLost}=${onLost}`);
+  const onLost = labels[labelNames.onLost];
+  if (labels[labelNames.lostAfter] !== undefined && (onLost === "keep" || onLost === "fence")) {
+    throw invalid(`label ${labelNames.lostAfter} cannot be combined with ${labelNames.onLost}=${onLost}`);
   }
-  if (labels[known.rebalance] === "auto" && onLost === "fence") {
+  if (labels[labelNames.rebalance] === "auto" && onLost === "fence") {
     throw invalid(
-      `label ${known.rebalance}: auto briefly runs two tasks of a slot, so it conflicts with ${known.onLost}=fence`,
+      `label ${labelNames.rebalance}: auto briefly runs two tasks of a slot, so it conflicts with ${labelNames.onLost}=fence`,
     );
   }
 }
 
 /** Throws INVALID if a label value is too long. Called before the value is parsed. */
-export function refuseLongLabel(what: string, value: string, lengthMax: number = limits.labelLengthMax): void {
+export function validateLabelLength(subject: string, value: string, lengthMax: number = limits.labelLengthMax): void {
   if (value.length > lengthMax) {
-    throw invalid(`${what} is too long: ${value.length} characters (maximum: ${lengthMax})`);
+    throw invalid(`${subject} is too long: ${value.length} characters (maximum: ${lengthMax})`);
   }
 }
 
-const known = {
+const labelNames = {
   rebalance: rebalanceLabel,
   backOff: "skein.restart.backoff",
   maxDelay: "skein.restart.max-delay",
@@ -110,47 +110,47 @@ const known = {
 } as const;
 
 interface Rule {
-  readonly wanted: string;
+  readonly expected: string;
   readonly lengthMax?: number;
   readonly accepts: (value: string) => boolean;
 }
 
-const oneOf = (...words: readonly string[]): Rule => ({
-  wanted: `one of ${words.join(", ")}`,
-  accepts: (value) => words.includes(value),
+const oneOf = (...allowedValues: readonly string[]): Rule => ({
+  expected: `one of ${allowedValues.join(", ")}`,
+  accepts: (value) => allowedValues.includes(value),
 });
 const duration: Rule = {
-  wanted: "a duration such as 30s or 5m",
+  expected: "a duration such as 30s or 5m",
   lengthMax: limits.quantityLengthMax,
   accepts: (value) => parseDurationMs(value) !== undefined,
 };
 
 const rules: ReadonlyMap<string, Rule> = new Map(
   Object.entries({
-    [known.rebalance]: oneOf("auto", "off"),
+    [labelNames.rebalance]: oneOf("auto", "off"),
     [pullLabel]: oneOf("always", "missing"),
-    [known.backOff]: oneOf("on", "off", "true", "false"),
-    [known.maxDelay]: duration,
-    [known.stableAfter]: duration,
-    [known.onLost]: oneOf("replace", "keep", "fence"),
-    [known.lostAfter]: duration,
+    [labelNames.backOff]: oneOf("on", "off", "true", "false"),
+    [labelNames.maxDelay]: duration,
+    [labelNames.stableAfter]: duration,
+    [labelNames.onLost]: oneOf("replace", "keep", "fence"),
+    [labelNames.lostAfter]: duration,
     [stoppedLabel]: oneOf("true", "false"),
     [stickyLabel]: oneOf("client-ip", "off"),
     [publishIpv6Label]: oneOf("auto", "relay"),
     [takePortsLabel]: oneOf("true", "false"),
     [publishOnLabel]: {
-      wanted: "a list of node addresses or subnets such as 127.0.0.1,10.0.0.0/8",
-      accepts: isPublishOn,
+      expected: "a list of node addresses or subnets such as 127.0.0.1,10.0.0.0/8",
+      accepts: isValidPublishOn,
     },
     [minAvailableLabel]: {
-      wanted: "a number of tasks such as 2, or a percentage such as 50%",
-      accepts: isMinAvailable,
+      expected: "a number of tasks such as 2, or a percentage such as 50%",
+      accepts: isValidMinAvailable,
     },
   }),
 );
 
 /** The prefix reserved for Skein's labels. An unknown label with this prefix is treated as a typo. */
-export const ours = "skein.";
+export const skeinLabelPrefix = "skein.";
 /** Labels that are validated elsewhere, because their valid values depend on other parts of the spec. */
 const checkedElsewhere: readonly string[] = [
   ...affinityLabels,

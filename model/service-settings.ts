@@ -1,10 +1,10 @@
-import { type Affinity, affinityOf } from "./affinity.ts";
-import { type Autoscale, autoscaleOf } from "./autoscale.ts";
-import { isAllNeeded, minAvailableOf } from "./min-available.ts";
+import { type Affinity, parseAffinity } from "./affinity.ts";
+import { type Autoscale, parseAutoscale } from "./autoscale.ts";
+import { getMinAvailable, requiresAllReplicas } from "./min-available.ts";
 import { isRelayed } from "./publish-ipv6.ts";
-import { publishOnOf } from "./publish-on.ts";
-import { type Schedule, scheduleOf } from "./schedule.ts";
-import { type BackOff, backOffOf, type OnLost, onLostOf, rebalanceLabel } from "./service-label.ts";
+import { parsePublishOn } from "./publish-on.ts";
+import { parseSchedule, type Schedule } from "./schedule.ts";
+import { type BackOff, type NodeLossPolicy, parseBackOff, parseOnLost, rebalanceLabel } from "./service-label.ts";
 import type { ServiceSpec } from "./service-spec.ts";
 import { isStopped } from "./service-stop.ts";
 import { isSticky } from "./sticky.ts";
@@ -14,12 +14,12 @@ import { keepsVolumes } from "./volume-affinity.ts";
  * Returns the settings in a service's labels. Specs are immutable, so each label is parsed lazily and cached per spec.
  * Reading a setting throws INVALID if its stored label is invalid.
  */
-export function settingsOf(spec: ServiceSpec): ServiceSettings {
-  const known = settings.get(spec);
-  if (known !== undefined) return known;
-  const made = new ServiceSettings(spec);
-  settings.set(spec, made);
-  return made;
+export function getServiceSettings(spec: ServiceSpec): ServiceSettings {
+  const cached = settings.get(spec);
+  if (cached !== undefined) return cached;
+  const created = new ServiceSettings(spec);
+  settings.set(spec, created);
+  return created;
 }
 
 const settings = new WeakMap<ServiceSpec, ServiceSettings>();
@@ -32,51 +32,51 @@ class ServiceSettings {
   }
 
   get affinity(): Affinity | undefined {
-    return this.#keep("affinity", affinityOf(this.#spec.Labels));
+    return this.#memoize("affinity", parseAffinity(this.#spec.Labels));
   }
   get autoscale(): Autoscale | undefined {
-    return this.#keep("autoscale", autoscaleOf(this.#spec));
+    return this.#memoize("autoscale", parseAutoscale(this.#spec));
   }
   get backOff(): BackOff {
-    return this.#keep("backOff", backOffOf(this.#spec.Labels));
+    return this.#memoize("backOff", parseBackOff(this.#spec.Labels));
   }
   /** Whether all replicas must stay available during planned disruptions. */
   get isAllNeeded(): boolean {
-    return this.#keep("isAllNeeded", isAllNeeded(this.#spec));
+    return this.#memoize("isAllNeeded", requiresAllReplicas(this.#spec));
   }
   /** Whether the service is rebalanced automatically when a node joins or returns. */
   get isRebalancedAlone(): boolean {
-    return this.#keep("isRebalancedAlone", this.#spec.Labels[rebalanceLabel] === "auto");
+    return this.#memoize("isRebalancedAlone", this.#spec.Labels[rebalanceLabel] === "auto");
   }
   get isRelayed(): boolean {
-    return this.#keep("isRelayed", isRelayed(this.#spec.Labels));
+    return this.#memoize("isRelayed", isRelayed(this.#spec.Labels));
   }
   get isSticky(): boolean {
-    return this.#keep("isSticky", isSticky(this.#spec.Labels));
+    return this.#memoize("isSticky", isSticky(this.#spec.Labels));
   }
   get isStopped(): boolean {
-    return this.#keep("isStopped", isStopped(this.#spec));
+    return this.#memoize("isStopped", isStopped(this.#spec));
   }
   get keepsVolumes(): boolean {
-    return this.#keep("keepsVolumes", keepsVolumes(this.#spec));
+    return this.#memoize("keepsVolumes", keepsVolumes(this.#spec));
   }
   /** The number of tasks that must keep running during planned disruptions. */
   get minAvailable(): number {
-    return this.#keep("minAvailable", minAvailableOf(this.#spec));
+    return this.#memoize("minAvailable", getMinAvailable(this.#spec));
   }
-  get onLost(): OnLost {
-    return this.#keep("onLost", onLostOf(this.#spec.Labels));
+  get onLost(): NodeLossPolicy {
+    return this.#memoize("onLost", parseOnLost(this.#spec.Labels));
   }
   /** The node addresses on which the service's ports are published, or undefined for all nodes. */
   get publishOn(): readonly string[] | undefined {
-    return this.#keep("publishOn", publishOnOf(this.#spec.Labels));
+    return this.#memoize("publishOn", parsePublishOn(this.#spec.Labels));
   }
   get schedule(): Schedule | undefined {
-    return this.#keep("schedule", scheduleOf(this.#spec.Labels));
+    return this.#memoize("schedule", parseSchedule(this.#spec.Labels));
   }
 
   /** Caches the value by replacing the getter. */
-  #keep<Value>(name: keyof ServiceSettings, value: Value): Value {
+  #memoize<Value>(name: keyof ServiceSettings, value: Value): Value {
     Object.defineProperty(this, name, { value });
     return value;
   }

@@ -10,11 +10,11 @@ export function isStopped({ Labels }: Pick<ServiceSpec, "Labels">): boolean {
 
 /** Returns the spec with the `skein.stopped` label set or removed. */
 export function withStopped(spec: ServiceSpec, stopped: boolean): ServiceSpec {
-  const { [stoppedLabel]: _, ...others } = spec.Labels;
-  return { ...spec, Labels: stopped ? { ...others, [stoppedLabel]: "true" } : others };
+  const { [stoppedLabel]: _, ...otherLabels } = spec.Labels;
+  return { ...spec, Labels: stopped ? { ...otherLabels, [stoppedLabel]: "true" } : otherLabels };
 }
 
 /** Returns the new `startedAt` field if this spec change starts a stopped service. */
-export function startOf(before: ServiceSpec, after: ServiceSpec, now: Instant): { readonly startedAt?: Instant } {
+export function getStartedAt(before: ServiceSpec, after: ServiceSpec, now: Instant): { readonly startedAt?: Instant } {
   return isStopped(before) && !isStopped(after) ? { startedAt: now } : {};
 }

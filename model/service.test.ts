@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { modeOf, taskName } from "./service.ts";
+import { formatTaskName, getMode } from "./service.ts";
 
 test.each([
   [{}, { kind: "replicated", replicas: 1 }],
@@ -10,10 +10,10 @@ test.each([
   [{ ReplicatedJob: { MaxConcurrent: 3 } }, { kind: "replicated-job", concurrent: 3, completions: 3 }],
   [{ GlobalJob: {} }, { kind: "global-job" }],
 ])("fills in the defaults for mode %j", (mode, expected) => {
-  expect(modeOf(mode)).toEqual(expected);
+  expect(getMode(mode)).toEqual(expected);
 });
 
 test("names a global service's task after its node", () => {
-  expect(taskName("web", 3, "node1", "task1")).toBe("web.3.task1");
-  expect(taskName("agent", 0, "node1", "task1")).toBe("agent.node1.task1");
+  expect(formatTaskName("web", 3, "node1", "task1")).toBe("web.3.task1");
+  expect(formatTaskName("agent", 0, "node1", "task1")).toBe("agent.node1.task1");
 });

@@ -1,12 +1,12 @@
 import type { Instant } from "../base/clock.ts";
 import type { NetworkId, NodeId, ServiceId } from "../base/id.ts";
-import type { Scale } from "./autoscale.ts";
+import type { ScaleState } from "./autoscale.ts";
 import type { JobRuns } from "./job-run.ts";
 import type { Meta } from "./meta.ts";
 import type { RebalanceStatus } from "./rebalance.ts";
 import type { Revision } from "./revision.ts";
 import type { PortConfig, ServiceMode, ServiceSpec } from "./service-spec.ts";
-import type { Standalone } from "./standalone.ts";
+import type { StandaloneState } from "./standalone.ts";
 
 export interface Service {
   readonly id: ServiceId;
@@ -41,11 +41,11 @@ export interface Service {
   readonly startedAt?: Instant;
   readonly rebalance?: RebalanceStatus;
   /** The autoscaling state, if the service is autoscaled. */
-  readonly scale?: Scale;
+  readonly scale?: ScaleState;
   /** Set if this service represents a standalone container on the given node. Such a service is hidden from clients. */
   readonly attachedTo?: NodeId;
   /** Set together with `attachedTo`, unless the container's node runs an older version. */
-  readonly standalone?: Standalone;
+  readonly standalone?: StandaloneState;
   /**
    * When a user removed the service. The service is hidden from clients while its tasks stop, and is deleted with its
    * last task.
@@ -81,7 +81,7 @@ export type Mode =
   | { readonly kind: "global-job" };
 
 /** Converts the mode to a tagged union and fills in Docker's defaults. */
-export function modeOf(mode: ServiceMode): Mode {
+export function getMode(mode: ServiceMode): Mode {
   if (mode.Global !== undefined) return { kind: "global" };
   if (mode.GlobalJob !== undefined) return { kind: "global-job" };
   if (mode.ReplicatedJob !== undefined) {
@@ -92,6 +92,6 @@ export function modeOf(mode: ServiceMode): Mode {
 }
 
 /** Returns the task's display and container name: `web.3.<task>` or, for global services, `web.<node>.<task>`. */
-export function taskName(serviceName: string, slot: number, nodeId: string | undefined, taskId: string): string {
+export function formatTaskName(serviceName: string, slot: number, nodeId: string | undefined, taskId: string): string {
   return `${serviceName}.${slot === 0 ? (nodeId ?? "") : slot}.${taskId}`;
 }

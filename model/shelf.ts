@@ -1,4 +1,4 @@
-import { type AssignmentItem, keyOf } from "./assignment.ts";
+import { type AssignmentItem, getItemKey } from "./assignment.ts";
 
 /*
  * Shared assignments are grouped into buckets. A reconnecting worker sends a digest of each bucket, and receives only
@@ -6,31 +6,31 @@ import { type AssignmentItem, keyOf } from "./assignment.ts";
  */
 
 /** A group of shared assignments. */
-export interface Shelf {
+export interface AssignmentBucket {
   readonly name: string;
   /** The digest of the items as JSON. */
   readonly digest: string;
 }
 
 /** Returns the name of the item's shared bucket, or undefined if the item is specific to one node. */
-export function shelfOf(item: AssignmentItem): string | undefined {
-  const part = partOf(item);
+export function getSharedBucket(item: AssignmentItem): string | undefined {
+  const group = getBucketGroup(item);
   // Items are sharded by the last character of their key. Ids are random, so one change affects 1/36 of a large group,
   // and a small group has few buckets.
-  return part && `${part}/${keyOf(item).at(-1)}`;
+  return group && `${group}/${getItemKey(item).at(-1)}`;
 }
 
 /** The name under which a worker reports the item when it reconnects; undefined for an item that the leader always sends. */
-export function bucketOf(item: AssignmentItem): string | undefined {
-  return isOwnBucket(item) ? keyOf(item) : shelfOf(item);
+export function getBucket(item: AssignmentItem): string | undefined {
+  return hasDedicatedBucket(item) ? getItemKey(item) : getSharedBucket(item);
 }
 
 /** Tasks, secrets and configs can be large, so each item gets a separate bucket. */
-export function isOwnBucket({ kind }: AssignmentItem): boolean {
+export function hasDedicatedBucket({ kind }: AssignmentItem): boolean {
   return kind === "task" || kind === "secret" || kind === "config";
 }
 
-function partOf(item: AssignmentItem): string | undefined {
+function getBucketGroup(item: AssignmentItem): string | undefined {
   switch (item.kind) {
     case "peer":
       return "peer";

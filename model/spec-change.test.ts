@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { ContainerSpec, ServiceSpec, TaskSpec } from "./service-spec.ts";
-import { changesOf } from "./spec-change.ts";
+import { describeChanges } from "./spec-change.ts";
 
 const container: ContainerSpec = { Image: "web:1", Env: ["A=1", "B=2"] };
 const template: TaskSpec = { ContainerSpec: container, ForceUpdate: 0, Runtime: "container" };
@@ -24,5 +24,5 @@ test.each<[ServiceSpec, readonly string[]]>([
   [{ ...spec, Labels: { tier: "front" }, EndpointSpec: { Mode: "dnsrr" } }, ["labels", "ports"]],
   [{ ...spec, UpdateConfig: { Parallelism: 2 } }, ["update config"]],
 ])("%#: describes the changed fields", (after, changes) => {
-  expect(changesOf(spec, after)).toEqual(changes);
+  expect(describeChanges(spec, after)).toEqual(changes);
 });

@@ -15,7 +15,7 @@ export interface PortBinding {
 }
 
 /** The container details stored in a standalone container's hidden service. */
-export interface Standalone {
+export interface StandaloneState {
   readonly bindings: readonly PortBinding[];
   /** Set from `docker start` until the node's next report, to reserve the container's addresses and ports. */
   readonly isStarting?: true;

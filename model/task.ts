@@ -102,7 +102,7 @@ export interface TaskStatus {
    * The machine-readable form of `error`, for a task that is waiting for a node or an address. Absent in tasks stored
    * by older versions.
    */
-  readonly blocked?: Blocked;
+  readonly blocked?: BlockedReason;
   /** A pull problem that does not fail the task: the pull is being retried, or the task uses the node's cached image. */
   readonly imageWarning?: string;
   readonly containerId?: string;
@@ -125,7 +125,7 @@ export interface TaskStatus {
 /**
  * The reason a task cannot be placed. Managers rely only on this value, so the user-facing message is free to change.
  */
-export type Blocked = (
+export type BlockedReason = (
   | { readonly kind: "noNode"; readonly filters: readonly FilterName[] }
   | { readonly kind: "networkFull"; readonly networkId: NetworkId }
 ) & {
@@ -195,7 +195,7 @@ export function isTerminal(task: Pick<Task, "status">): boolean {
 }
 
 /** Returns whether the task completed or failed, as opposed to being stopped by the managers or orphaned. */
-export function endedByItself({ status }: Pick<Task, "status">): boolean {
+export function exitedOnItsOwn({ status }: Pick<Task, "status">): boolean {
   return status.state === "failed" || status.state === "rejected" || status.state === "complete";
 }
 
@@ -203,7 +203,7 @@ export function endedByItself({ status }: Pick<Task, "status">): boolean {
  * Returns whether the task's desired state is before shutdown. Such a task occupies its slot and counts towards its
  * node's load and reservations.
  */
-export function isWanted(task: Task): boolean {
+export function isDesiredAlive(task: Task): boolean {
   return taskStates[task.desiredState] <= taskStates.complete;
 }
 
@@ -219,7 +219,7 @@ export function isAvailable(task: Task): boolean {
 
 /** Returns whether the task is neither shutting down nor terminal. */
 export function isLive(task: Task): boolean {
-  return isWanted(task) && !isTerminal(task);
+  return isDesiredAlive(task) && !isTerminal(task);
 }
 
 /** Returns whether this is a prepared replacement task that will start once its predecessor has stopped. */

@@ -6,7 +6,7 @@ type AutolockFields = Pick<Cluster, "spec" | "unlockKeys" | "toldUnlockKey">;
  * Returns the keys used for autolock: the current key, followed by the previous keys. Returns an empty list if autolock
  * is off or no user has seen the key.
  */
-export function unlockKeysOf({ spec, unlockKeys = [], toldUnlockKey = "" }: AutolockFields): readonly string[] {
+export function getActiveUnlockKeys({ spec, unlockKeys = [], toldUnlockKey = "" }: AutolockFields): readonly string[] {
   const at = spec.EncryptionConfig.AutoLockManagers ? unlockKeys.indexOf(toldUnlockKey) : -1;
   return at === -1 ? [] : unlockKeys.slice(at);
 }
@@ -15,7 +15,7 @@ export function unlockKeysOf({ spec, unlockKeys = [], toldUnlockKey = "" }: Auto
  * Returns the unlock key to show to users, or undefined if autolock is off. Managers start using the key once `isTold`
  * is true.
  */
-export function newestUnlockKey(
+export function getNewestUnlockKey(
   cluster: AutolockFields,
 ): { readonly key: string; readonly isTold: boolean } | undefined {
   const [key] = cluster.spec.EncryptionConfig.AutoLockManagers ? (cluster.unlockKeys ?? []) : [];

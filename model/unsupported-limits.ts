@@ -1,4 +1,4 @@
-import { hostnameOf } from "./description.ts";
+import { getHostname } from "./description.ts";
 import type { Node } from "./node.ts";
 import type { TaskSpec } from "./service-spec.ts";
 
@@ -39,7 +39,7 @@ const limits = {
 export type LimitName = keyof typeof limits;
 const limitNames = Object.keys(limits) as readonly LimitName[];
 
-function lacks({ description }: Pick<Node, "description">, name: LimitName): boolean {
+function lacksLimit({ description }: Pick<Node, "description">, name: LimitName): boolean {
   return description?.unsupportedLimits?.includes(name) ?? false;
 }
 
@@ -53,11 +53,11 @@ export interface DisabledController {
  * Returns the cgroup controllers that are disabled on the node. Swappiness is excluded, because running cgroup v2 is
  * not a fault.
  */
-export function disabledControllersOf({ description }: Pick<Node, "description">): readonly DisabledController[] {
-  return disabledControllers(description?.unsupportedLimits ?? []);
+export function getDisabledControllers({ description }: Pick<Node, "description">): readonly DisabledController[] {
+  return describeDisabledControllers(description?.unsupportedLimits ?? []);
 }
 
-export function disabledControllers(unsupportedLimits: readonly string[]): readonly DisabledController[] {
+export function describeDisabledControllers(unsupportedLimits: readonly string[]): readonly DisabledController[] {
   return (["memory", "pids"] as const)
     .filter((name) => unsupportedLimits.includes(name))
     .map((name) => ({
@@ -68,26 +68,26 @@ export function disabledControllers(unsupportedLimits: readonly string[]): reado
 }
 
 /** Returns the `Resources` fields that the spec sets but the engine ignores because of the `unsupported` limits. */
-export function discardedFields({ Resources }: TaskSpec, unsupported: readonly LimitName[]): readonly string[] {
+export function findIgnoredFields({ Resources }: TaskSpec, unsupported: readonly LimitName[]): readonly string[] {
   return unsupported.filter((name) => limits[name].isRequested(Resources)).map((name) => limits[name].field);
 }
 
 const hostnamesMax = 5;
 
 /** One warning for each setting of the spec that some of the nodes cannot enforce. */
-export function limitWarnings({ Resources }: TaskSpec, nodes: () => Iterable<Node>): readonly string[] {
+export function getLimitWarnings({ Resources }: TaskSpec, nodes: () => Iterable<Node>): readonly string[] {
   return limitNames.flatMap((name) => {
     const { field, cause, fix, isRequested } = limits[name];
     if (!isRequested(Resources)) return [];
-    const hostnames = [...nodes()].filter((node) => lacks(node, name)).map(hostnameOf);
+    const hostnames = [...nodes()].filter((node) => lacksLimit(node, name)).map(getHostname);
     if (hostnames.length === 0) return [];
     const more = hostnames.length > hostnamesMax ? ` and ${hostnames.length - hostnamesMax} more nodes` : "";
-    const where = `${hostnames.sort().slice(0, hostnamesMax).join(", ")}${more}`;
-    return [`Resources.${field} has no effect on ${where}: ${cause}; ${fix}`];
+    const nodeList = `${hostnames.sort().slice(0, hostnamesMax).join(", ")}${more}`;
+    return [`Resources.${field} has no effect on ${nodeList}: ${cause}; ${fix}`];
   });
 }
 
 /** The memory limit that applies to a task on that node; 0 if there is none. */
-export function enforcedMemoryLimit({ Resources }: TaskSpec, node: Pick<Node, "description"> | undefined): number {
-  return node !== undefined && lacks(node, "memory") ? 0 : (Resources?.Limits?.MemoryBytes ?? 0);
+export function getEnforcedMemoryLimit({ Resources }: TaskSpec, node: Pick<Node, "description"> | undefined): number {
+  return node !== undefined && lacksLimit(node, "memory") ? 0 : (Resources?.Limits?.MemoryBytes ?? 0);
 }

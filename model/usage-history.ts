@@ -1,6 +1,6 @@
 import type { Instant } from "../base/clock.ts";
 import type { PackedSeries, Span, Usage } from "./usage.ts";
-import { UsageTrack, usageBy } from "./usage-track.ts";
+import { buildUsage, UsageTrack } from "./usage-track.ts";
 
 export const minuteMs = 60_000;
 
@@ -26,24 +26,24 @@ export class UsageHistory {
   }
 
   /** Records the usage for the last complete minute before `now`. */
-  record(now: Instant, used: readonly (Subject & { readonly usage: Usage })[]): void {
+  record(now: Instant, samples: readonly (Subject & { readonly usage: Usage })[]): void {
     this.expire(now);
-    const minute = stepAt("hour", now - minuteMs);
-    const quarter = stepAt("day", now - minuteMs);
-    for (const one of used) {
-      const { hour, day } = this.#of(one);
-      hour.set(minute, { usage: one.usage, minutes: 1 });
-      const { usage: mean, minutes } = day.get(quarter) ?? { usage: one.usage, minutes: 0 };
-      const usage = usageBy((measure) => (mean[measure] * minutes + one.usage[measure]) / (minutes + 1));
+    const minute = getStepAt("hour", now - minuteMs);
+    const quarter = getStepAt("day", now - minuteMs);
+    for (const entry of samples) {
+      const { hour, day } = this.#getOrCreateSeries(entry);
+      hour.set(minute, { usage: entry.usage, minutes: 1 });
+      const { usage: mean, minutes } = day.get(quarter) ?? { usage: entry.usage, minutes: 0 };
+      const usage = buildUsage((measure) => (mean[measure] * minutes + entry.usage[measure]) / (minutes + 1));
       day.set(quarter, { usage, minutes: minutes + 1 });
     }
-    this.#limit();
+    this.#evictOldest();
   }
 
   /** Returns all samples that may have been recorded at or after `since`. */
   pack(since: Instant): readonly PackedSeries[] {
-    const minute = stepAt("hour", since - minuteMs);
-    const quarter = stepAt("day", since - minuteMs);
+    const minute = getStepAt("hour", since - minuteMs);
+    const quarter = getStepAt("day", since - minuteMs);
     return [...this.#series.values()]
       .filter(({ day }) => day.end > quarter)
       .map(({ task, service, hour, day }) => ({ task, service, hour: hour.pack(minute), day: day.pack(quarter) }));
@@ -51,42 +51,42 @@ export class UsageHistory {
 
   merge(now: Instant, packed: readonly PackedSeries[]): void {
     this.expire(now);
-    for (const one of packed) {
-      const series = this.#of(one);
-      for (const span of spanNames) series[span].merge(one[span], ...windowAt(span, now));
+    for (const entry of packed) {
+      const series = this.#getOrCreateSeries(entry);
+      for (const span of spanNames) series[span].merge(entry[span], ...getWindowAt(span, now));
     }
-    this.#limit();
+    this.#evictOldest();
   }
 
   /** Drops expired samples, and samples that are in the future because the clock was set back. */
   expire(now: Instant): void {
-    const [hour, day] = [windowAt("hour", now), windowAt("day", now)];
+    const [hour, day] = [getWindowAt("hour", now), getWindowAt("day", now)];
     for (const series of this.#series.values()) {
-      series.hour.keep(...hour);
-      series.day.keep(...day);
+      series.hour.trim(...hour);
+      series.day.trim(...day);
       if (series.day.isEmpty) this.#series.delete(series.task);
     }
   }
 
-  #limit(): void {
+  #evictOldest(): void {
     if (this.#series.size <= seriesMax) return;
     const latestFirst = [...this.#series.values()].sort((left, right) => right.day.end - left.day.end);
     for (const { task } of latestFirst.slice(seriesMax)) this.#series.delete(task);
   }
 
-  #of({ task, service }: Subject): Series {
+  #getOrCreateSeries({ task, service }: Subject): Series {
     const series = this.#series.get(task) ?? { task, service, hour: new UsageTrack(), day: new UsageTrack() };
     this.#series.set(task, series);
     return series;
   }
 }
 
-export function stepAt(span: Span, at: Instant): number {
+export function getStepAt(span: Span, at: Instant): number {
   return Math.floor(at / spans[span].stepMs);
 }
 
 /** Returns the range of steps in the span, including the step in progress. */
-function windowAt(span: Span, now: Instant): [from: number, to: number] {
-  const step = stepAt(span, now);
+function getWindowAt(span: Span, now: Instant): [from: number, to: number] {
+  const step = getStepAt(span, now);
   return [step - spans[span].steps, step + 1];
 }

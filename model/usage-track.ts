@@ -5,14 +5,14 @@ const measures = ["cpu", "memory", "disk", "read", "written", "received", "sent"
 const sampleBytes = (measures.length + 1) * 2;
 /** Values are stored as 16-bit logarithms, which cover up to an exabyte with about 0.03% precision. */
 const logScale = 1_560;
-const nothing = Buffer.alloc(0);
+const emptyBuffer = Buffer.alloc(0);
 
 export interface Sample {
   readonly usage: Usage;
   readonly minutes: number;
 }
 
-export function usageBy(value: (measure: keyof Usage) => number): Usage {
+export function buildUsage(value: (measure: keyof Usage) => number): Usage {
   return {
     cpu: value("cpu"),
     memory: value("memory"),
@@ -30,7 +30,7 @@ export function usageBy(value: (measure: keyof Usage) => number): Usage {
  */
 export class UsageTrack {
   #first = 0;
-  #bytes = nothing;
+  #bytes = emptyBuffer;
 
   get isEmpty(): boolean {
     return this.#bytes.length === 0;
@@ -44,28 +44,28 @@ export class UsageTrack {
   get(step: number): Sample | undefined {
     if (step < this.#first || step >= this.end) return undefined;
     const at = (step - this.#first) * sampleBytes;
-    const minutes = minutesAt(this.#bytes, at);
+    const minutes = readMinutes(this.#bytes, at);
     if (minutes === 0) return undefined;
     const code = (measure: keyof Usage): number => this.#bytes.readUInt16LE(at + measures.indexOf(measure) * 2);
-    return { minutes, usage: usageBy((measure) => Math.expm1(code(measure) / logScale) * unitOf(measure)) };
+    return { minutes, usage: buildUsage((measure) => Math.expm1(code(measure) / logScale) * getUnit(measure)) };
   }
 
   set(step: number, { usage, minutes }: Sample): void {
-    this.#include(step, step + 1);
+    this.#grow(step, step + 1);
     let at = (step - this.#first) * sampleBytes;
     for (const measure of measures) {
-      const code = Math.round(Math.log1p(Math.max(0, usage[measure]) / unitOf(measure)) * logScale);
+      const code = Math.round(Math.log1p(Math.max(0, usage[measure]) / getUnit(measure)) * logScale);
       at = this.#bytes.writeUInt16LE(Math.min(code, 0xffff), at);
     }
     this.#bytes.writeUInt16LE(minutes, at);
   }
 
   /** Drops the steps outside the range [from, to). */
-  keep(from: number, to: number): void {
+  trim(from: number, to: number): void {
     const first = Math.max(from, this.#first);
     const end = Math.min(to, this.end);
     if (first === this.#first && end === this.end) return;
-    this.#bytes = first >= end ? nothing : this.#bytes.subarray(this.#offset(first), this.#offset(end));
+    this.#bytes = first >= end ? emptyBuffer : this.#bytes.subarray(this.#offset(first), this.#offset(end));
     this.#first = first;
   }
 
@@ -83,10 +83,10 @@ export class UsageTrack {
     const start = Math.max(from, first);
     const end = Math.min(to, first + Math.floor(bytes.length / sampleBytes));
     if (start >= end) return;
-    this.#include(start, end);
+    this.#grow(start, end);
     for (let step = start; step < end; step += 1) {
       const at = (step - first) * sampleBytes;
-      if (minutesAt(bytes, at) < minutesAt(this.#bytes, this.#offset(step))) continue;
+      if (readMinutes(bytes, at) < readMinutes(this.#bytes, this.#offset(step))) continue;
       bytes.copy(this.#bytes, this.#offset(step), at, at + sampleBytes);
     }
   }
@@ -95,7 +95,7 @@ export class UsageTrack {
     return (step - this.#first) * sampleBytes;
   }
 
-  #include(from: number, to: number): void {
+  #grow(from: number, to: number): void {
     if (this.isEmpty) this.#first = from;
     if (from >= this.#first && to <= this.end) return;
     const first = Math.min(from, this.#first);
@@ -106,10 +106,10 @@ export class UsageTrack {
   }
 }
 
-function minutesAt(bytes: Buffer, sample: number): number {
+function readMinutes(bytes: Buffer, sample: number): number {
   return bytes.readUInt16LE(sample + sampleBytes - 2);
 }
 
-function unitOf(measure: keyof Usage): number {
+function getUnit(measure: keyof Usage): number {
   return measure === "cpu" ? 1e-6 : 1;
 }

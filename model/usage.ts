@@ -38,7 +38,7 @@ export interface CurrentUsage {
 }
 
 /** A node's reply on the `usage-history` topic. The request carries the `now` of the previous reply, or 0. */
-export interface PastUsage {
+export interface HistoricalUsage {
   /** Uses the node's clock, as do the steps of the series. */
   readonly now: Instant;
   /** The host's usage in the last minute. */
@@ -71,13 +71,13 @@ export interface UsageChart {
 }
 
 /** An item of `GET /skein/v1/usage/nodes`. */
-export interface NodeUse extends Usage {
+export interface NodeUsageSummary extends Usage {
   readonly id: string;
   readonly diskSize: number;
 }
 
 /** An item of `GET /skein/v1/usage/tasks`. */
-export interface TaskUse extends Omit<Usage, "disk"> {
+export interface TaskUsageSummary extends Omit<Usage, "disk"> {
   readonly id: string;
   /** Defaults to the node's memory if the task has no limit. */
   readonly memoryLimit: number;

@@ -1,9 +1,9 @@
 import type { ConfigId, NetworkId, NodeId, SecretId, ServiceId, TaskId } from "../base/id.ts";
 import type { Grant } from "./access.ts";
 import type { Alert } from "./alert.ts";
-import type { AuditedTurn } from "./audit.ts";
+import type { AuditBatch } from "./audit.ts";
 import type { Cluster } from "./cluster.ts";
-import type { KeyedChange } from "./keyed-change.ts";
+import type { IdempotencyRecord } from "./keyed-change.ts";
 import type { Network } from "./network.ts";
 import type { Node } from "./node.ts";
 import type { Config, Secret } from "./secret.ts";
@@ -25,9 +25,9 @@ export interface Rows {
   readonly grant: Grant;
   readonly alert: Alert;
   /** The audit log of recent user requests. */
-  readonly audit: AuditedTurn;
+  readonly audit: AuditBatch;
   /** The results of idempotent requests, kept for a limited time so that clients can retry. */
-  readonly keyedChange: KeyedChange;
+  readonly keyedChange: IdempotencyRecord;
 }
 export type TableName = keyof Rows;
 
@@ -67,6 +67,6 @@ export interface View {
   servicesMounting(source: string): Iterable<Service>;
   grants(): Iterable<Grant>;
   alerts(): Iterable<Alert>;
-  auditedTurns(): Iterable<AuditedTurn>;
-  keyedChange(id: string): KeyedChange | undefined;
+  auditBatches(): Iterable<AuditBatch>;
+  keyedChange(id: string): IdempotencyRecord | undefined;
 }

@@ -12,17 +12,17 @@ export function keepsVolumes({ Labels, TaskTemplate }: Pick<ServiceSpec, "Labels
 
 /** Returns whether the task mounts a named, node-local volume. */
 export function hasNodeVolumes({ ContainerSpec }: TaskSpec): boolean {
-  return (ContainerSpec.Mounts ?? []).some(isOfNode);
+  return (ContainerSpec.Mounts ?? []).some(isNodeLocal);
 }
 
 /** Returns the names (or name templates) of the task's node-local volumes. */
-export function nodeVolumeSources({ ContainerSpec }: TaskSpec): readonly string[] {
-  return [...new Set((ContainerSpec.Mounts ?? []).filter(isOfNode).map(({ Source = "" }) => Source))];
+export function getNodeVolumeSources({ ContainerSpec }: TaskSpec): readonly string[] {
+  return [...new Set((ContainerSpec.Mounts ?? []).filter(isNodeLocal).map(({ Source = "" }) => Source))];
 }
 
 /** Returns whether a volume with this driver and these options stores its data on the node. */
 export function isLocalVolume(driver: string, options: Labels): boolean {
-  return (driver === "" || driver === "local") && !elsewhere.test(options["type"] ?? "");
+  return (driver === "" || driver === "local") && !nonLocalFsTypes.test(options["type"] ?? "");
 }
 
 /** Throws INVALID with the name of the offending label. */
@@ -39,9 +39,9 @@ export const volumeAffinityLabel = "skein.volume-affinity";
  * Returns whether the mount is a named, node-local volume. Anonymous volumes are removed with their container. Volumes
  * that use other drivers or remote file systems look the same on all nodes.
  */
-function isOfNode({ Type, Source = "", VolumeOptions }: Mount): boolean {
+function isNodeLocal({ Type, Source = "", VolumeOptions }: Mount): boolean {
   const { Name = "", Options = {} } = VolumeOptions?.DriverConfig ?? {};
   return Type === "volume" && Source !== "" && isLocalVolume(Name, Options);
 }
 
-const elsewhere = /^(nfs|cifs|smb|ceph|glusterfs|9p|tmpfs)/i;
+const nonLocalFsTypes = /^(nfs|cifs|smb|ceph|glusterfs|9p|tmpfs)/i;

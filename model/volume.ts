@@ -55,7 +55,7 @@ export const volumesPerNodeMax = 5_000;
 export const volumeStoreLabel = "skein.volume-store";
 
 /** Undefined for a node of a version that does not report volumes. */
-export function volumeStoreOf(node: Node | undefined): string | undefined {
+export function getVolumeStoreId(node: Node | undefined): string | undefined {
   return node?.description?.engineLabels?.[volumeStoreLabel];
 }
 

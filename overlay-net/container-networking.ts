@@ -1,10 +1,10 @@
 import { SkeinError } from "../base/error.ts";
 import { bareAddress, contains, parseAddress, parseSubnet } from "../base/ip/ipv4.ts";
-import { ipv4PoolsOf, moreSubnetsOf } from "../model/addressing.ts";
+import { getExtraSubnets, getIpv4Pools } from "../model/addressing.ts";
 import type { Assignments, NetworkItem, SelfItem, TaskItem } from "../model/assignment.ts";
 import { attachmentLabel, defaultRouteOption } from "../model/attachment-label.ts";
 import type { ContainerNetworking, EngineAttachment, EngineNetwork } from "../model/dataplane.ts";
-import { vniOf } from "../model/encryption.ts";
+import { getVni } from "../model/encryption.ts";
 import type { NetworkAttachment } from "../model/task.ts";
 import { ipv6In } from "./dual-stack.ts";
 import { sliceGateway, sliceSubnet } from "./slice.ts";
@@ -118,7 +118,7 @@ export function engineNetworkAt(address: string, assignments: Assignments): Engi
     return item.kind === "network" && item.vni !== 0 ? [overlayNetwork(item)] : [];
   });
   return networks.find((network) =>
-    ipv4PoolsOf(network).some(({ subnet }) => contains(parseSubnet(subnet), parseAddress(address))),
+    getIpv4Pools(network).some(({ subnet }) => contains(parseSubnet(subnet), parseAddress(address))),
   );
 }
 
@@ -129,7 +129,7 @@ interface AttachedNetwork {
 
 /** An overlay network as the engine of this node must create it. */
 function overlayNetwork(network: NetworkItem): EngineNetwork {
-  const own = { [networkOption.network]: network.id, [networkOption.vni]: `${vniOf(network)}` };
+  const own = { [networkOption.network]: network.id, [networkOption.vni]: `${getVni(network)}` };
   return {
     name: engineName(network),
     driver: driverName,
@@ -138,7 +138,7 @@ function overlayNetwork(network: NetworkItem): EngineNetwork {
     labels: { ...network.labels, ...own },
     subnet: network.subnet,
     gateway: network.gateway,
-    ...moreSubnetsOf(network),
+    ...getExtraSubnets(network),
     internal: network.internal,
   };
 }

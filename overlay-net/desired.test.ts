@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { SkeinError } from "../base/error.ts";
 import { asId } from "../base/id.ts";
-import { type AssignmentItem, type Assignments, keyOf, type TaskItem } from "../model/assignment.ts";
+import { type AssignmentItem, type Assignments, getItemKey, type TaskItem } from "../model/assignment.ts";
 import { containerNetworking } from "./container-networking.ts";
 import { type Desired, desiredOf } from "./desired.ts";
 import { refusalOf } from "./dns-answer.ts";
@@ -458,7 +458,7 @@ function endpoint(task: string, node: string, address: string): AssignmentItem {
 }
 
 function setOf(list: readonly AssignmentItem[]): Assignments {
-  return new Map(list.map((item) => [keyOf(item), item]));
+  return new Map(list.map((item) => [getItemKey(item), item]));
 }
 
 function desiredFrom(set: Assignments, mtu = 1_500): Desired {

@@ -13,7 +13,7 @@ import type {
   ServiceItem,
   TaskItem,
 } from "../model/assignment.ts";
-import { isEncrypted, vniOf } from "../model/encryption.ts";
+import { getVni, isEncrypted } from "../model/encryption.ts";
 import { mtuOption } from "./container-networking.ts";
 import { ipv6In, mtuForIpv6 } from "./dual-stack.ts";
 import { type OwnRecord, ownRecordOf } from "./own-record.ts";
@@ -121,7 +121,7 @@ function networkOf(
   return {
     id: item.id,
     name: item.name,
-    vni: vniOf(item),
+    vni: getVni(item),
     ...(isEncrypted(item) && { isEncrypted: true }),
     mtu: asked > 0 ? asked : mtuForIpv6(item, overlayMtu(inner, isEncrypted(item))),
     remotes: remotes.map(({ address, dataPathAddress }) => {

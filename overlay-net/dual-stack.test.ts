@@ -1,7 +1,13 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../base/assert.ts";
 import { asId } from "../base/id.ts";
-import { type AssignmentItem, keyOf, type NetworkItem, type PortItem, type SelfItem } from "../model/assignment.ts";
+import {
+  type AssignmentItem,
+  getItemKey,
+  type NetworkItem,
+  type PortItem,
+  type SelfItem,
+} from "../model/assignment.ts";
 import { type Desired, desiredOf } from "./desired.ts";
 import { ipv4Of, ipv6In, onMesh6 } from "./dual-stack.ts";
 import { hostRules6 } from "./host-rules6.ts";
@@ -42,7 +48,10 @@ const port: PortItem = {
 };
 
 function desired(items: readonly AssignmentItem[], mtu = 1_500): Desired {
-  return assertPresent(desiredOf(new Map([self, ...items].map((item) => [keyOf(item), item])), mtu), "a desired state");
+  return assertPresent(
+    desiredOf(new Map([self, ...items].map((item) => [getItemKey(item), item])), mtu),
+    "a desired state",
+  );
 }
 
 test("addresses come in pairs, counted through all subnets", () => {

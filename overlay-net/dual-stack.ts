@@ -1,6 +1,6 @@
 import { bareAddress, contains, formatAddress, parseAddress, parseSubnet, sizeOf } from "../base/ip/ipv4.ts";
 import { formatAddress6, parseAddress6 } from "../base/ip/ipv6.ts";
-import { type Addressing, ipv4PoolsOf, ipv6MtuMin } from "../model/addressing.ts";
+import { type Addressing, getIpv4Pools, ipv6MtuMin } from "../model/addressing.ts";
 
 /*
  * IPv6 addresses are not allocated: each follows from an IPv4 address. The addresses of a network's IPv4 subnets are numbered in a row, and
@@ -11,7 +11,7 @@ import { type Addressing, ipv4PoolsOf, ipv6MtuMin } from "../model/addressing.ts
 export function ipv6In(network: Addressing): (address: string) => string | undefined {
   if (network.ipv6 === undefined) return () => undefined;
   const first = parseAddress6(network.ipv6.first);
-  const subnets = ipv4PoolsOf(network).map(({ subnet }) => parseSubnet(subnet));
+  const subnets = getIpv4Pools(network).map(({ subnet }) => parseSubnet(subnet));
   return (address) => {
     const number = parseAddress(bareAddress(address));
     let before = 0;
@@ -27,7 +27,7 @@ export function ipv6In(network: Addressing): (address: string) => string | undef
 export function ipv4Of(network: Addressing, address: string): string | undefined {
   if (network.ipv6 === undefined) return undefined;
   let index = Number(parseAddress6(address) - parseAddress6(network.ipv6.first));
-  for (const pool of ipv4PoolsOf(network)) {
+  for (const pool of getIpv4Pools(network)) {
     const subnet = parseSubnet(pool.subnet);
     if (index >= 0 && index < sizeOf(subnet)) return formatAddress(subnet.base + index);
     index -= sizeOf(subnet);

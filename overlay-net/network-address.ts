@@ -1,16 +1,16 @@
 import { invalid } from "../base/error.ts";
 import { contains, formatAddress, parseAddress, parseSubnet, sizeOf } from "../base/ip/ipv4.ts";
-import { configsOf, ipv4PoolsOf, type Pool } from "../model/addressing.ts";
+import { getIpamConfigs, getIpv4Pools, type Pool } from "../model/addressing.ts";
 import type { Network } from "../model/network.ts";
 import { ipv4Of, ipv6In } from "./dual-stack.ts";
 import { type AllocatedAddress, allocateAddress } from "./subnet.ts";
 
 /** The next free IPv4 address, from the first subnet that has one. */
 export function nextAddress(network: Network, isTaken: (address: string) => boolean): AllocatedAddress | undefined {
-  const configs = configsOf(network.spec, 4);
+  const configs = getIpamConfigs(network.spec, 4);
   const reserved = new Set(reservedAddresses(network));
   const taken = (address: string): boolean => reserved.has(address) || isTaken(address);
-  for (const [index, pool] of ipv4PoolsOf(network).entries()) {
+  for (const [index, pool] of getIpv4Pools(network).entries()) {
     const range = configs[index]?.IPRange || pool.subnet;
     const found = allocateAddress({ ...pool, range, taken, nextHost: network.nextHost });
     if (found !== undefined) return found;
@@ -20,15 +20,15 @@ export function nextAddress(network: Network, isTaken: (address: string) => bool
 
 /** The IPv4 addresses that nobody gets: auxiliary ones, and those whose counterparts are the IPv6 gateway or auxiliary addresses. */
 export function reservedAddresses(network: Network): readonly string[] {
-  const own = configsOf(network.spec, 4).flatMap(auxiliaryOf);
+  const own = getIpamConfigs(network.spec, 4).flatMap(auxiliaryOf);
   if (network.ipv6 === undefined) return own;
-  const addresses = [network.ipv6.gateway, ...configsOf(network.spec, 6).flatMap(auxiliaryOf)];
+  const addresses = [network.ipv6.gateway, ...getIpamConfigs(network.spec, 6).flatMap(auxiliaryOf)];
   return [...own, ...addresses.flatMap((address) => ipv4Of(network, address) ?? [])];
 }
 
 /** The pool that contains an IPv4 address, or else the first. */
 export function poolAt(network: Network, address: string): Pool {
-  return ipv4PoolsOf(network).find(({ subnet }) => contains(parseSubnet(subnet), parseAddress(address))) ?? network;
+  return getIpv4Pools(network).find(({ subnet }) => contains(parseSubnet(subnet), parseAddress(address))) ?? network;
 }
 
 /** What the row of a task or service with this IPv4 address says of its IPv6 address. */
@@ -42,7 +42,7 @@ export function addressForIpv6(network: Network, ip6: string, ip: string | undef
   const { Name } = network.spec;
   if (network.ipv6 === undefined) throw invalid(`--ip6 ${ip6}: network ${Name} has no IPv6; create it with --ipv6`);
   const address = ipv4Of(network, ip6);
-  const ranges = ipv4PoolsOf(network)
+  const ranges = getIpv4Pools(network)
     .map(({ subnet }) => parseSubnet(subnet))
     .map((subnet) => [subnet.base + 1, subnet.base + sizeOf(subnet) - 2] as const);
   if (

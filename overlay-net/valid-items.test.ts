@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { asId } from "../base/id.ts";
-import { type AssignmentItem, type Assignments, keyOf, type PeerItem } from "../model/assignment.ts";
+import { type AssignmentItem, type Assignments, getItemKey, type PeerItem } from "../model/assignment.ts";
 import { desiredOf } from "./desired.ts";
 import { hostRules } from "./host-rules.ts";
 import { meshLinks, meshPeers, meshSetup } from "./mesh-links.ts";
@@ -149,7 +149,7 @@ function peer(number: number): PeerItem {
 }
 
 function setOf(list: readonly AssignmentItem[]): Assignments {
-  return new Map(list.map((item) => [keyOf(item), item]));
+  return new Map(list.map((item) => [getItemKey(item), item]));
 }
 
 /** All packet rules of a fresh machine for these assignments. The changes of its links must be possible, too. */

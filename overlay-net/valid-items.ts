@@ -1,8 +1,8 @@
 import { getErrorMessage, invalid } from "../base/error.ts";
 import { familyOf, type IpFamily } from "../base/ip/address.ts";
 import { parseSubnet } from "../base/ip/ipv4.ts";
-import { type AssignmentItem, type Assignments, keyOf, type NamedTask } from "../model/assignment.ts";
-import { isWireguardKey, vniOf } from "../model/encryption.ts";
+import { type AssignmentItem, type Assignments, getItemKey, type NamedTask } from "../model/assignment.ts";
+import { getVni, isWireguardKey } from "../model/encryption.ts";
 import { mtuOption } from "./container-networking.ts";
 import { ipv6In } from "./dual-stack.ts";
 import { familyWords } from "./family-words.ts";
@@ -28,7 +28,7 @@ export function validItems(assignments: Assignments, reportInvalid: ReportInvali
       } catch (error) {
         // For example "peer 1a2b" or "an address of port tcp 8080".
         reportInvalid(
-          `${part}${keyOf(item).replaceAll("/", " ")} is left out of the data path: ${getErrorMessage(error)}`,
+          `${part}${getItemKey(item).replaceAll("/", " ")} is left out of the data path: ${getErrorMessage(error)}`,
         );
         return false;
       }
@@ -71,7 +71,7 @@ function checkItem(item: AssignmentItem): void {
     case "network":
       if (item.vni === 0) return; // A network of the engine's own, such as "host".
       word.id(item.id);
-      word.vni(vniOf(item));
+      word.vni(getVni(item));
       ipv6In(item);
       return;
     case "endpoint":

@@ -1,7 +1,7 @@
 import type { NodeId } from "../base/id.ts";
-import { viewsDockerSocket } from "../model/container-label.ts";
-import { exhaustedDirectoriesOf } from "../model/full-disk.ts";
-import { type NetworkNeed, unmetNeeds } from "../model/network-needs.ts";
+import { usesReadOnlySocket } from "../model/container-label.ts";
+import { getExhaustedDirectories } from "../model/full-disk.ts";
+import { findUnmetRequirements, type NetworkRequirement } from "../model/network-needs.ts";
 import type { Node } from "../model/node.ts";
 import type { TaskSpec } from "../model/service-spec.ts";
 import type { FilterName } from "../model/task.ts";
@@ -18,7 +18,7 @@ export interface Ask {
   readonly spec: TaskSpec;
   readonly demand: Demand;
   readonly constraints: readonly Constraint[];
-  readonly networkNeeds?: readonly NetworkNeed[];
+  readonly networkNeeds?: readonly NetworkRequirement[];
   /** What is asked of other services' tasks, if anything. */
   readonly neighbours?: Neighbours;
   /** What the task's predecessor, if it waits for the end of one, gives up where it is. */
@@ -154,9 +154,9 @@ const networks = byRow({
   name: "networks",
   asked: ({ networkNeeds = [] }) => networkNeeds,
   concerns: (needs) => needs.length > 0,
-  admits: (needs, node) => unmetNeeds(needs, node).length === 0,
+  admits: (needs, node) => findUnmetRequirements(needs, node).length === 0,
   explain: (nodes) => `network features not available on ${count(nodes)}`,
-  reasons: unmetNeeds,
+  reasons: findUnmetRequirements,
 });
 
 const together: Filter = {
@@ -185,7 +185,7 @@ function isApart({ neighbours, ofService }: Ask, node: NodeId): boolean {
 /** Former versions do not know the label's value `view`, and would mount the socket that gives root. */
 const viewSocket = byRow({
   name: "viewSocket",
-  asked: ({ spec }) => viewsDockerSocket(spec.ContainerSpec.Labels ?? {}),
+  asked: ({ spec }) => usesReadOnlySocket(spec.ContainerSpec.Labels ?? {}),
   concerns: (isWanted) => isWanted,
   admits: (_, node) => hasViewSocket(node),
   explain: (nodes) => `no Docker socket that only reads on ${count(nodes)}`,
@@ -203,10 +203,10 @@ const disk = byRow({
   // The user who starts a standalone container has chosen the node.
   asked: ({ spec }) => spec.Runtime !== "attachment",
   concerns: (isScheduled) => isScheduled,
-  admits: (_, node) => exhaustedDirectoriesOf(node).length === 0,
+  admits: (_, node) => getExhaustedDirectories(node).length === 0,
   explain: (nodes) => `disk full on ${count(nodes)}`,
   reasons: (_, node) =>
-    exhaustedDirectoriesOf(node).map((directory) => `disk full: no space or inodes left in ${directory}`),
+    getExhaustedDirectories(node).map((directory) => `disk full: no space or inodes left in ${directory}`),
 });
 
 /** In swarmkit's order, ours last. */

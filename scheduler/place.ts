@@ -1,6 +1,6 @@
 import type { Instant } from "../base/clock.ts";
 import type { NodeId } from "../base/id.ts";
-import type { NetworkNeed } from "../model/network-needs.ts";
+import type { NetworkRequirement } from "../model/network-needs.ts";
 import type { PortConfig, TaskSpec } from "../model/service-spec.ts";
 import { isLive, type Task } from "../model/task.ts";
 import { constraintsOf } from "./constraint.ts";
@@ -19,7 +19,7 @@ export interface Group {
   readonly spec: TaskSpec;
   readonly specVersion: number;
   readonly ports: readonly PortConfig[];
-  readonly networkNeeds?: readonly NetworkNeed[];
+  readonly networkNeeds?: readonly NetworkRequirement[];
   readonly neighbours?: Neighbours;
   /** The task whose end the group's only task waits for: what it holds on its node counts as free there. */
   readonly predecessor?: Task;

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { asId } from "../base/id.ts";
-import { type AssignmentItem, type Assignments, keyOf } from "../model/assignment.ts";
+import { type AssignmentItem, type Assignments, getItemKey } from "../model/assignment.ts";
 import { type AssignmentPart, AssignmentReader } from "./assignment-set.ts";
 import { aTask } from "./sample.ts";
 
@@ -27,13 +27,13 @@ test("a delta changes what was there", () => {
   const delta = part(false, true, { put: [changed, aTask("c")], drop: ["task/b"] });
   const after = reader.read(holding("a", "b"), delta);
   expect(keys(after)).toEqual(["task/a", "task/c"]);
-  expect(after?.get(keyOf(changed))).toBe(changed);
+  expect(after?.get(getItemKey(changed))).toBe(changed);
 });
 
 test("of two steps the later one counts", () => {
   const changed = aTask("a", { desiredState: "shutdown" });
   const both = part(false, true, { put: [aTask("a")], drop: [] }, { put: [changed], drop: [] });
-  expect(new AssignmentReader().read(holding(), both)?.get(keyOf(changed))).toBe(changed);
+  expect(new AssignmentReader().read(holding(), both)?.get(getItemKey(changed))).toBe(changed);
 });
 
 test("what was read does not come again", () => {
@@ -56,7 +56,7 @@ const hostPort: AssignmentItem = {
   serviceId: asId("s"),
   backends: [],
 };
-const setOf = (...items: AssignmentItem[]): Assignments => new Map(items.map((item) => [keyOf(item), item]));
+const setOf = (...items: AssignmentItem[]): Assignments => new Map(items.map((item) => [getItemKey(item), item]));
 
 test("of a complete set the kept shelves stay as they were in the hello, and nothing else does", () => {
   const held = setOf(aTask("a"), peer("1a"), peer("1b"), hostPort);

@@ -1,5 +1,5 @@
-import { type AssignmentItem, type Assignments, keyOf } from "../model/assignment.ts";
-import { bucketOf } from "../model/shelf.ts";
+import { type AssignmentItem, type Assignments, getItemKey } from "../model/assignment.ts";
+import { getBucket } from "../model/shelf.ts";
 
 /** One assignment message from the leader, parsed. */
 export interface AssignmentPart {
@@ -55,15 +55,15 @@ export class AssignmentReader {
     const before = this.#held ?? current;
     if (this.#steps.length === 0) return before;
     // A complete set replaces whole buckets. Older items would spoil the digests of these buckets.
-    const replaced = new Set(this.#isComplete ? this.#steps.flatMap(({ put }) => put.map(bucketOf)) : []);
-    return this.#withSteps([...before].filter(([, item]) => !replaced.has(bucketOf(item))));
+    const replaced = new Set(this.#isComplete ? this.#steps.flatMap(({ put }) => put.map(getBucket)) : []);
+    return this.#withSteps([...before].filter(([, item]) => !replaced.has(getBucket(item))));
   }
 
   #withSteps(before: Iterable<readonly [string, AssignmentItem]>): Assignments {
     const next = new Map(before);
     for (const { put, drop } of this.#steps) {
       for (const key of drop) next.delete(key);
-      for (const item of put) next.set(keyOf(item), item);
+      for (const item of put) next.set(getItemKey(item), item);
     }
     return next;
   }
@@ -71,6 +71,6 @@ export class AssignmentReader {
   #takeKept(current: Assignments): readonly (readonly [string, AssignmentItem])[] {
     const [held, kept] = [this.#held ?? current, this.#kept];
     [this.#held, this.#kept] = [undefined, new Set()];
-    return [...held].filter(([, item]) => kept.has(bucketOf(item) ?? ""));
+    return [...held].filter(([, item]) => kept.has(getBucket(item) ?? ""));
   }
 }

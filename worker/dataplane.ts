@@ -2,7 +2,7 @@ import type { Assignments, TaskItem } from "../model/assignment.ts";
 import type { ContainerNetworking } from "../model/dataplane.ts";
 import type { DoctorStep, ProbeResult } from "../model/doctor.ts";
 import type { NodeEncryption } from "../model/encryption.ts";
-import type { MeshReach } from "../model/node-reach.ts";
+import type { MeshReachability } from "../model/node-reach.ts";
 
 /** The node's network as the worker uses it; overlay-net/io implements it. */
 export interface Dataplane {
@@ -28,7 +28,7 @@ export interface Dataplane {
   /** Calls the listener whenever this node has measured its paths to the others. */
   onPathMtu?(listener: (mtu: number) => void): void;
   /** Calls the listener when other nodes start or stop responding on the routing mesh. */
-  onMeshReach?(listener: (reach: MeshReach) => void): void;
+  onMeshReach?(listener: (reach: MeshReachability) => void): void;
 }
 
 /** Does nothing: for tests and simulations that need no network. */

@@ -1,5 +1,5 @@
 import type { Caller } from "../model/access.ts";
-import { isDockerSocket, keepsEngineSocket, viewsDockerSocket } from "../model/container-label.ts";
+import { isDockerSocket, keepsEngineSocket, usesReadOnlySocket } from "../model/container-label.ts";
 import type { Mount, TaskSpec } from "../model/service-spec.ts";
 
 /**
@@ -10,7 +10,7 @@ export function withDockerSocket(spec: TaskSpec, socket: string): TaskSpec {
   const { Mounts, Labels = {} } = spec.ContainerSpec;
   if (Mounts === undefined || keepsEngineSocket(Labels)) return spec;
   // Through a writable mount, root in the container could change who on the node may use the socket.
-  const ours = viewsDockerSocket(Labels) ? { Source: viewSocketOf(socket), ReadOnly: true } : { Source: socket };
+  const ours = usesReadOnlySocket(Labels) ? { Source: viewSocketOf(socket), ReadOnly: true } : { Source: socket };
   const mounted = (mount: Mount): Mount =>
     mount.Type === "bind" && isDockerSocket(normalizePath(mount.Source ?? "")) ? { ...mount, ...ours } : mount;
   return { ...spec, ContainerSpec: { ...spec.ContainerSpec, Mounts: Mounts.map(mounted) } };

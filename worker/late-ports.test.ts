@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { asId } from "../base/id.ts";
-import { type AssignmentItem, keyOf } from "../model/assignment.ts";
+import { type AssignmentItem, getItemKey } from "../model/assignment.ts";
 import { publishedWithoutNetwork } from "./late-ports.ts";
 import { taskWith } from "./sample.ts";
 
@@ -21,6 +21,6 @@ test("only tasks without a network whose service publishes a port need the gatew
     backends,
   } as const;
   const items: AssignmentItem[] = [alone, silent, { ...connected, attachments }, port];
-  const found = publishedWithoutNetwork(new Map(items.map((item) => [keyOf(item), item])));
+  const found = publishedWithoutNetwork(new Map(items.map((item) => [getItemKey(item), item])));
   expect(found.map(({ id }) => id)).toEqual([alone.id]);
 });

@@ -2,7 +2,7 @@ import type { NodeId } from "../base/id.ts";
 import type { TaskItem } from "../model/assignment.ts";
 import { attachmentLabel, managedLabel } from "../model/attachment-label.ts";
 import type { Labels } from "../model/meta.ts";
-import { taskName } from "../model/service.ts";
+import { formatTaskName } from "../model/service.ts";
 
 /**
  * Labels on a task's container. Other tools read the ones of Docker Swarm; `managed` distinguishes Skein's containers
@@ -32,7 +32,7 @@ export function attachmentIn(labels: Labels): string | undefined {
 }
 
 export function containerName(task: TaskItem, nodeId: NodeId): string {
-  return taskName(task.serviceName, task.slot, nodeId, task.id);
+  return formatTaskName(task.serviceName, task.slot, nodeId, task.id);
 }
 
 /** The service's labels and Skein's. Skein's win, because the worker finds the container by them. */

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { asId } from "../base/id.ts";
-import type { AssignmentItem, Assignments, PayloadItem } from "../model/assignment.ts";
-import { keyOf } from "../model/assignment.ts";
+import type { AssignmentItem, Assignments, SecretOrConfigItem } from "../model/assignment.ts";
+import { getItemKey } from "../model/assignment.ts";
 import { payloadData } from "./payload-data.ts";
 import { taskWith } from "./sample.ts";
 
@@ -17,7 +17,7 @@ const task = taskWith("t1", {
 });
 const base64 = (text: string, encoding: BufferEncoding = "utf8"): string =>
   Buffer.from(text, encoding).toString("base64");
-const payload = (kind: PayloadItem["kind"], id: string, text: string): PayloadItem => ({
+const payload = (kind: SecretOrConfigItem["kind"], id: string, text: string): SecretOrConfigItem => ({
   kind,
   id,
   name: id,
@@ -26,12 +26,12 @@ const payload = (kind: PayloadItem["kind"], id: string, text: string): PayloadIt
 });
 const assignments: Assignments = new Map<string, AssignmentItem>(
   [payload("secret", "s1", "opensesame"), payload("config", "c1", "of {{.Task.ID}}")].map((item) => [
-    keyOf(item),
+    getItemKey(item),
     item,
   ]),
 );
 
-function expanded(item: PayloadItem): string {
+function expanded(item: SecretOrConfigItem): string {
   return Buffer.from(payloadData(item, task, node, assignments).bytes).toString();
 }
 
@@ -60,7 +60,7 @@ test("without templating the same text stays as it is", () => {
 });
 
 test("a config that speaks of a secret is a secret", () => {
-  const isSecret = (item: PayloadItem): boolean => payloadData(item, task, node, assignments).isSecret;
+  const isSecret = (item: SecretOrConfigItem): boolean => payloadData(item, task, node, assignments).isSecret;
   expect(isSecret(payload("config", "c9", "plain"))).toBe(false);
   expect(isSecret(payload("config", "c9", '{{secret "key"}}'))).toBe(true);
   expect(isSecret(payload("secret", "s9", "plain"))).toBe(true);

@@ -1,5 +1,5 @@
 import { invalid, SkeinError } from "../base/error.ts";
-import type { Assignments, PayloadItem, TaskItem } from "../model/assignment.ts";
+import type { Assignments, SecretOrConfigItem, TaskItem } from "../model/assignment.ts";
 import { type TemplateNode, templateContext } from "../model/template/context.ts";
 import { expandTemplates, expandText } from "../model/template/expand.ts";
 import { stringOf } from "../model/template/functions.ts";
@@ -18,7 +18,7 @@ export interface PayloadData {
  * while a payload that it uses has not been assigned.
  */
 export function payloadData(
-  item: PayloadItem,
+  item: SecretOrConfigItem,
   task: TaskItem,
   node: TemplateNode,
   assignments: Assignments,
@@ -43,7 +43,7 @@ export function payloadData(
 }
 
 /** The data of the task's own secret or config with that target. If it is a template itself, it is not expanded. */
-function payloadAt(kind: PayloadItem["kind"], target: string, task: TaskItem, assignments: Assignments): string {
+function payloadAt(kind: SecretOrConfigItem["kind"], target: string, task: TaskItem, assignments: Assignments): string {
   const { Secrets = [], Configs = [] } = task.spec.ContainerSpec;
   const id =
     kind === "secret"

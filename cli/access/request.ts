@@ -1,4 +1,4 @@
-import type { CredentialKind, ServiceCreated } from "../../model/answer.ts";
+import type { CredentialKind, ServiceCreateResponse } from "../../model/answer.ts";
 import type { Context } from "../command.ts";
 import { quoted } from "../text/visible.ts";
 import type { Rights } from "./rights-flags.ts";
@@ -22,7 +22,7 @@ export async function submitGrant(
   credential: { readonly Kind: CredentialKind; readonly Digest: string },
 ): Promise<void> {
   const body = { Name: name, ...rights, Credential: credential };
-  const { Warnings } = await api.post<ServiceCreated>("/skein/v1/access", { body });
+  const { Warnings } = await api.post<ServiceCreateResponse>("/skein/v1/access", { body });
   for (const warning of Warnings ?? []) terminal.warn(`${quoted(warning)}\n`);
 }
 

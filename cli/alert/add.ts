@@ -1,4 +1,4 @@
-import type { ServiceCreated } from "../../model/answer.ts";
+import type { ServiceCreateResponse } from "../../model/answer.ts";
 import { command } from "../command.ts";
 import { text } from "../flag.ts";
 
@@ -18,7 +18,7 @@ export const add = command({
   arguments: { min: 1, max: 1 },
   run: async ({ api, terminal }, values, [url = ""]) => {
     const body = { URL: url, Format: values.format ?? "" };
-    const { ID, Warnings } = await api.post<ServiceCreated>("/skein/v1/alerts", { body });
+    const { ID, Warnings } = await api.post<ServiceCreateResponse>("/skein/v1/alerts", { body });
     for (const warning of Warnings ?? []) terminal.warn(`${warning}\n`);
     terminal.printLine(ID);
     return 0;

@@ -1,5 +1,5 @@
 import { isSame } from "../../model/same.ts";
-import { modeOf } from "../../model/service.ts";
+import { getMode } from "../../model/service.ts";
 import type {
   ContainerSpec,
   FileTarget,
@@ -181,7 +181,7 @@ function fileUseOf(source: string, target: FileTarget | undefined): unknown {
 
 function deployOf(spec: ServiceSpec, file: Declarations): object {
   const { Resources = {}, RestartPolicy = {}, Placement = {} } = spec.TaskTemplate;
-  const mode = modeOf(spec.Mode);
+  const mode = getMode(spec.Mode);
   if (mode.kind === "replicated-job") file.omit({ MaxConcurrent: unless(mode.concurrent, mode.completions) });
   return {
     mode: unless(mode.kind, "replicated"),

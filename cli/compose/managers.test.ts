@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { getErrorMessage } from "../../base/error.ts";
 import { parseNetworkSpec, validateNetworkSpec } from "../../model/parse/network-spec.ts";
-import { parsePayloadSpec, validatePayloadSpec } from "../../model/parse/payload-spec.ts";
+import { parseSecretOrConfigSpec, validateSecretOrConfigSpec } from "../../model/parse/payload-spec.ts";
 import { validateServiceSpec } from "../../model/parse/service-check.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
 import { parseConstraints } from "../../scheduler/constraint.ts";
@@ -47,8 +47,8 @@ test.each(everyKey)("%s: %s", (section, key) => {
 function refusalOf({ plan, services }: ReturnType<typeof sentFor>): string {
   try {
     for (const network of plan?.networks ?? []) validateNetworkSpec(parseNetworkSpec(network));
-    for (const secret of plan?.secrets ?? []) validatePayloadSpec("secret", parsePayloadSpec(secret));
-    for (const config of plan?.configs ?? []) validatePayloadSpec("config", parsePayloadSpec(config));
+    for (const secret of plan?.secrets ?? []) validateSecretOrConfigSpec("secret", parseSecretOrConfigSpec(secret));
+    for (const config of plan?.configs ?? []) validateSecretOrConfigSpec("config", parseSecretOrConfigSpec(config));
     for (const service of services) {
       const spec = parseServiceSpec(JSON.parse(JSON.stringify(service)));
       validateServiceSpec(spec);

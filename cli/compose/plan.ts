@@ -1,4 +1,4 @@
-import type { PayloadSpec } from "../../model/secret.ts";
+import type { SecretOrConfigSpec } from "../../model/secret.ts";
 import { omitEmpty } from "../api/service-spec.ts";
 import { base64Of } from "../text/base64.ts";
 import { withKey } from "../text/words.ts";
@@ -15,8 +15,8 @@ export interface StackPlan {
   /** Networks that must exist already, by name. */
   readonly externalNetworks: readonly string[];
   readonly networks: readonly NetworkRequest[];
-  readonly secrets: readonly PayloadSpec[];
-  readonly configs: readonly PayloadSpec[];
+  readonly secrets: readonly SecretOrConfigSpec[];
+  readonly configs: readonly SecretOrConfigSpec[];
 }
 
 interface Pool {
@@ -118,7 +118,7 @@ function fileSpecs(
   stack: string,
   objects: Readonly<Record<string, FileObject>>,
   readData: (file: string) => string,
-): readonly PayloadSpec[] {
+): readonly SecretOrConfigSpec[] {
   const own = Object.entries(objects).filter(([, object]) => !isExternal(object));
   return own.map(([key, object]) => {
     const { content, file, value } = object;
@@ -126,7 +126,7 @@ function fileSpecs(
     return {
       Name: objectName(stack, key, object),
       Labels: stackLabels(stack, object.labels),
-      ...omitEmpty<Pick<PayloadSpec, "Data">>({ Data: data }),
+      ...omitEmpty<Pick<SecretOrConfigSpec, "Data">>({ Data: data }),
       ...withKey("Templating", object.template_driver === undefined ? undefined : { Name: object.template_driver }),
     };
   });

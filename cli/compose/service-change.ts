@@ -1,11 +1,11 @@
-import { autoscaleOf } from "../../model/autoscale.ts";
-import { isSameSpec, isSameWork, isTagOf } from "../../model/canonical-spec.ts";
+import { parseAutoscale } from "../../model/autoscale.ts";
+import { hasSameTasks, isSameSpec, isTagOf } from "../../model/canonical-spec.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
-import { scheduleOf } from "../../model/schedule.ts";
-import { modeOf } from "../../model/service.ts";
+import { parseSchedule } from "../../model/schedule.ts";
+import { getMode } from "../../model/service.ts";
 import type { ServiceSpec } from "../../model/service-spec.ts";
 import { isStopped } from "../../model/service-stop.ts";
-import { changesOf } from "../../model/spec-change.ts";
+import { describeChanges } from "../../model/spec-change.ts";
 import type { ServiceSpec as SentSpec } from "../api/service-spec.ts";
 import { CliFailure } from "../failure.ts";
 import { imageLabel } from "./plan.ts";
@@ -25,14 +25,14 @@ export function serviceChange(stored: ServiceSpec | undefined, sent: SentSpec): 
   if (stored === undefined)
     return { effect: "create", details: [asked.TaskTemplate.ContainerSpec.Image], after: asked };
   const before = parseServiceSpec(stored);
-  const [was, mode] = [modeOf(before.Mode), modeOf(asked.Mode)];
+  const [was, mode] = [getMode(before.Mode), getMode(asked.Mode)];
   if (was.kind !== mode.kind) {
     throw new CliFailure(`service ${asked.Name} is ${was.kind} and cannot become ${mode.kind}: remove it first`);
   }
   const after = mode.kind === "replicated" ? withReplicas(asked, before) : asked;
   if (isSameSpec(before, after)) return { effect: "keep", details: [] };
   const effect = restarts(before, after) ? "restart" : "change";
-  const changes = changesOf(comparable(before, after), comparable(after, after));
+  const changes = describeChanges(comparable(before, after), comparable(after, after));
   const details = [
     ...changes.map((words) => (words === "placement" ? "placement (tasks leave nodes that no longer suit)" : words)),
     ...(isStopped(before) && !isStopped(after) ? ["starts again"] : []),
@@ -44,16 +44,16 @@ export function serviceChange(stored: ServiceSpec | undefined, sent: SentSpec): 
 /** An autoscaled service keeps its number of replicas unless the file has one. */
 function withReplicas(asked: ServiceSpec, before: ServiceSpec): ServiceSpec {
   if (asked.Mode.Replicated?.Replicas !== undefined) return asked;
-  return { ...asked, Mode: autoscaleOf(asked) === undefined ? { Replicated: { Replicas: 1 } } : before.Mode };
+  return { ...asked, Mode: parseAutoscale(asked) === undefined ? { Replicated: { Replicas: 1 } } : before.Mode };
 }
 
 function restarts(before: ServiceSpec, after: ServiceSpec): boolean {
   if (isStopped(after)) return false;
   // Any change runs a job again, unless it waits for its schedule.
-  if (modeOf(after.Mode).kind.endsWith("job")) return scheduleOf(after.Labels) === undefined;
-  if (isSameWork(before, after)) return false;
+  if (getMode(after.Mode).kind.endsWith("job")) return parseSchedule(after.Labels) === undefined;
+  if (hasSameTasks(before, after)) return false;
   // An image keeps its digest only while nothing else about the tasks changes.
-  return isUnpinned(before, after) || !isSameWork(ofContainers(before), ofContainers(after));
+  return isUnpinned(before, after) || !hasSameTasks(ofContainers(before), ofContainers(after));
 }
 
 function isUnpinned(before: ServiceSpec, after: ServiceSpec): boolean {
@@ -68,7 +68,7 @@ function ofContainers(spec: ServiceSpec): ServiceSpec {
 
 /** The spec without differences from `other` that mean nothing, or that only repeat the image. */
 function comparable(spec: ServiceSpec, other: ServiceSpec): ServiceSpec {
-  const { TaskTemplate, EndpointSpec } = isSameWork(spec, other) ? other : spec;
+  const { TaskTemplate, EndpointSpec } = hasSameTasks(spec, other) ? other : spec;
   const Labels = { ...spec.Labels, [imageLabel]: "" };
   return { ...spec, Labels, TaskTemplate, EndpointSpec: { Mode: "vip", ...EndpointSpec } };
 }

@@ -1,4 +1,4 @@
-import type { NetworkCreated } from "../../model/answer.ts";
+import type { NetworkCreateResponse } from "../../model/answer.ts";
 import { command } from "../command.ts";
 import { list, present, text } from "../flag.ts";
 import { networkRequest } from "./request.ts";
@@ -38,7 +38,7 @@ export const create = command({
   arguments: { min: 1, max: 1 },
   run: async ({ api, terminal }, values, [name = ""]) => {
     const body = networkRequest(name, values);
-    const { Id, Warning } = await api.post<NetworkCreated>("/networks/create", { body });
+    const { Id, Warning } = await api.post<NetworkCreateResponse>("/networks/create", { body });
     terminal.print(`${Id}\n`);
     if (Warning !== "") terminal.warn(`${Warning}\n`);
     return 0;

@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import type { ServiceCreated } from "../../model/answer.ts";
+import type { ServiceCreateResponse } from "../../model/answer.ts";
 import { pinImage } from "../api/image.ts";
 import { registryAuth } from "../api/registry-auth.ts";
 import { type Context, command } from "../command.ts";
@@ -40,7 +40,7 @@ export const create = command({
     const spec = specFrom(values, rest, await lookUp(context, values));
     const pinned =
       values["no-resolve-image"] === true ? { task: spec.TaskTemplate } : await pinImage(api, spec.TaskTemplate, auth);
-    const answer = await api.post<ServiceCreated>("/services/create", {
+    const answer = await api.post<ServiceCreateResponse>("/services/create", {
       body: { ...spec, TaskTemplate: pinned.task },
       headers: auth === undefined ? {} : { "x-registry-auth": auth },
     });

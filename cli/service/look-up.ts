@@ -1,4 +1,4 @@
-import type { Network, Stored } from "../../model/answer.ts";
+import type { Network, SecretOrConfig } from "../../model/answer.ts";
 import { type Api, ApiFailure } from "../api/client.ts";
 import { filtersOf } from "../api/filters.ts";
 import type { ConfigReference, NetworkAttachment, SecretReference } from "../api/service-spec.ts";
@@ -88,13 +88,13 @@ export async function fileReferences(
 }
 
 function storedBy(api: Api, kind: "secret" | "config", wanted: Readonly<Record<string, readonly string[]>>) {
-  return api.get<readonly Stored[]>(`/${kind}s`, { filters: filtersOf([], wanted) });
+  return api.get<readonly SecretOrConfig[]>(`/${kind}s`, { filters: filtersOf([], wanted) });
 }
 
 /** Without a target the file has the object's name, even if the user gave its id. */
 function referenceTo(
   kind: "secret" | "config",
-  { ID, Spec: { Name } }: Stored,
+  { ID, Spec: { Name } }: SecretOrConfig,
   { source, reference }: WantedConfig,
 ): FileReference {
   const { File } = reference;

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import type { Service, ServiceUpdated } from "../../model/answer.ts";
+import type { Service, ServiceUpdateResponse } from "../../model/answer.ts";
 import { type Api, ApiFailure } from "../api/client.ts";
 import type { ServiceSpec } from "../api/service-spec.ts";
 import { CliFailure } from "../failure.ts";
@@ -25,7 +25,7 @@ interface Sent {
 export async function sendSpec(api: Api, read: Service, spec: ServiceSpec, options: SendOptions = {}): Promise<Sent> {
   const { query, auth } = options;
   try {
-    const answer = await api.post<ServiceUpdated>(`/services/${read.ID}/update`, {
+    const answer = await api.post<ServiceUpdateResponse>(`/services/${read.ID}/update`, {
       query: { version: String(read.Version.Index), ...query },
       body: spec,
       headers: auth === undefined ? {} : { "x-registry-auth": auth },

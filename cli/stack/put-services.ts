@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import type { Service, ServiceCreated } from "../../model/answer.ts";
+import type { Service, ServiceCreateResponse } from "../../model/answer.ts";
 import { type Api, ApiFailure } from "../api/client.ts";
 import { filtersOf } from "../api/filters.ts";
 import { pinImage } from "../api/image.ts";
@@ -129,7 +129,7 @@ async function createService(context: Context, update: Update): Promise<string> 
   const { api, terminal } = context;
   terminal.printLine(`Creating service ${spec.Name}`);
   const body = await specToSend(context, undefined, update);
-  const { ID, Warnings } = await api.post<ServiceCreated>("/services/create", {
+  const { ID, Warnings } = await api.post<ServiceCreateResponse>("/services/create", {
     query: queryOf(update),
     body,
     headers: auth === undefined ? {} : { "x-registry-auth": auth },

@@ -1,5 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
-import type { Network, Service, Stored, Task } from "../../model/answer.ts";
+import type { Network, SecretOrConfig, Service, Task } from "../../model/answer.ts";
 import type { Labels } from "../../model/meta.ts";
 import { type Api, ApiFailure } from "../api/client.ts";
 import { filtersOf } from "../api/filters.ts";
@@ -79,8 +79,12 @@ export async function objectsOf(api: Api, stack: string): Promise<readonly Stack
     isOwn(Spec.Labels),
   );
   const networks = (await api.get<readonly Network[]>("/networks", { filters })).filter(({ Labels }) => isOwn(Labels));
-  const secrets = (await api.get<readonly Stored[]>("/secrets", { filters })).filter(({ Spec }) => isOwn(Spec.Labels));
-  const configs = (await api.get<readonly Stored[]>("/configs", { filters })).filter(({ Spec }) => isOwn(Spec.Labels));
+  const secrets = (await api.get<readonly SecretOrConfig[]>("/secrets", { filters })).filter(({ Spec }) =>
+    isOwn(Spec.Labels),
+  );
+  const configs = (await api.get<readonly SecretOrConfig[]>("/configs", { filters })).filter(({ Spec }) =>
+    isOwn(Spec.Labels),
+  );
   const objectOf = (
     kind: StackObject["kind"],
     id: string,

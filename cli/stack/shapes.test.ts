@@ -5,7 +5,7 @@ import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { parse } from "yaml";
 import { parseNetworkSpec, validateNetworkSpec } from "../../model/parse/network-spec.ts";
-import { parsePayloadSpec, validatePayloadSpec } from "../../model/parse/payload-spec.ts";
+import { parseSecretOrConfigSpec, validateSecretOrConfigSpec } from "../../model/parse/payload-spec.ts";
 import { validateServiceSpec } from "../../model/parse/service-check.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
 import { skein } from "../test/session.ts";
@@ -105,8 +105,8 @@ describe.each(shapes)("%s", (title, { compose, files = {}, environment = {}, mea
     });
     for (const { call, body } of stub.writes()) {
       if (call === "POST /networks/create") validateNetworkSpec(parseNetworkSpec(body));
-      if (call === "POST /secrets/create") validatePayloadSpec("secret", parsePayloadSpec(body));
-      if (call === "POST /configs/create") validatePayloadSpec("config", parsePayloadSpec(body));
+      if (call === "POST /secrets/create") validateSecretOrConfigSpec("secret", parseSecretOrConfigSpec(body));
+      if (call === "POST /configs/create") validateSecretOrConfigSpec("config", parseSecretOrConfigSpec(body));
       if (call === "POST /services/create") validateServiceSpec(parseServiceSpec(body));
     }
   });

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
-import type { Stored } from "../../model/answer.ts";
-import type { PayloadSpec } from "../../model/secret.ts";
+import type { SecretOrConfig } from "../../model/answer.ts";
+import type { SecretOrConfigSpec } from "../../model/secret.ts";
 import { type Api, ApiFailure } from "../api/client.ts";
 import { filtersOf } from "../api/filters.ts";
 import type { Context } from "../command.ts";
@@ -19,16 +19,16 @@ export interface Stock {
   /** From the name in the file to the name of the newest version. */
   readonly renamed: ReadonlyMap<string, string>;
   /** All versions but the newest two: a rollback needs the second newest. */
-  readonly outdated: readonly Stored[];
+  readonly outdated: readonly SecretOrConfig[];
 }
 
 /**
  * Stores the secrets or configs. Their content can never change, so a changed file becomes another version, with a
  * number after its name. The services that use it are updated when they are deployed with the new name.
  */
-export async function storeFiles(context: Context, kind: Kind, specs: readonly PayloadSpec[]): Promise<Stock> {
+export async function storeFiles(context: Context, kind: Kind, specs: readonly SecretOrConfigSpec[]): Promise<Stock> {
   const renamed = new Map<string, string>();
-  const outdated: Stored[] = [];
+  const outdated: SecretOrConfig[] = [];
   for (const spec of specs) {
     const { name, older } = await storeFile(context, kind, spec);
     renamed.set(spec.Name, name);
@@ -40,10 +40,10 @@ export async function storeFiles(context: Context, kind: Kind, specs: readonly P
 interface StoredFile {
   readonly name: string;
   /** Versions older than the one before the newest. */
-  readonly older: readonly Stored[];
+  readonly older: readonly SecretOrConfig[];
 }
 
-async function storeFile(context: Context, kind: Kind, spec: PayloadSpec): Promise<StoredFile> {
+async function storeFile(context: Context, kind: Kind, spec: SecretOrConfigSpec): Promise<StoredFile> {
   const { api, terminal } = context;
   const versions = await versionsOf(api, kind, spec.Name);
   const newest = versions.at(-1);
@@ -64,7 +64,7 @@ async function storeFile(context: Context, kind: Kind, spec: PayloadSpec): Promi
   }
 }
 
-function nextName({ Name }: PayloadSpec, newest: Stored | undefined): string {
+function nextName({ Name }: SecretOrConfigSpec, newest: SecretOrConfig | undefined): string {
   return newest === undefined ? Name : `${Name}.${numberOf(newest) + 1}`;
 }
 
@@ -78,7 +78,7 @@ export interface FilePreview extends StoredFile {
  * What `storeFile` would do. Managers never show a secret's content, so they are asked to store it with the labels that it
  * has: that changes nothing, and they refuse it if the content differs.
  */
-export async function previewFile(api: Api, kind: Kind, spec: PayloadSpec): Promise<FilePreview> {
+export async function previewFile(api: Api, kind: Kind, spec: SecretOrConfigSpec): Promise<FilePreview> {
   const versions = await versionsOf(api, kind, spec.Name);
   const newest = versions.at(-1);
   if (newest === undefined || !(await takesLabels(api, kind, newest, { ...spec, Labels: newest.Spec.Labels }))) {
@@ -110,25 +110,30 @@ export async function removeOutdated({ api, terminal }: Context, { kind, outdate
 }
 
 /** Oldest first. */
-async function versionsOf(api: Api, kind: Kind, name: string): Promise<readonly Stored[]> {
+async function versionsOf(api: Api, kind: Kind, name: string): Promise<readonly SecretOrConfig[]> {
   const first = await existing(api, kind, name);
   const filters = filtersOf([], { label: [`${versionLabel}=${name}`] });
-  const later = await api.get<readonly Stored[]>(`/${kind}s`, { filters });
+  const later = await api.get<readonly SecretOrConfig[]>(`/${kind}s`, { filters });
   const own = later.filter(({ Spec }) => Spec.Labels[versionLabel] === name);
   return [...(first === undefined ? [] : [first]), ...own].toSorted((left, right) => numberOf(left) - numberOf(right));
 }
 
-function numberOf({ Spec }: Stored): number {
+function numberOf({ Spec }: SecretOrConfig): number {
   const first = Spec.Labels[versionLabel];
   return first === undefined ? 1 : Number(Spec.Name.slice(first.length + 1));
 }
 
-function versionOf(spec: PayloadSpec, name: string): PayloadSpec {
+function versionOf(spec: SecretOrConfigSpec, name: string): SecretOrConfigSpec {
   return name === spec.Name ? spec : { ...spec, Name: name, Labels: { ...spec.Labels, [versionLabel]: spec.Name } };
 }
 
 /** Changes a version's labels. False if the content differs: that cannot be changed. */
-async function takesLabels(api: Api, kind: Kind, { ID, Version, Spec }: Stored, spec: PayloadSpec): Promise<boolean> {
+async function takesLabels(
+  api: Api,
+  kind: Kind,
+  { ID, Version, Spec }: SecretOrConfig,
+  spec: SecretOrConfigSpec,
+): Promise<boolean> {
   try {
     const query = { version: String(Version.Index) };
     await api.post(`/${kind}s/${ID}/update`, { query, body: versionOf(spec, Spec.Name) });
@@ -139,9 +144,9 @@ async function takesLabels(api: Api, kind: Kind, { ID, Version, Spec }: Stored, 
   }
 }
 
-async function existing(api: Api, kind: Kind, name: string): Promise<Stored | undefined> {
+async function existing(api: Api, kind: Kind, name: string): Promise<SecretOrConfig | undefined> {
   try {
-    return await api.get<Stored>(`/${kind}s/${encodeURIComponent(name)}`);
+    return await api.get<SecretOrConfig>(`/${kind}s/${encodeURIComponent(name)}`);
   } catch (error) {
     if (error instanceof ApiFailure && error.status === 404) return undefined;
     throw error;

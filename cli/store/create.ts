@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import type { Created } from "../../model/answer.ts";
+import type { CreateResponse } from "../../model/answer.ts";
 import { command } from "../command.ts";
 import { CliFailure } from "../failure.ts";
 import { list, text } from "../flag.ts";
@@ -32,7 +32,7 @@ export function storeCreate(kind: "secret" | "config") {
       if (values.driver === undefined && file === undefined)
         throw new CliFailure(`name a file, or - for standard input`);
       const data = file === undefined ? undefined : await contentOf(file, directory);
-      const { ID } = await api.post<Created>(`/${kind}s/create`, {
+      const { ID } = await api.post<CreateResponse>(`/${kind}s/create`, {
         body: {
           Name: name,
           Labels: pairs(values.label),

@@ -1,4 +1,4 @@
-import type { Stored } from "../../model/answer.ts";
+import type { SecretOrConfig } from "../../model/answer.ts";
 import { command } from "../command.ts";
 import { inspectEach, prettyFlags } from "../inspect-each.ts";
 import { visibleLine } from "../text/visible.ts";
@@ -20,12 +20,12 @@ export function storeInspect(kind: "secret" | "config") {
         names,
         fetch: (name) => context.api.get(`/${kind}s/${encodeURIComponent(name)}`),
         format: values.format,
-        pretty: values.pretty === true ? (found) => pretty(found as Stored) : undefined, // GET /secrets/X's answer.
+        pretty: values.pretty === true ? (found) => pretty(found as SecretOrConfig) : undefined, // GET /secrets/X's answer.
       }),
   });
 }
 
-function pretty(object: Stored): string {
+function pretty(object: SecretOrConfig): string {
   const labels = Object.entries(object.Spec.Labels).map(([key, value]) => `\n - ${visibleLine(`${key}=${value}`)}`);
   const data =
     object.Spec.Data === undefined ? "" : `\nData:\n${Buffer.from(object.Spec.Data, "base64").toString("utf8")}`;

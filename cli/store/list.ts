@@ -1,4 +1,4 @@
-import type { Stored } from "../../model/answer.ts";
+import type { SecretOrConfig } from "../../model/answer.ts";
 import { filtersOf } from "../api/filters.ts";
 import { command } from "../command.ts";
 import { list, present, text } from "../flag.ts";
@@ -23,7 +23,7 @@ export function storeList(kind: "secret" | "config") {
     },
     arguments: { min: 0, max: 0 },
     run: async ({ api, terminal, now }, values) => {
-      const stored = await api.get<readonly Stored[]>(`/${kind}s`, { filters: filtersOf(values.filter) });
+      const stored = await api.get<readonly SecretOrConfig[]>(`/${kind}s`, { filters: filtersOf(values.filter) });
       printList(terminal, storedListing(kind, stored, now()), values);
       return 0;
     },
@@ -31,7 +31,7 @@ export function storeList(kind: "secret" | "config") {
 }
 
 /** Secrets or configs as docker lists them. */
-function storedListing(kind: "secret" | "config", stored: readonly Stored[], now: number): Listing {
+function storedListing(kind: "secret" | "config", stored: readonly SecretOrConfig[], now: number): Listing {
   const ago = (time: string): string => `${humanDuration(now - Date.parse(time))} ago`;
   const isSecret = kind === "secret";
   return {

@@ -10,7 +10,7 @@ import { Notifier } from "../../manager/io/notifier.ts";
 import type { Store } from "../../manager/io/store.ts";
 import type { Credentials } from "../../manager/io/trust.ts";
 import type { Cluster } from "../../model/cluster.ts";
-import { trustedRoots } from "../../model/root.ts";
+import { getTrustedRoots } from "../../model/root.ts";
 import type { Logger } from "../log.ts";
 import type { MemoryCredentials } from "./memory-credentials.ts";
 
@@ -44,7 +44,7 @@ export async function maintainSessionCertificate(
   /** Returns the time until the next renewal. */
   const reconcile = async (cluster: Cluster | undefined): Promise<number> => {
     if (cluster?.spec.EncryptionConfig.AutoLockManagers !== true) return Number.POSITIVE_INFINITY;
-    const roots = trustedRoots(cluster);
+    const roots = getTrustedRoots(cluster);
     if (issued?.roots !== roots || issued.renewAt <= clock.now()) {
       const credentials = await abortable(sign(cluster, options), signal);
       if (!memory.write("session", credentials))
@@ -84,5 +84,5 @@ async function sign(cluster: Cluster, options: SessionCertificateOptions): Promi
     request: createRequest(key),
     validity: nodeValidity(options.clock.now(), cluster.spec.CAConfig.NodeCertExpiry),
   });
-  return { certificate: `${certificate.trimEnd()}\n${apiChain(cluster)}`, key, root: trustedRoots(cluster) };
+  return { certificate: `${certificate.trimEnd()}\n${apiChain(cluster)}`, key, root: getTrustedRoots(cluster) };
 }

@@ -1,5 +1,5 @@
 import { omit } from "../../base/omit.ts";
-import { filledMode } from "../../model/parse/service-spec.ts";
+import { withModeDefaults } from "../../model/parse/service-spec.ts";
 import type { ContainerSpec, ServiceSpec, TaskSpec } from "../../model/service-spec.ts";
 
 /**
@@ -45,7 +45,7 @@ function withoutVersion40(spec: ServiceSpec): ServiceSpec {
 function withoutVersion41(spec: ServiceSpec): ServiceSpec {
   const { Resources: resources } = spec.TaskTemplate;
   const modern = onContainer(spec, (container) => omit(container, ["CapabilityAdd", "CapabilityDrop", "Ulimits"]));
-  const adjusted = { ...modern, Mode: filledMode(omit(spec.Mode, ["ReplicatedJob", "GlobalJob"])) };
+  const adjusted = { ...modern, Mode: withModeDefaults(omit(spec.Mode, ["ReplicatedJob", "GlobalJob"])) };
   if (resources?.Limits === undefined) return adjusted;
   const Limits = omit(resources.Limits, ["Pids"]);
   return onTask(adjusted, (task) => ({ ...task, Resources: { ...resources, Limits } }));

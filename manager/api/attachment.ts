@@ -2,7 +2,7 @@ import { invalid, SkeinError } from "../../base/error.ts";
 import { asId, type NodeId, type ServiceId } from "../../base/id.ts";
 import { limits } from "../../base/limit.ts";
 import type { Command } from "../../model/command.ts";
-import { choice, count, kept, labels, list, readDocument, shape, text } from "../../model/parse/schema.ts";
+import { choice, count, keepZero, labels, list, objectSchema, readDocument, text } from "../../model/parse/schema.ts";
 import type { NetworkAttachmentConfig } from "../../model/service-spec.ts";
 import type { PortBinding } from "../../model/standalone.ts";
 import type { AttachedPort, AttachmentRequest, ManagerPort } from "./port.ts";
@@ -62,14 +62,14 @@ export async function detach(manager: ManagerPort, nodeId: NodeId, id: ServiceId
   await manager.submit({ kind: "removeService", id }, signal);
 }
 
-const request = shape<AttachmentRequest>(
+const request = objectSchema<AttachmentRequest>(
   {
     Id: text,
     Container: text,
     Phase: choice("start", "stopped"),
-    Bindings: kept(
+    Bindings: keepZero(
       list(
-        shape<PortBinding>(
+        objectSchema<PortBinding>(
           {
             Protocol: choice("tcp", "udp", "sctp"),
             TargetPort: count,
@@ -82,13 +82,13 @@ const request = shape<AttachmentRequest>(
       ),
     ),
     Networks: list(
-      shape<NetworkAttachmentConfig>(
+      objectSchema<NetworkAttachmentConfig>(
         { Target: text, Aliases: list(text), DriverOpts: labels, Address: text, IPv6Address: text },
         { defaults: { Target: "" } },
       ),
     ),
     Ports: list(
-      shape<AttachedPort>(
+      objectSchema<AttachedPort>(
         { Protocol: choice("tcp", "udp", "sctp"), TargetPort: count, PublishedPort: count },
         { defaults: { Protocol: "tcp", TargetPort: 0, PublishedPort: 0 } },
       ),

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import type { AuditedChange, AuditedTurn } from "../../model/audit.ts";
+import type { AuditBatch, AuditedChange } from "../../model/audit.ts";
 import { type Call, type ClusterRoute, json } from "./call.ts";
 import { guarded } from "./guarded-route.ts";
 import { FakeEndpoint } from "./test/fake-endpoint.ts";
@@ -11,7 +11,7 @@ beforeEach(async () => {
 });
 afterEach(() => endpoint.stop());
 
-const change = (id: string, seconds: number, more: Partial<AuditedChange>): AuditedTurn => {
+const change = (id: string, seconds: number, more: Partial<AuditedChange>): AuditBatch => {
   const at = sample.at + seconds * 1_000;
   const meta = { version: seconds, createdAt: sample.at, updatedAt: at };
   return { id, meta, changes: [{ by: "alice", asked: `secret rm ${id}`, details: "", objects: [], ...more }] };

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { SkeinError } from "../../base/error.ts";
 import type { CommandResult } from "../../model/command.ts";
-import { type ChangeKey, resultUnder } from "../../model/keyed-change.ts";
+import { getStoredResult, type IdempotencyKey } from "../../model/keyed-change.ts";
 import { type Answer, type Call, type ClusterRoute, empty, json } from "./call.ts";
 import { submittingBy } from "./presumed-leader.ts";
 
@@ -58,7 +58,7 @@ export function underKey(route: ClusterRoute, call: Call): ClusterRoute {
     ...route,
     handle: async (manager, matched) => {
       // Checked before the route looks for the object of the change, which the first call may have removed.
-      const made = resultUnder(key, manager.view().keyedChange(key.id));
+      const made = getStoredResult(key, manager.view().keyedChange(key.id));
       if (made !== undefined) return answerOf(route, made);
       const keyed = submittingBy(manager, (command, signal) => manager.submit({ ...command, key }, signal));
       return await route.handle(keyed, matched);
@@ -66,7 +66,7 @@ export function underKey(route: ClusterRoute, call: Call): ClusterRoute {
   };
 }
 
-function keyOf(call: Sent): ChangeKey | undefined {
+function keyOf(call: Sent): IdempotencyKey | undefined {
   const id = call.headers[keyHeader];
   if (id === undefined) return undefined;
   if (!/^[\w.:+/="-]{16,128}$/.test(id)) {

@@ -1,7 +1,7 @@
 import { PassThrough } from "node:stream";
 import type { Clock } from "../../base/clock.ts";
 import type { Caller } from "../../model/access.ts";
-import { taskName } from "../../model/service.ts";
+import { formatTaskName } from "../../model/service.ts";
 import type { Task } from "../../model/task.ts";
 import { isVisible } from "../rights/visible-view.ts";
 import { type Answer, type Call, type Here, json, type LocalRoute, whole } from "./call.ts";
@@ -75,7 +75,7 @@ function runsElsewhere(task: Task, { node }: Here, caller: Caller): boolean {
 }
 
 function containerOf({ serviceName, slot, nodeId, id, status, spec }: Task): object {
-  const Names = [`/${taskName(serviceName, slot, nodeId, id)}`];
+  const Names = [`/${formatTaskName(serviceName, slot, nodeId, id)}`];
   return { Id: status.containerId, Names, Image: spec.ContainerSpec.Image, State: "running" };
 }
 

@@ -1,6 +1,6 @@
-import { configsOf, ipv4PoolsOf, poolsOf } from "../../model/addressing.ts";
+import { getIpamConfigs, getIpv4Pools, getPools } from "../../model/addressing.ts";
 import type * as answer from "../../model/answer.ts";
-import { vniOf } from "../../model/encryption.ts";
+import { getVni } from "../../model/encryption.ts";
 import type { Network } from "../../model/network.ts";
 import { rfc3339, vniOption } from "./convert-meta.ts";
 
@@ -9,8 +9,8 @@ import { rfc3339, vniOption } from "./convert-meta.ts";
  */
 export function convertNetwork(network: Network, containers: unknown = {}): answer.Network {
   const { spec } = network;
-  const asked = [...ipv4PoolsOf(network).map((_, at) => configsOf(spec, 4)[at]), ...configsOf(spec, 6)];
-  const config = poolsOf(network).map((pool, at) => ({ ...asked[at], Subnet: pool.subnet, Gateway: pool.gateway }));
+  const asked = [...getIpv4Pools(network).map((_, at) => getIpamConfigs(spec, 4)[at]), ...getIpamConfigs(spec, 6)];
+  const config = getPools(network).map((pool, at) => ({ ...asked[at], Subnet: pool.subnet, Gateway: pool.gateway }));
   return {
     Name: spec.Name,
     Id: network.id,
@@ -26,7 +26,7 @@ export function convertNetwork(network: Network, containers: unknown = {}): answ
     ConfigFrom: spec.ConfigFrom ?? { Network: "" },
     ConfigOnly: false,
     Containers: containers,
-    Options: { ...spec.Options, ...(network.vni !== 0 && { [vniOption]: String(vniOf(network)) }) },
+    Options: { ...spec.Options, ...(network.vni !== 0 && { [vniOption]: String(getVni(network)) }) },
     Labels: spec.Labels,
   };
 }

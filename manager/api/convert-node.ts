@@ -1,5 +1,5 @@
 import type * as answer from "../../model/answer.ts";
-import { statusMessageOf } from "../../model/full-disk.ts";
+import { formatStatusMessage } from "../../model/full-disk.ts";
 import type { Node, NodeDescription } from "../../model/node.ts";
 import { answerOf, convertMeta } from "./convert-meta.ts";
 
@@ -22,7 +22,7 @@ export function convertNode(node: Node, state: ManagerState | undefined): answer
     Description: node.description === undefined ? {} : convertDescription(node.description),
     Status: answerOf<answer.Node["Status"]>({
       State: status.state,
-      Message: statusMessageOf(node) || undefined,
+      Message: formatStatusMessage(node) || undefined,
       Addr: hostOf(status.address),
     }),
     ManagerStatus:

@@ -3,11 +3,11 @@ import type { Config, Secret } from "../../model/secret.ts";
 import { convertMeta } from "./convert-meta.ts";
 
 /** A secret without its data, which the API never shows. */
-export function convertSecret(secret: Secret): answer.Stored {
+export function convertSecret(secret: Secret): answer.SecretOrConfig {
   const { Data: _, ...spec } = secret.spec;
   return { ...convertMeta(secret.id, secret.meta), Spec: spec };
 }
 
-export function convertConfig(config: Config): answer.Stored {
+export function convertConfig(config: Config): answer.SecretOrConfig {
   return { ...convertMeta(config.id, config.meta), Spec: config.spec };
 }

@@ -1,8 +1,8 @@
 import type * as answer from "../../model/answer.ts";
-import { openRun } from "../../model/job-run.ts";
-import { scheduleOf } from "../../model/schedule.ts";
+import { findActiveRun } from "../../model/job-run.ts";
+import { parseSchedule } from "../../model/schedule.ts";
 import type { Service } from "../../model/service.ts";
-import { type Mode, modeOf } from "../../model/service.ts";
+import { getMode, type Mode } from "../../model/service.ts";
 import type { ServiceSpec, UpdateConfig } from "../../model/service-spec.ts";
 import { isStopped } from "../../model/service-stop.ts";
 import type { Task } from "../../model/task.ts";
@@ -81,20 +81,20 @@ function convertJob(service: Service): answer.JobStatus | undefined {
  */
 function restOf({ spec, runs }: Service): answer.UpdateStatus | undefined {
   if (isStopped(spec)) return { State: "completed", Message: "the service is stopped" };
-  if (runs === undefined || openRun(runs) !== undefined) return undefined;
+  if (runs === undefined || findActiveRun(runs) !== undefined) return undefined;
   const next = runs.due === undefined ? "" : ` at ${rfc3339(runs.due)}`;
-  const isSuspended = scheduleOf(spec.Labels)?.suspend === true;
+  const isSuspended = parseSchedule(spec.Labels)?.suspend === true;
   const Message = isSuspended ? "its schedule is suspended" : `waiting for its next run${next}`;
   return { State: "completed", Message };
 }
 
 function nextExecutionOf({ spec, runs }: Service): string | undefined {
-  return scheduleOf(spec.Labels)?.suspend === false ? rfc3339IfAny(runs?.due) : undefined;
+  return parseSchedule(spec.Labels)?.suspend === false ? rfc3339IfAny(runs?.due) : undefined;
 }
 
 /** The counts of `docker service ls`: of a job only the current iteration counts. */
 export function countTasks(service: Service, tasks: Iterable<Task>): answer.TaskCounts {
-  const mode = modeOf(service.spec.Mode);
+  const mode = getMode(service.spec.Mode);
   const isJob = mode.kind === "replicated-job" || mode.kind === "global-job";
   const counted = [...tasks].filter((task) => !isJob || task.jobIteration === service.jobIteration);
   const count = (accepts: (task: Task) => boolean): number => counted.filter(accepts).length;

@@ -2,7 +2,7 @@ import { X509Certificate } from "node:crypto";
 import type * as answer from "../../model/answer.ts";
 import type { Cluster } from "../../model/cluster.ts";
 import type { Node } from "../../model/node.ts";
-import { signingRoot } from "../../model/root.ts";
+import { getSigningRoot } from "../../model/root.ts";
 import { convertMeta } from "./convert-meta.ts";
 import { convertTls } from "./convert-node.ts";
 
@@ -31,7 +31,7 @@ export function convertSwarm(cluster: Cluster, nodes: Iterable<Node>): answer.Sw
  */
 function tlsOf(cluster: Cluster, nodes: Iterable<Node>): Partial<answer.TlsInfo> {
   const TrustRoot = cluster.rootCa.certificate;
-  const issuerPublicKey = publicKeyOf(signingRoot(cluster).certificate);
+  const issuerPublicKey = publicKeyOf(getSigningRoot(cluster).certificate);
   for (const { description } of nodes) {
     const tls = description?.tls;
     if (tls !== undefined && tls.issuerPublicKey === issuerPublicKey) return { ...convertTls(tls), TrustRoot };

@@ -2,11 +2,11 @@ import type { Instant } from "../../base/clock.ts";
 import { formatWaitTime } from "../../base/duration.ts";
 import type { NetworkId } from "../../base/id.ts";
 import { isIpAddress } from "../../base/ip/address.ts";
-import { poolsOf } from "../../model/addressing.ts";
+import { getPools } from "../../model/addressing.ts";
 import type * as answer from "../../model/answer.ts";
-import { vniOf } from "../../model/encryption.ts";
+import { getVni } from "../../model/encryption.ts";
 import type { Network } from "../../model/network.ts";
-import { onLostOf } from "../../model/service-label.ts";
+import { parseOnLost } from "../../model/service-label.ts";
 import type { TaskSpec } from "../../model/service-spec.ts";
 import { type DesiredState, isTerminal, type Task } from "../../model/task.ts";
 import { answerOf, convertMeta, rfc3339, vniOption } from "./convert-meta.ts";
@@ -61,7 +61,7 @@ export function convertTaskSpec(spec: TaskSpec): TaskSpec {
  */
 export function shownDesired({ desiredState, away, status, serviceLabels }: Task, now: Instant): DesiredState {
   if (away === undefined || isTerminal({ status }) || desiredState === "remove") return desiredState;
-  const onLost = onLostOf(serviceLabels);
+  const onLost = parseOnLost(serviceLabels);
   return onLost.kind === "replace" && away + onLost.afterMs <= now ? "shutdown" : desiredState;
 }
 
@@ -105,13 +105,13 @@ function waitOf(
   if (restart !== undefined && startAfter > now) {
     return `restarting in ${formatWaitTime(startAfter - now)}, attempt ${restart.attempt}: ${restart.error}`;
   }
-  const isFenced = onLostOf(serviceLabels).kind === "fence" && startAfter <= now;
+  const isFenced = parseOnLost(serviceLabels).kind === "fence" && startAfter <= now;
   return isFenced ? "waiting until the task before it is known to have stopped" : undefined;
 }
 
 function convertAttached(network: Network): answer.AttachedNetwork {
   const { spec } = network;
-  const configs = poolsOf(network).map(({ subnet, gateway }) => ({ Subnet: subnet, Gateway: gateway }));
+  const configs = getPools(network).map(({ subnet, gateway }) => ({ Subnet: subnet, Gateway: gateway }));
   // Like Swarm, the spec shows the allocated gateway for a subnet that was requested without a gateway.
   const requested = spec.IPAM.Config.flatMap(({ Subnet, IPRange }) =>
     configs.filter((pool) => pool.Subnet === Subnet).map((pool) => ({ ...pool, ...(IPRange && { Range: IPRange }) })),
@@ -134,7 +134,7 @@ function convertAttached(network: Network): answer.AttachedNetwork {
     },
     DriverState: {
       Name: spec.Driver,
-      ...(network.vni !== 0 && { Options: { [vniOption]: String(vniOf(network)) } }),
+      ...(network.vni !== 0 && { Options: { [vniOption]: String(getVni(network)) } }),
     },
     IPAMOptions: { Driver: { Name: "default" }, ...(configs.length > 0 && { Configs: configs }) },
   };

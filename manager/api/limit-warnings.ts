@@ -1,5 +1,5 @@
 import type { ServiceSpec } from "../../model/service-spec.ts";
-import { disabledControllers, limitWarnings } from "../../model/unsupported-limits.ts";
+import { describeDisabledControllers, getLimitWarnings } from "../../model/unsupported-limits.ts";
 import type { ReadPort } from "./port.ts";
 
 /** Adds a warning to a command's result for each resource setting of the service that some nodes cannot enforce. */
@@ -8,7 +8,7 @@ export function withLimitWarnings<Result extends { readonly warnings: readonly s
   spec: ServiceSpec,
   result: Result,
 ): Result {
-  const added = limitWarnings(spec.TaskTemplate, () => manager.view().nodes());
+  const added = getLimitWarnings(spec.TaskTemplate, () => manager.view().nodes());
   return { ...result, warnings: [...result.warnings, ...added] };
 }
 
@@ -18,5 +18,5 @@ export function controllerWarningsOf(info: Readonly<Record<string, unknown>>): r
     ...(info["MemoryLimit"] === false ? ["memory"] : []),
     ...(info["PidsLimit"] === false ? ["pids"] : []),
   ];
-  return disabledControllers(missing).map(({ cause, fix }) => `${cause}; ${fix}`);
+  return describeDisabledControllers(missing).map(({ cause, fix }) => `${cause}; ${fix}`);
 }

@@ -1,9 +1,9 @@
 import { collectDefaultMetrics, Gauge, Registry } from "prom-client";
-import { exhaustedDirectoriesOf } from "../../model/full-disk.ts";
-import { lastRun } from "../../model/job-run.ts";
+import { getExhaustedDirectories } from "../../model/full-disk.ts";
+import { findLastRun } from "../../model/job-run.ts";
 import type { Node } from "../../model/node.ts";
 import { findPreviousEntries } from "../../model/node-entries.ts";
-import { modeOf, type Service } from "../../model/service.ts";
+import { getMode, type Service } from "../../model/service.ts";
 import { isStopped } from "../../model/service-stop.ts";
 import { taskStates } from "../../model/task.ts";
 import type { View } from "../../model/view.ts";
@@ -93,7 +93,7 @@ export class Metrics {
     }
     for (const node of view.nodes()) {
       const name = nameOf(node);
-      for (const directory of exhaustedDirectoriesOf(node)) gauges.diskFull.set({ node: name, directory }, 1);
+      for (const directory of getExhaustedDirectories(node)) gauges.diskFull.set({ node: name, directory }, 1);
     }
     const services = servicesOf(view);
     gauges.services.set(services.length);
@@ -106,10 +106,10 @@ export class Metrics {
   #readService(view: View, service: Service): void {
     const { running, desired, update, run } = this.#gauges;
     const name = { service: service.spec.Name };
-    const last = service.runs && lastRun(service.runs);
+    const last = service.runs && findLastRun(service.runs);
     if (last !== undefined) run.set({ ...name, outcome: last.outcome }, 1);
     if (service.updateStatus !== undefined) update.set({ ...name, state: service.updateStatus.state }, 1);
-    if (!["replicated", "global"].includes(modeOf(service.spec.Mode).kind)) return;
+    if (!["replicated", "global"].includes(getMode(service.spec.Mode).kind)) return;
     const counted = countRunning(view, service, [...view.tasksOfService(service.id)]);
     running.set(name, counted.running);
     desired.set(name, isStopped(service.spec) ? 0 : counted.desired);

@@ -1,6 +1,6 @@
 import type { NetworkId } from "../../base/id.ts";
 import type { Network } from "../../model/network.ts";
-import { type Service, taskName } from "../../model/service.ts";
+import { formatTaskName, type Service } from "../../model/service.ts";
 import { isAssigned, isTerminal, type Task } from "../../model/task.ts";
 import type { View } from "../../model/view.ts";
 import { servicesOf } from "./rows.ts";
@@ -35,7 +35,7 @@ function shown(view: View, task: Task, network: NetworkId): Readonly<Record<stri
   const { serviceName, slot, nodeId, id } = task;
   const host = nodeId === undefined ? undefined : view.node(nodeId)?.status.address;
   return {
-    Name: taskName(serviceName, slot, nodeId, id),
+    Name: formatTaskName(serviceName, slot, nodeId, id),
     EndpointID: "", // Only the node's engine knows it.
     EndpointIP: addressOf(task, network) ?? "",
     Info: { "Host IP": host ?? "" },

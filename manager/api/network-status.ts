@@ -1,4 +1,4 @@
-import { configsOf, ipv4PoolsOf } from "../../model/addressing.ts";
+import { getIpamConfigs, getIpv4Pools } from "../../model/addressing.ts";
 import type { Network } from "../../model/network.ts";
 import { isTerminal } from "../../model/task.ts";
 import type { View } from "../../model/view.ts";
@@ -18,8 +18,8 @@ export function networkStatus(view: View, network: Network): NetworkStatus {
     ...[...view.services()].flatMap(({ endpoint }) => endpoint.virtualIps),
     ...[...view.tasks()].filter((task) => !isTerminal(task)).flatMap(({ attachments }) => attachments),
   ].filter(({ networkId, address }) => networkId === network.id && address !== "");
-  const configs = configsOf(network.spec, 4);
-  const subnets = ipv4PoolsOf(network).map(({ subnet, gateway }, index): [string, SubnetStatus] => {
+  const configs = getIpamConfigs(network.spec, 4);
+  const subnets = getIpv4Pools(network).map(({ subnet, gateway }, index): [string, SubnetStatus] => {
     const { IPRange, AuxiliaryAddresses = {} } = configs[index] ?? {};
     const [whole, dynamic] = [rangeOf(subnet), rangeOf(IPRange || subnet)];
     const addresses = [gateway, ...Object.values(AuxiliaryAddresses), ...allocated.map(({ address }) => address)];

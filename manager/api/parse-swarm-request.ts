@@ -2,7 +2,7 @@ import { SkeinError } from "../../base/error.ts";
 import { encryptionLabels } from "../../model/encryption.ts";
 import { isSubnet } from "../../model/parse/network-spec.ts";
 import { parseAvailability } from "../../model/parse/node-spec.ts";
-import { count, type Field, flag, kept, list, readDocument, shape, text } from "../../model/parse/schema.ts";
+import { count, type Field, flag, keepZero, list, objectSchema, readDocument, text } from "../../model/parse/schema.ts";
 import { parseSwarmSpec, validateSwarmSpec } from "../../model/parse/swarm-spec.ts";
 import type { InitRequest, JoinRequest } from "./port.ts";
 
@@ -96,10 +96,10 @@ interface JoinBody {
   readonly Availability: string;
 }
 
-const anything: Field<unknown> = { what: "anything", whats: "anything", read: (value) => value };
+const anything: Field<unknown> = { expected: "anything", expectedPlural: "anything", read: (value) => value };
 const addresses = { ListenAddr: "0.0.0.0:2377", AdvertiseAddr: "", DataPathAddr: "", Availability: "" };
 
-const initBody = shape<InitBody>(
+const initBody = objectSchema<InitBody>(
   {
     ListenAddr: text,
     AdvertiseAddr: text,
@@ -108,7 +108,7 @@ const initBody = shape<InitBody>(
     DefaultAddrPool: list(text),
     SubnetSize: count,
     ForceNewCluster: flag,
-    AutoLockManagers: kept(flag),
+    AutoLockManagers: keepZero(flag),
     Availability: text,
     ExplicitFields: list(text),
     Spec: anything,
@@ -127,7 +127,7 @@ const initBody = shape<InitBody>(
   },
 );
 
-const joinBody = shape<JoinBody>(
+const joinBody = objectSchema<JoinBody>(
   {
     ListenAddr: text,
     AdvertiseAddr: text,

@@ -2,7 +2,7 @@ import type { Duplex } from "node:stream";
 import type { Instant } from "../../base/clock.ts";
 import type { NodeId, ServiceId, TaskId } from "../../base/id.ts";
 import type { LogPosition } from "../../base/log-position.ts";
-import type { AttachedTask, HandContainer } from "../../model/attached-task.ts";
+import type { AttachedTask, StandaloneContainer } from "../../model/attached-task.ts";
 import type { BackupHeader, RestoreResult } from "../../model/backup.ts";
 import type { CaConfig, SwarmSpec } from "../../model/cluster.ts";
 import type { Command, CommandResult } from "../../model/command.ts";
@@ -59,12 +59,12 @@ export interface NodePort {
    */
   detach(id: ServiceId): Promise<void>;
   /** The attachment of a container of this node, by the container's id and its label `skein.attachment`. Asks no manager. */
-  attachmentOf(container: HandContainer, signal: AbortSignal): Promise<AttachedTask | undefined>;
+  attachmentOf(container: StandaloneContainer, signal: AbortSignal): Promise<AttachedTask | undefined>;
   /**
    * Reports the current state of a standalone container, and waits briefly until the leader has committed the report. Does nothing for other
    * containers. Never rejects: without a leader, the node reports the state later.
    */
-  reportContainer(container: HandContainer): Promise<void>;
+  reportContainer(container: StandaloneContainer): Promise<void>;
   /** The host-mode ports of this node's running containers, by container id. */
   hostPorts(): ReadonlyMap<string, readonly PortConfig[]>;
   /**

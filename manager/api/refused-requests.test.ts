@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import type { RefusedRequest } from "../../model/audit.ts";
+import type { DeniedRequest } from "../../model/audit.ts";
 import { MissingRight } from "../rights/route-right.ts";
 import { empty } from "./call.ts";
 import { readJson } from "./http/body.ts";
@@ -9,10 +9,10 @@ beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 function withLeader(status: number) {
-  const batches: RefusedRequest[][] = [];
+  const batches: DeniedRequest[][] = [];
   const log = { warn: vi.fn(), error: vi.fn() };
   const refused = new RefusedRequests(async (call) => {
-    batches.push(readJson(call) as RefusedRequest[]);
+    batches.push(readJson(call) as DeniedRequest[]);
     return empty(status);
   }, log);
   const refuse = (name: string, url: string, reason = "no") =>

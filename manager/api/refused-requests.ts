@@ -1,7 +1,7 @@
 import { getErrorMessage } from "../../base/error.ts";
 import { limits } from "../../base/limit.ts";
 import type { Caller } from "../../model/access.ts";
-import type { RefusedRequest } from "../../model/audit.ts";
+import type { DeniedRequest } from "../../model/audit.ts";
 import { MissingRight } from "../rights/route-right.ts";
 import type { ApiLog } from "./api-log.ts";
 import { type Answer, type ClusterRoute, empty, type Here, whole } from "./call.ts";
@@ -14,7 +14,7 @@ export const refusalsRoute: ClusterRoute = {
   method: "POST",
   path: "/skein/v1/audit/refusals",
   handle: async (manager, call): Promise<Answer> => {
-    const requests = readJson(call) as readonly RefusedRequest[]; // A manager has written it.
+    const requests = readJson(call) as readonly DeniedRequest[]; // A manager has written it.
     await manager.submit({ kind: "noteRefusedRequests", requests }, call.signal);
     return empty(204);
   },
@@ -26,7 +26,7 @@ const callersMax = 20;
 const kindsMax = 5;
 const linesMax = 25;
 
-type Line = Pick<RefusedRequest, "asked" | "reason">;
+type Line = Pick<DeniedRequest, "asked" | "reason">;
 
 function keyOf({ asked, reason }: Line): string {
   return `${asked}\n${reason}`;
@@ -53,7 +53,7 @@ export class RefusedRequests {
   readonly #cluster: Here["cluster"];
   readonly #log: ApiLog;
   readonly #closed = new AbortController();
-  readonly #waiting = new Map<string, Map<string, RefusedRequest>>();
+  readonly #waiting = new Map<string, Map<string, DeniedRequest>>();
   #isPaused = false;
 
   constructor(cluster: Here["cluster"], log: ApiLog) {
@@ -65,7 +65,7 @@ export class RefusedRequests {
   note({ name, from }: Caller, { method, url = "/" }: Request, error: unknown): void {
     if (!(error instanceof MissingRight)) return;
     const by = this.#waiting.has(name) || this.#waiting.size < callersMax ? name : "other callers";
-    const kinds = this.#waiting.get(by) ?? new Map<string, RefusedRequest>();
+    const kinds = this.#waiting.get(by) ?? new Map<string, DeniedRequest>();
     // The query is left out, because some clients put a request's whole content there.
     const route = `${method} ${splitVersion(splitUrl(url).path).path}`.slice(0, limits.auditedTextMax);
     const reason = error.message.slice(0, limits.auditedTextMax);
@@ -88,13 +88,13 @@ export class RefusedRequests {
     setTimeout(() => void this.#flush(), pauseMs).unref();
   }
 
-  #take(): readonly RefusedRequest[] {
+  #take(): readonly DeniedRequest[] {
     const requests = [...this.#waiting.values()].flatMap((kinds) => [...kinds.values()]);
     this.#waiting.clear();
     return requests;
   }
 
-  async #send(requests: readonly RefusedRequest[]): Promise<void> {
+  async #send(requests: readonly DeniedRequest[]): Promise<void> {
     const { method, path } = refusalsRoute;
     const [headers, body] = [{ "content-type": "application/json" }, Buffer.from(JSON.stringify(requests))];
     const { status } = await whole(this.#cluster(handedCall({ method, path, headers, body }, this.#closed.signal)));
@@ -102,7 +102,7 @@ export class RefusedRequests {
   }
 
   /** Workers, and managers without a leader, cannot write the list. */
-  #toLog(requests: readonly RefusedRequest[], why: string): void {
+  #toLog(requests: readonly DeniedRequest[], why: string): void {
     for (const request of requests) this.#log.warn("a refused request is not in the audit list", { ...request, why });
   }
 }

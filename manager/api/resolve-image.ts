@@ -1,6 +1,6 @@
 import { getErrorMessage } from "../../base/error.ts";
 import { withTimeout } from "../../base/io/with-timeout.ts";
-import { authForImage, repositoryOf, withBoundAuth } from "../../model/registry-auth.ts";
+import { getAuthForImage, getRepository, withBoundAuth } from "../../model/registry-auth.ts";
 import type { Placement } from "../../model/service-spec.ts";
 import { isVisible } from "../rights/visible-view.ts";
 import { type Call, type Here, json, type WholeAnswer, whole } from "./call.ts";
@@ -49,15 +49,15 @@ function toPaddedBase64Url(auth: string): string {
 
 function findStoredCredentials(here: Here, { caller }: Call, image: string, serviceId: string): readonly string[] {
   const rows = here.node.appliedRows();
-  const repository = repositoryOf(image);
+  const repository = getRepository(image);
   const credentials = (rows === undefined ? [] : servicesOf(rows))
     .filter((service) => service.registryAuth !== undefined && isVisible(caller, "service", service))
-    .filter(({ id, spec }) => id === serviceId || repositoryOf(spec.TaskTemplate.ContainerSpec.Image) === repository)
+    .filter(({ id, spec }) => id === serviceId || getRepository(spec.TaskTemplate.ContainerSpec.Image) === repository)
     .sort(
       (left, right) =>
         Number(right.id === serviceId) - Number(left.id === serviceId) || right.meta.version - left.meta.version,
     )
-    .flatMap((service) => authForImage(withBoundAuth(service).registryAuth ?? "", image) ?? []);
+    .flatMap((service) => getAuthForImage(withBoundAuth(service).registryAuth ?? "", image) ?? []);
   return [...new Set(credentials)].slice(0, storedAttemptsMax);
 }
 

@@ -40,7 +40,7 @@ async function listGrants(rows: ReadPort): Promise<Answer> {
 async function grant(manager: ManagerPort, call: Call): Promise<Answer> {
   const asked = parseGrantRequest(readJson(call), manager.now());
   const { id, warnings } = await manager.submit({ kind: "putGrant", grant: asked }, call.signal);
-  const created: answer.ServiceCreated = { ID: madeId(id), ...convertWarnings(warnings) };
+  const created: answer.ServiceCreateResponse = { ID: madeId(id), ...convertWarnings(warnings) };
   return json(201, created);
 }
 

@@ -1,7 +1,7 @@
 import { SkeinError } from "../../base/error.ts";
-import { type AlertFormat, alertFormats, formatFor } from "../../model/alert.ts";
+import { type AlertFormat, alertFormats, detectAlertFormat } from "../../model/alert.ts";
 import type * as answer from "../../model/answer.ts";
-import { readDocument, shape, text } from "../../model/parse/schema.ts";
+import { objectSchema, readDocument, text } from "../../model/parse/schema.ts";
 import { type Answer, type Call, type ClusterRoute, empty, json, readRoute } from "./call.ts";
 import { answerOf, convertWarnings, madeId } from "./convert-meta.ts";
 import { findOne } from "./find.ts";
@@ -36,16 +36,16 @@ interface Asked {
   readonly Format: string;
 }
 
-const asked = shape<Asked>({ URL: text, Format: text }, { defaults: { URL: "", Format: "" } });
+const asked = objectSchema<Asked>({ URL: text, Format: text }, { defaults: { URL: "", Format: "" } });
 
 async function addAlert(manager: ManagerPort, call: Call): Promise<Answer> {
   const { URL: url, Format: given } = readDocument(asked, readJson(call));
   if (!/^https?:$/.test(URL.parse(url)?.protocol ?? "")) {
     throw new SkeinError("BAD_REQUEST", { reason: `URL: "${url}" is not like https://example.com/hook` });
   }
-  const format = given === "" ? formatFor(url) : formatOf(given);
+  const format = given === "" ? detectAlertFormat(url) : formatOf(given);
   const { id, warnings } = await manager.submit({ kind: "addAlert", alert: { url, format } }, call.signal);
-  const created: answer.ServiceCreated = { ID: madeId(id), ...convertWarnings(warnings) };
+  const created: answer.ServiceCreateResponse = { ID: madeId(id), ...convertWarnings(warnings) };
   return json(201, created);
 }
 

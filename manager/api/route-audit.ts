@@ -1,5 +1,5 @@
 import type * as answer from "../../model/answer.ts";
-import type { AuditedChange, AuditedTurn } from "../../model/audit.ts";
+import type { AuditBatch, AuditedChange } from "../../model/audit.ts";
 import { type Answer, type Call, type ClusterRoute, readRoute } from "./call.ts";
 import { rfc3339 } from "./convert-meta.ts";
 import { instantOf } from "./http/query.ts";
@@ -14,14 +14,14 @@ export function auditRoutes(): readonly ClusterRoute[] {
 async function getAudit(manager: ReadPort, { query }: Call): Promise<Answer> {
   const since = instantOf(query, "since") ?? 0;
   const by = query.get("by") ?? "";
-  const turns = [...manager.view().auditedTurns()].filter(({ meta }) => meta.updatedAt >= since);
+  const turns = [...manager.view().auditBatches()].filter(({ meta }) => meta.updatedAt >= since);
   const newest = turns.sort((left, right) => right.meta.version - left.meta.version);
   const changes = newest.flatMap((turn) => turn.changes.toReversed().map((change) => convertChange(turn, change)));
   return jsonList(changes, (change) => (by === "" || change.By === by ? change : undefined));
 }
 
 function convertChange(
-  { meta }: AuditedTurn,
+  { meta }: AuditBatch,
   { by, from, asked, details, refused }: AuditedChange,
 ): answer.AuditedChange {
   return {

@@ -2,7 +2,7 @@ import { SkeinError } from "../../base/error.ts";
 import type { NodeId } from "../../base/id.ts";
 import { findCurrentEntries } from "../../model/node-entries.ts";
 import { parseVolumeUsage } from "../../model/parse/volume-message.ts";
-import { taskName } from "../../model/service.ts";
+import { formatTaskName } from "../../model/service.ts";
 import type { View } from "../../model/view.ts";
 import { holdsData, type Volume, type VolumeUsage, volumeId } from "../../model/volume.ts";
 import type { VolumeCopy, VolumeDecision, VolumeDetails } from "../../model/volume-answer.ts";
@@ -134,7 +134,7 @@ function convertCopies(view: View, copies: readonly Volume[], usage: ReadonlyMap
       Services: users.map(({ spec }) => spec.Name).sort(),
       Tasks: tasks.map(({ id, serviceName, slot, nodeId }) => ({
         ID: id,
-        Name: taskName(serviceName, slot, nodeId, id),
+        Name: formatTaskName(serviceName, slot, nodeId, id),
       })),
       ...(containers !== undefined && { Containers: containers }),
     };

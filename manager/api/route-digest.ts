@@ -5,7 +5,7 @@ import type * as answer from "../../model/answer.ts";
 import { isSameSpec, isTagOf } from "../../model/canonical-spec.ts";
 import { isImageReference } from "../../model/parse/image-reference.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
-import { credentialsHint } from "../../model/registry-auth.ts";
+import { getCredentialsHint } from "../../model/registry-auth.ts";
 import { adjustSpec } from "./adjust-spec.ts";
 import { type Answer, type Call, type Here, json, type LocalRoute, whole } from "./call.ts";
 import { FailedLookups } from "./failed-lookups.ts";
@@ -76,7 +76,7 @@ async function updateUnpinned(here: Here, call: Call, service: answer.Service, l
 }
 
 function describeFailure(tag: string, reason: string): string {
-  const hint = credentialsHint(reason);
+  const hint = getCredentialsHint(reason);
   return `failed to resolve image ${tag}: ${toPrintable(reason.trim())}${hint === undefined ? "" : ` - ${hint}`}`;
 }
 
@@ -147,7 +147,7 @@ function withImage(call: Call, Image: string, Platforms: unknown): Call {
 async function withWarning(
   response: Answer,
   warning: string,
-  more: Partial<answer.ServiceUpdated> = {},
+  more: Partial<answer.ServiceUpdateResponse> = {},
 ): Promise<Answer> {
   const { body } = await whole(Promise.resolve(response));
   const { Warnings } = JSON.parse(body.toString("utf8")) as answer.Warnings; // Skein's own response.

@@ -16,6 +16,6 @@ async function explainService(manager: ManagerPort, { params }: Call): Promise<A
   return json(200, explanation);
 }
 
-function convertVerdict({ nodeId, hostname, tasks, reasons }: NodeVerdict): answer.NodeVerdict {
+function convertVerdict({ nodeId, hostname, tasks, reasons }: NodeVerdict): answer.NodeEligibility {
   return { NodeID: nodeId, Hostname: hostname, Fits: reasons.length === 0, Tasks: tasks, Reasons: reasons };
 }

@@ -1,6 +1,6 @@
 import type * as answer from "../../model/answer.ts";
-import { fullDiskMessageOf } from "../../model/full-disk.ts";
-import { disabledControllersOf } from "../../model/unsupported-limits.ts";
+import { formatFullDiskMessage } from "../../model/full-disk.ts";
+import { getDisabledControllers } from "../../model/unsupported-limits.ts";
 import { type Answer, type ClusterRoute, json, readRoute } from "./call.ts";
 import { answerOf } from "./convert-meta.ts";
 import { convertCluster } from "./convert-swarm.ts";
@@ -30,11 +30,11 @@ async function clusterInfo(manager: ReadPort): Promise<Answer> {
   const nodes = [...view.nodes()];
   const managers = nodes.filter((node) => node.spec.Role === "manager").length;
   const fullDisks = nodes.flatMap((node) => {
-    const message = fullDiskMessageOf(node);
+    const message = formatFullDiskMessage(node);
     return message === undefined ? [] : [`WARNING: node ${hostnameOf(node)}: ${message}`];
   });
   const controllers = nodes.flatMap((node) =>
-    disabledControllersOf(node).map(({ cause, fix }) => `WARNING: node ${hostnameOf(node)}: ${cause}; ${fix}`),
+    getDisabledControllers(node).map(({ cause, fix }) => `WARNING: node ${hostnameOf(node)}: ${cause}; ${fix}`),
   );
   const warnings = [
     ...(managers === 2 ? [twoManagers] : []),

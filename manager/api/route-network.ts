@@ -3,7 +3,7 @@ import { SkeinError } from "../../base/error.ts";
 import type * as answer from "../../model/answer.ts";
 import type { Network } from "../../model/network.ts";
 import { parseNetworkSpec, validateNetworkSpec } from "../../model/parse/network-spec.ts";
-import { flag, readDocument, shape, text } from "../../model/parse/schema.ts";
+import { flag, objectSchema, readDocument, text } from "../../model/parse/schema.ts";
 import { isStoppedContainer } from "../../model/standalone.ts";
 import { isLive } from "../../model/task.ts";
 import type { View } from "../../model/view.ts";
@@ -124,7 +124,7 @@ async function createNetwork(manager: ManagerPort, call: Call): Promise<Answer> 
   const spec = parseNetworkSpec(readJson(call));
   validateNetworkSpec(spec);
   const { id, warnings } = await manager.submit({ kind: "createNetwork", spec }, call.signal);
-  const created: answer.NetworkCreated = { Id: madeId(id), Warning: warnings.join("; ") };
+  const created: answer.NetworkCreateResponse = { Id: madeId(id), Warning: warnings.join("; ") };
   return json(201, created);
 }
 
@@ -182,7 +182,7 @@ interface Destination {
   readonly ConfigOnly: boolean;
 }
 
-const destination = shape<Destination>(
+const destination = objectSchema<Destination>(
   { Name: text, Driver: text, Scope: text, Ingress: flag, ConfigOnly: flag },
   { defaults: { Name: "", Driver: "", Scope: "", Ingress: false, ConfigOnly: false } },
 );

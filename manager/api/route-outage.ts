@@ -1,5 +1,5 @@
 import type * as answer from "../../model/answer.ts";
-import { statusMessageOf } from "../../model/full-disk.ts";
+import { formatStatusMessage } from "../../model/full-disk.ts";
 import type { ServiceOutage } from "../../model/node-outage.ts";
 import type { View } from "../../model/view.ts";
 import { type Answer, type Call, type ClusterRoute, json } from "./call.ts";
@@ -23,7 +23,7 @@ async function nodeOutage(manager: ManagerPort, { params, query }: Call): Promis
   const left = [...states].filter(([id, { reachable }]) => reachable && id !== node.id).length;
   const unhealthy = [...view.nodes()]
     .filter(({ id }) => id !== node.id && states.get(id)?.reachable === false)
-    .map((other) => `${hostnameOf(other)}: ${statusMessageOf(other) || "unreachable"}`);
+    .map((other) => `${hostnameOf(other)}: ${formatStatusMessage(other) || "unreachable"}`);
   const outage: answer.Outage = {
     NodeID: node.id,
     Hostname: hostnameOf(node),

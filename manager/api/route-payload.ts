@@ -1,7 +1,7 @@
 import type * as answer from "../../model/answer.ts";
 import type { Command } from "../../model/command.ts";
-import { parsePayloadSpec, validatePayloadSpec } from "../../model/parse/payload-spec.ts";
-import type { Config, PayloadSpec, Secret } from "../../model/secret.ts";
+import { parseSecretOrConfigSpec, validateSecretOrConfigSpec } from "../../model/parse/payload-spec.ts";
+import type { Config, Secret, SecretOrConfigSpec } from "../../model/secret.ts";
 import type { View } from "../../model/view.ts";
 import { type Answer, type Call, type ClusterRoute, empty, json, readRoute } from "./call.ts";
 import { madeId } from "./convert-meta.ts";
@@ -24,8 +24,8 @@ interface Kind<Row extends Secret | Config> {
   rows(view: View): Iterable<Row>;
   find(view: View, key: string): Row;
   convert(row: Row): unknown;
-  create(spec: PayloadSpec): Command;
-  update(row: Row, version: number, spec: PayloadSpec): Command;
+  create(spec: SecretOrConfigSpec): Command;
+  update(row: Row, version: number, spec: SecretOrConfigSpec): Command;
   remove(row: Row): Command;
 }
 
@@ -60,10 +60,10 @@ function routesFor<Row extends Secret | Config>(kind: Kind<Row>): readonly Clust
       method: "POST",
       path: `${base}/create`,
       async handle(manager, call) {
-        const spec = parsePayloadSpec(readJson(call));
-        validatePayloadSpec(kind.noun, spec);
+        const spec = parseSecretOrConfigSpec(readJson(call));
+        validateSecretOrConfigSpec(kind.noun, spec);
         const { id } = await manager.submit(kind.create(spec), call.signal);
-        const created: answer.Created = { ID: madeId(id) };
+        const created: answer.CreateResponse = { ID: madeId(id) };
         return json(201, created);
       },
     },
@@ -73,7 +73,7 @@ function routesFor<Row extends Secret | Config>(kind: Kind<Row>): readonly Clust
       path: `${base}/:id/update`,
       async handle(manager, call) {
         const version = versionOf(call.query, kind.noun);
-        const spec = parsePayloadSpec(readJson(call));
+        const spec = parseSecretOrConfigSpec(readJson(call));
         await manager.submit(kind.update(find(manager, call), version, spec), call.signal);
         return empty(200);
       },

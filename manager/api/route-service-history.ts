@@ -1,8 +1,8 @@
 import { SkeinError } from "../../base/error.ts";
 import type * as answer from "../../model/answer.ts";
-import { revisionOf, revisionsOf } from "../../model/revision.ts";
+import { getCurrentRevision, listRevisions } from "../../model/revision.ts";
 import type { Service } from "../../model/service.ts";
-import { changesOf } from "../../model/spec-change.ts";
+import { describeChanges } from "../../model/spec-change.ts";
 import { type Answer, type Call, type ClusterRoute, json, readRoute } from "./call.ts";
 import { convertWarnings, rfc3339 } from "./convert-meta.ts";
 import type { ManagerPort, ReadPort } from "./port.ts";
@@ -30,11 +30,11 @@ async function rollBack(manager: ManagerPort, call: Call): Promise<Answer> {
 
 /** The revisions, newest first. What the oldest known one changed is unknown, unless it is the first of all. */
 function convertHistory(service: Service): readonly answer.Revision[] {
-  const { number: running } = revisionOf(service);
-  const revisions = revisionsOf(service);
+  const { number: running } = getCurrentRevision(service);
+  const revisions = listRevisions(service);
   const rows = revisions.map(({ number, at, by, spec }, index): answer.Revision => {
     const before = revisions[index - 1];
-    const changes = before === undefined ? [] : changesOf(before.spec, spec);
+    const changes = before === undefined ? [] : describeChanges(before.spec, spec);
     return {
       Revision: number,
       CreatedAt: rfc3339(at),

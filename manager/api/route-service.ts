@@ -4,7 +4,7 @@ import type * as answer from "../../model/answer.ts";
 import { validateServiceSpec } from "../../model/parse/service-check.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
 import { isSame } from "../../model/same.ts";
-import { modeOf, type Service } from "../../model/service.ts";
+import { getMode, type Service } from "../../model/service.ts";
 import type { ServiceSpec } from "../../model/service-spec.ts";
 import { adjustSpec } from "./adjust-spec.ts";
 import { type Answer, type Call, type ClusterRoute, empty, json, readRoute } from "./call.ts";
@@ -47,7 +47,7 @@ function matches(service: Service, filters: Filters): boolean {
   return (
     anyOf(filters, "id", (value) => service.id.startsWith(value)) &&
     anyOf(filters, "name", (value) => spec.Name.startsWith(value)) &&
-    anyOf(filters, "mode", (value) => modeOf(spec.Mode).kind === value) &&
+    anyOf(filters, "mode", (value) => getMode(spec.Mode).kind === value) &&
     anyOf(filters, "runtime", (value) => spec.TaskTemplate.Runtime === value) &&
     hasLabels(filters, "label", spec.Labels)
   );
@@ -61,7 +61,7 @@ async function createService(manager: ManagerPort, call: Call, random: Random): 
   const auth = registryAuth === undefined ? {} : { registryAuth };
   const command = { kind: "createService", spec, ...auth, ...overwriteOf(call) } as const;
   const { id, warnings } = withLimitWarnings(manager, spec, await manager.submit(command, call.signal));
-  const created: answer.ServiceCreated = { ID: madeId(id), ...convertWarnings(warnings) };
+  const created: answer.ServiceCreateResponse = { ID: madeId(id), ...convertWarnings(warnings) };
   return json(201, created);
 }
 

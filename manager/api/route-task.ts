@@ -1,4 +1,4 @@
-import { taskName } from "../../model/service.ts";
+import { formatTaskName } from "../../model/service.ts";
 import { type Task, taskStates } from "../../model/task.ts";
 import { type Answer, type Call, type ClusterRoute, json, readRoute } from "./call.ts";
 import { convertTask, shownDesired } from "./convert-task.ts";
@@ -56,7 +56,7 @@ async function getContainer(manager: ReadPort, { params }: Call): Promise<Answer
 }
 
 function matches(task: Task, filters: Filters): boolean {
-  const name = taskName(task.serviceName, task.slot, task.nodeId, task.id);
+  const name = formatTaskName(task.serviceName, task.slot, task.nodeId, task.id);
   return (
     anyOf(filters, "id", (value) => task.id.startsWith(value)) &&
     anyOf(filters, "name", (value) => name.startsWith(value)) &&

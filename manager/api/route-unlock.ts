@@ -2,8 +2,8 @@ import { SkeinError } from "../../base/error.ts";
 import { withTimeout } from "../../base/io/with-timeout.ts";
 import { times } from "../../base/limit.ts";
 import type * as answer from "../../model/answer.ts";
-import { readDocument, shape, text } from "../../model/parse/schema.ts";
-import { newestUnlockKey } from "../../model/unlock-keys.ts";
+import { objectSchema, readDocument, text } from "../../model/parse/schema.ts";
+import { getNewestUnlockKey } from "../../model/unlock-keys.ts";
 import { type Answer, type Call, type ClusterRoute, empty, type Here, json, type LocalRoute, whole } from "./call.ts";
 import { readJson } from "./http/body.ts";
 import { memberOf } from "./json.ts";
@@ -21,7 +21,7 @@ export function clusterUnlockRoutes(): readonly ClusterRoute[] {
   return [{ method: "GET", path: "/swarm/unlockkey", handle: getUnlockKey, read: readUnlockKey }];
 }
 
-const unlockBody = shape<answer.UnlockKey>({ UnlockKey: text }, { defaults: { UnlockKey: "" } });
+const unlockBody = objectSchema<answer.UnlockKey>({ UnlockKey: text }, { defaults: { UnlockKey: "" } });
 
 /** Goes on when the client disconnects: the manager is on its way then. */
 async function unlock({ node }: Here, call: Call): Promise<Answer> {
@@ -52,10 +52,10 @@ async function readUnlockKey(rows: ReadPort): Promise<Answer> {
   return answerWith(newest?.key);
 }
 
-function newestOf(rows: ReadPort): ReturnType<typeof newestUnlockKey> {
+function newestOf(rows: ReadPort): ReturnType<typeof getNewestUnlockKey> {
   const cluster = rows.view().cluster();
   if (cluster === undefined) throw new SkeinError("MANAGER_STARTING", {});
-  return newestUnlockKey(cluster);
+  return getNewestUnlockKey(cluster);
 }
 
 function answerWith(UnlockKey = ""): Answer {

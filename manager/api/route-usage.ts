@@ -1,7 +1,7 @@
 import { SkeinError } from "../../base/error.ts";
 import { asId } from "../../base/id.ts";
-import { enforcedMemoryLimit } from "../../model/unsupported-limits.ts";
-import type { NodeUse, TaskUse } from "../../model/usage.ts";
+import { getEnforcedMemoryLimit } from "../../model/unsupported-limits.ts";
+import type { NodeUsageSummary, TaskUsageSummary } from "../../model/usage.ts";
 import type { View } from "../../model/view.ts";
 import { type Answer, type Call, type ClusterRoute, json } from "./call.ts";
 import { jsonList } from "./json-list.ts";
@@ -36,7 +36,7 @@ function chartRoute(noun: string, find: (view: View, key: string) => UsageSubjec
 
 async function listNodes(manager: ManagerPort): Promise<Answer> {
   const machines = [...(await manager.usage.machines())];
-  return jsonList(machines, ([id, { usage, diskSize }]): NodeUse => ({ id, ...usage, diskSize }));
+  return jsonList(machines, ([id, { usage, diskSize }]): NodeUsageSummary => ({ id, ...usage, diskSize }));
 }
 
 /** The running tasks of the `services` in the query, which commas separate, or of all. */
@@ -47,14 +47,14 @@ async function listTasks(manager: ManagerPort, { query }: Call): Promise<Answer>
   const tasks = services.size === 0 ? [...view.tasks()] : [...services].flatMap((id) => [...view.tasksOfService(id)]);
   const running = new Map(tasks.filter(({ status }) => status.state === "running").map((task) => [task.id, task]));
   const nodes = new Set([...running.values()].flatMap(({ nodeId }) => nodeId ?? []));
-  const found: TaskUse[] = [];
+  const found: TaskUsageSummary[] = [];
   for (const [node, reply] of await manager.usage.current([...nodes])) {
     const row = view.node(node);
     for (const { id, usage } of reply.tasks) {
       const task = running.get(asId(id));
       if (task?.nodeId !== node) continue;
       const { disk: _, ...used } = usage;
-      const memoryLimit = enforcedMemoryLimit(task.spec, row) || (row?.description?.memoryBytes ?? 0);
+      const memoryLimit = getEnforcedMemoryLimit(task.spec, row) || (row?.description?.memoryBytes ?? 0);
       found.push({ id, ...used, memoryLimit });
     }
   }

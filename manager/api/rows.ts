@@ -3,7 +3,7 @@ import type { Network } from "../../model/network.ts";
 import type { Node } from "../../model/node.ts";
 import { findCurrentEntries } from "../../model/node-entries.ts";
 import type { Config, Secret } from "../../model/secret.ts";
-import { type Service, taskName } from "../../model/service.ts";
+import { formatTaskName, type Service } from "../../model/service.ts";
 import type { Task } from "../../model/task.ts";
 import type { View } from "../../model/view.ts";
 import { findOne } from "./find.ts";
@@ -59,7 +59,7 @@ export function findContainer(view: View, key: string): Task {
 }
 
 function nameOf({ serviceName, slot, nodeId, id }: Task): string {
-  return taskName(serviceName, slot, nodeId, id);
+  return formatTaskName(serviceName, slot, nodeId, id);
 }
 
 function isRunning({ status }: Task): boolean {

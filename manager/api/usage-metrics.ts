@@ -1,7 +1,7 @@
 import { asId } from "../../base/id.ts";
-import { hostnameOf } from "../../model/description.ts";
-import { taskName } from "../../model/service.ts";
-import { enforcedMemoryLimit } from "../../model/unsupported-limits.ts";
+import { getHostname } from "../../model/description.ts";
+import { formatTaskName } from "../../model/service.ts";
+import { getEnforcedMemoryLimit } from "../../model/unsupported-limits.ts";
 import type { MachineUsage, TaskUsage } from "../../model/usage.ts";
 import type { ManagerPort } from "./port.ts";
 
@@ -44,7 +44,7 @@ export async function usageMetrics(manager: ManagerPort): Promise<string> {
     const reply = replies.get(node.id);
     if (reply === undefined) continue;
     const { nanoCpus = 0, memoryBytes: memorySize = 0 } = node.description ?? {};
-    const where = label("node", hostnameOf(node));
+    const where = label("node", getHostname(node));
     machines.push({
       ...reply.machine,
       labels: `${where},${label("node_id", node.id)}`,
@@ -54,9 +54,9 @@ export async function usageMetrics(manager: ManagerPort): Promise<string> {
     for (const used of reply.tasks) {
       const task = view.task(asId(used.id));
       if (task?.nodeId !== node.id) continue;
-      const name = taskName(task.serviceName, task.slot, node.id, task.id);
+      const name = formatTaskName(task.serviceName, task.slot, node.id, task.id);
       const labels = `${where},${label("service", task.serviceName)},${label("task", name)}`;
-      tasks.push({ ...used, labels, memoryLimit: enforcedMemoryLimit(task.spec, node) });
+      tasks.push({ ...used, labels, memoryLimit: getEnforcedMemoryLimit(task.spec, node) });
     }
   }
   return textOf("skein_machine", ofMachines, machines) + textOf("skein_task", ofTasks, tasks);

@@ -2,7 +2,7 @@ import type { NetworkId, NodeId, ServiceId, TaskId } from "../../base/id.ts";
 import {
   type AssignmentItem,
   type Assignments,
-  keyOf,
+  getItemKey,
   type PortItem,
   type ServiceItem,
 } from "../../model/assignment.ts";
@@ -188,7 +188,7 @@ export class Assigner {
     const items = ownItems(view, node, { memory: this.#memory, guard }).map((item) =>
       item.kind === "task" && this.#draining.has(item.id) ? { ...item, isDraining: true as const } : item,
     );
-    return { items: new Map(items.map((item) => [keyOf(item), item])), networks: [...networks] };
+    return { items: new Map(items.map((item) => [getItemKey(item), item])), networks: [...networks] };
   }
 
   #networkOf(id: NetworkId): NetworkPart {
@@ -216,14 +216,14 @@ export class Assigner {
       const service = view.service(id);
       return service === undefined ? [] : (this.#portsOf(view, service) ?? []);
     });
-    const kept = new Set(items.map(keyOf));
+    const kept = new Set(items.map(getItemKey));
     const dropped = [...affected.formerPorts].filter((key) => !kept.has(key));
     // Each service is checked once, because a service can have thousands of ports.
     const holders = new Set(dropped.flatMap((key) => view.find("service", "port", key.slice("port/".length))));
     for (const service of holders) {
       // If the items cannot be made, the nodes keep all of the service's ports.
       const held =
-        this.#portsOf(view, service)?.map(keyOf) ?? indexes.service.port(service)?.map((key) => `port/${key}`);
+        this.#portsOf(view, service)?.map(getItemKey) ?? indexes.service.port(service)?.map((key) => `port/${key}`);
       for (const key of held ?? []) kept.add(key);
     }
     for (const key of dropped) if (!kept.has(key)) this.#ingress.drop(key);

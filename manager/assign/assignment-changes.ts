@@ -1,9 +1,9 @@
 import { asId, type NetworkId, type NodeId, type ServiceId, type TaskId } from "../../base/id.ts";
 import type { Cluster } from "../../model/cluster.ts";
-import { containerDnsNames, isAwaitingPorts } from "../../model/dns-names.ts";
-import { type Node, pathMtuOf } from "../../model/node.ts";
-import { otherSourceAddresses } from "../../model/node-reach.ts";
-import { trustedRoots } from "../../model/root.ts";
+import { getContainerDnsNames, isAwaitingPorts } from "../../model/dns-names.ts";
+import { getPathMtu, type Node } from "../../model/node.ts";
+import { getNatSourceAddresses } from "../../model/node-reach.ts";
+import { getTrustedRoots } from "../../model/root.ts";
 import { isSame } from "../../model/same.ts";
 import type { Service } from "../../model/service.ts";
 import { isTerminal, type Task } from "../../model/task.ts";
@@ -142,7 +142,7 @@ type Pair = Change extends infer One
 
 /** The root certificates that nodes are told to trust. */
 function rootsOf(cluster: Cluster | undefined): string {
-  return cluster?.rootMoveMs === undefined ? "" : trustedRoots(cluster);
+  return cluster?.rootMoveMs === undefined ? "" : getTrustedRoots(cluster);
 }
 
 /** The part of a node's row that other nodes are told: where the node is. */
@@ -152,7 +152,7 @@ function faceOfNode(node: Node | undefined): string {
 
 /** The other fields of a node's peer item, apart from its key. */
 function underlayOf(node: Node): string {
-  return `${pathMtuOf(node)} ${node.manager !== undefined} ${otherSourceAddresses(node).join()}`;
+  return `${getPathMtu(node)} ${node.manager !== undefined} ${getNatSourceAddresses(node).join()}`;
 }
 
 function faceOfService(service: Service | undefined): string {
@@ -170,7 +170,7 @@ function ingressKeysOf(service: Service | undefined): readonly string[] {
 function recordsOf(task: Task | undefined): string {
   if (task?.status.isStopped === true) return "stopped";
   if (task === undefined || !(isBackend(task) || isAwaitingPorts(task))) return "";
-  return JSON.stringify([isBackend(task), containerDnsNames(task)]);
+  return JSON.stringify([isBackend(task), getContainerDnsNames(task)]);
 }
 
 /** Whether other nodes know an endpoint of the task. */

@@ -1,5 +1,5 @@
 import type { NetworkId, NodeId } from "../../base/id.ts";
-import { isTerminal, isWanted, type Task } from "../../model/task.ts";
+import { isDesiredAlive, isTerminal, type Task } from "../../model/task.ts";
 import type { IndexedView } from "../store/reads.ts";
 import type { AppliedChange } from "../store/state.ts";
 import { ingressPorts, isBackend } from "./shared-items.ts";
@@ -19,7 +19,7 @@ export function findNewlyStopping(changes: readonly AppliedChange[]): readonly T
 }
 
 export function isStopping(task: Task): boolean {
-  return task.status.state === "running" && !isWanted(task);
+  return task.status.state === "running" && !isDesiredAlive(task);
 }
 
 /** Groups the tasks by service. Omits tasks that no other node calls, and tasks of removed services, which have no successors. */

@@ -1,18 +1,18 @@
 import { assertPresent } from "../../base/assert.ts";
 import {
   type AssignmentItem,
-  keyOf,
-  type PayloadItem,
+  getItemKey,
   type PortItem,
+  type SecretOrConfigItem,
   type SelfItem,
   type TaskItem,
 } from "../../model/assignment.ts";
-import { hostnameOf } from "../../model/description.ts";
+import { getHostname } from "../../model/description.ts";
 import { withoutSecret } from "../../model/encryption.ts";
-import { imageLimitLabel, type Node, shareOf } from "../../model/node.ts";
-import { authForImage } from "../../model/registry-auth.ts";
-import { trustedRoots } from "../../model/root.ts";
-import type { PayloadSpec } from "../../model/secret.ts";
+import { imageLimitLabel, type Node, parsePercentage } from "../../model/node.ts";
+import { getAuthForImage } from "../../model/registry-auth.ts";
+import { getTrustedRoots } from "../../model/root.ts";
+import type { SecretOrConfigSpec } from "../../model/secret.ts";
 import { isAssigned, isTerminal, type Task } from "../../model/task.ts";
 import type { IndexedView } from "../store/reads.ts";
 import type { FaultGuard } from "./fault-guard.ts";
@@ -23,21 +23,27 @@ import { backendOf, isBackend, waysTo } from "./shared-items.ts";
 /** Remembers which item was made from which row: as long as the row is unchanged, callers get the same object. */
 export class ItemMemory {
   readonly #tasks = new WeakMap<Task, { readonly item: TaskItem; readonly registryAuth: string | undefined }>();
-  readonly #payloads = new WeakMap<object, PayloadItem>();
+  readonly #payloads = new WeakMap<object, SecretOrConfigItem>();
 
   task(task: Task, registryAuth: string | undefined): TaskItem {
     const known = this.#tasks.get(task);
     if (known !== undefined && known.registryAuth === registryAuth) return known.item;
-    const item = taskItem(task, registryAuth && authForImage(registryAuth, task.spec.ContainerSpec.Image));
+    const item = taskItem(task, registryAuth && getAuthForImage(registryAuth, task.spec.ContainerSpec.Image));
     this.#tasks.set(task, { item, registryAuth });
     return item;
   }
 
-  payload(kind: PayloadItem["kind"], row: PayloadRow): PayloadItem {
+  payload(kind: SecretOrConfigItem["kind"], row: PayloadRow): SecretOrConfigItem {
     const known = this.#payloads.get(row);
     if (known !== undefined) return known;
     const { Name: name, Data: data = "", Templating } = row.spec;
-    const item: PayloadItem = { kind, id: row.id, name, data, ...(Templating !== undefined && { template: true }) };
+    const item: SecretOrConfigItem = {
+      kind,
+      id: row.id,
+      name,
+      data,
+      ...(Templating !== undefined && { template: true }),
+    };
     this.#payloads.set(row, item);
     return item;
   }
@@ -90,9 +96,9 @@ function selfItem(view: IndexedView, node: Node, guard: FaultGuard): SelfItem {
   // A former version would write the secret to its disk.
   const { encryption } = node.description?.encryption === undefined ? withoutSecret(cluster) : cluster;
   const { id, slice, dataPathAddress, role } = node;
-  const hostname = hostnameOf(node);
+  const hostname = getHostname(node);
   const wantedRole = guard.make(node, () => node.spec.Role) ?? role;
-  const imageLimit = guard.make(node, () => shareOf(node.spec.Labels[imageLimitLabel] ?? ""));
+  const imageLimit = guard.make(node, () => parsePercentage(node.spec.Labels[imageLimitLabel] ?? ""));
   const translatedTo = guard.make(node, () => peerEncryption(node)?.translatedTo);
   return {
     kind: "self",
@@ -105,7 +111,7 @@ function selfItem(view: IndexedView, node: Node, guard: FaultGuard): SelfItem {
     wantedRole,
     ...(encryption && { encryption: { ...encryption, ...(translatedTo !== undefined && { translatedTo }) } }),
     ...(imageLimit !== undefined && { imageLimit }),
-    ...(rootMoveMs !== undefined && { trust: { roots: trustedRoots(cluster), spreadMs: rootMoveMs } }),
+    ...(rootMoveMs !== undefined && { trust: { roots: getTrustedRoots(cluster), spreadMs: rootMoveMs } }),
   };
 }
 
@@ -134,7 +140,7 @@ function taskItem(task: Task, registryAuth: string | undefined): TaskItem {
  */
 function hostPortItems(view: IndexedView, living: readonly Task[], guard: FaultGuard): readonly PortItem[] {
   const items = living.flatMap((task) => guard.make(task, () => hostPortsOf(view, task)) ?? []);
-  const byKey = Map.groupBy(items, keyOf);
+  const byKey = Map.groupBy(items, getItemKey);
   return [...byKey.values()].flatMap(([first, ...more]) =>
     first === undefined ? [] : [{ ...first, backends: [first, ...more].flatMap(({ backends }) => backends) }],
   );
@@ -163,16 +169,20 @@ function hostPortsOf(view: IndexedView, task: Task): readonly PortItem[] {
 
 interface PayloadRow {
   readonly id: string;
-  readonly spec: PayloadSpec;
+  readonly spec: SecretOrConfigSpec;
 }
 
-function payloadItems(view: IndexedView, living: readonly Task[], { memory, guard }: Making): readonly PayloadItem[] {
+function payloadItems(
+  view: IndexedView,
+  living: readonly Task[],
+  { memory, guard }: Making,
+): readonly SecretOrConfigItem[] {
   const idsOf = (ids: (task: Task) => readonly string[] | undefined): readonly string[] => [
     ...new Set(living.flatMap((task) => guard.make(task, () => ids(task)) ?? [])),
   ];
   const secrets = idsOf((task) => task.spec.ContainerSpec.Secrets?.map(({ SecretID }) => SecretID));
   const configs = idsOf((task) => task.spec.ContainerSpec.Configs?.map(({ ConfigID }) => ConfigID));
-  const item = (kind: PayloadItem["kind"], row: PayloadRow | undefined): readonly PayloadItem[] => {
+  const item = (kind: SecretOrConfigItem["kind"], row: PayloadRow | undefined): readonly SecretOrConfigItem[] => {
     const made = row === undefined ? undefined : guard.make(row, () => memory.payload(kind, row));
     return made === undefined ? [] : [made];
   };

@@ -1,15 +1,15 @@
 import type { NetworkId } from "../../base/id.ts";
 import { bareAddress } from "../../base/ip/ipv4.ts";
-import { moreSubnetsOf } from "../../model/addressing.ts";
+import { getExtraSubnets } from "../../model/addressing.ts";
 import type { EndpointItem, NamedTask, NetworkItem, PeerItem, PortItem, ServiceItem } from "../../model/assignment.ts";
-import { containerDnsNames, isAwaitingPorts } from "../../model/dns-names.ts";
+import { getContainerDnsNames, isAwaitingPorts } from "../../model/dns-names.ts";
 import { isExclusive } from "../../model/local-network.ts";
 import type { Network } from "../../model/network.ts";
-import { type Node, pathMtuOf } from "../../model/node.ts";
-import { otherSourceAddresses } from "../../model/node-reach.ts";
+import { getPathMtu, type Node } from "../../model/node.ts";
+import { getNatSourceAddresses } from "../../model/node-reach.ts";
 import type { Service } from "../../model/service.ts";
-import { settingsOf } from "../../model/service-settings.ts";
-import { isAssigned, isTerminal, isWanted, type Task } from "../../model/task.ts";
+import { getServiceSettings } from "../../model/service-settings.ts";
+import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../../model/task.ts";
 import type { View } from "../../model/view.ts";
 import { networksOf } from "../store/index.ts";
 import { peerEncryption } from "./peer-encryption.ts";
@@ -20,15 +20,17 @@ import { directIpv6, hasIpv6 } from "./port-ipv6.ts";
  * same turn the planner has given them up or marked them as away.
  */
 export function isBackend(task: Task): boolean {
-  return task.status.state === "running" && task.status.isStopped !== true && isWanted(task) && task.away === undefined;
+  return (
+    task.status.state === "running" && task.status.isStopped !== true && isDesiredAlive(task) && task.away === undefined
+  );
 }
 
 /** What other nodes need to know of a node: where it is. */
 export function peerItem(peer: Node): PeerItem | undefined {
   if (peer.dataPathAddress === "") return undefined;
   const wireguard = peerEncryption(peer);
-  const pathMtu = pathMtuOf(peer);
-  const sourceAddresses = otherSourceAddresses(peer);
+  const pathMtu = getPathMtu(peer);
+  const sourceAddresses = getNatSourceAddresses(peer);
   return {
     kind: "peer",
     nodeId: peer.id,
@@ -53,7 +55,7 @@ export function networkItem({ id, kind, spec, vni, subnet, gateway, ...rest }: N
     vni,
     subnet,
     gateway,
-    ...moreSubnetsOf(rest),
+    ...getExtraSubnets(rest),
     internal,
     labels,
     options,
@@ -102,7 +104,7 @@ export function serviceItem(view: View, networkId: NetworkId, service: Service):
 function namedTask(task: Task, networkId: NetworkId, serviceNames: readonly string[]): NamedTask | undefined {
   const attachment = task.attachments.find((candidate) => candidate.networkId === networkId);
   if (attachment === undefined) return undefined;
-  const [name, ...others] = containerDnsNames(task);
+  const [name, ...others] = getContainerDnsNames(task);
   // With `hostname: db` in the service db, clients of db must still get the virtual IP alone, or they would bypass the load balancer.
   const names = [name, ...others.filter((other) => !serviceNames.includes(other.toLowerCase()))];
   return { taskId: task.id, address: bareAddress(attachment.address), names };
@@ -136,7 +138,7 @@ export function ingressItems(view: View, service: Service): readonly PortItem[] 
  */
 export function waysTo(service: Service | undefined): Pick<PortItem, "on" | "isSticky" | "ipv6"> {
   if (service === undefined) return {};
-  const { publishOn, isSticky, isRelayed } = settingsOf(service.spec);
+  const { publishOn, isSticky, isRelayed } = getServiceSettings(service.spec);
   return {
     ...(publishOn !== undefined && { on: publishOn }),
     ...(isSticky && { isSticky: true }),

@@ -1,4 +1,4 @@
-import { type AssignmentItem, keyOf } from "../../model/assignment.ts";
+import { type AssignmentItem, getItemKey } from "../../model/assignment.ts";
 
 /** An item with its JSON text, encoded once for all nodes that are sent it. */
 export interface SharedItem {
@@ -32,7 +32,7 @@ export class SharedPart {
   }
 
   put(item: AssignmentItem): void {
-    const key = keyOf(item);
+    const key = getItemKey(item);
     const text = JSON.stringify(item);
     if (this.#items.get(key)?.text === text) return;
     this.#items.set(key, { item, text, bytes: encoder.encode(text) });

@@ -1,5 +1,5 @@
 import type { Cluster } from "../../model/cluster.ts";
-import { joinedPem } from "../../model/root.ts";
+import { joinPem } from "../../model/root.ts";
 
 /**
  * The certificates (PEM) that a server has to send after its own, so that clients that trust any former root accept it: each root's
@@ -7,5 +7,5 @@ import { joinedPem } from "../../model/root.ts";
  */
 export function apiChain({ nextRoot, formerRoots = [] }: Pick<Cluster, "nextRoot" | "formerRoots">): string {
   const successors = formerRoots.map(({ successor }) => successor).reverse();
-  return joinedPem([...(nextRoot === undefined ? [] : [nextRoot.crossSigned]), ...successors]);
+  return joinPem([...(nextRoot === undefined ? [] : [nextRoot.crossSigned]), ...successors]);
 }

@@ -3,11 +3,11 @@ import type { Grant } from "../../model/access.ts";
 import type { Alert } from "../../model/alert.ts";
 import type { Cluster, SwarmSpec } from "../../model/cluster.ts";
 import type { Command } from "../../model/command.ts";
-import { hostnameOf } from "../../model/description.ts";
+import { getHostname } from "../../model/description.ts";
 import { encryptionLabels } from "../../model/encryption.ts";
 import type { NodeSpec } from "../../model/node.ts";
 import type { ServiceSpec } from "../../model/service-spec.ts";
-import { changedFields, changesOf } from "../../model/spec-change.ts";
+import { describeChanges, findChangedFields } from "../../model/spec-change.ts";
 import type { Rows, TableName, View } from "../../model/view.ts";
 
 /** The commands that people give, with the table they change. All others are what nodes and managers do by themselves. */
@@ -75,7 +75,7 @@ function verbOf(command: AskedCommand): string {
 
 function nameOf(table: TableName, row: Rows[TableName]): string {
   // The casts: the callers pass a row of that table.
-  if (table === "node") return hostnameOf(row as Rows["node"]) || row.id;
+  if (table === "node") return getHostname(row as Rows["node"]) || row.id;
   if (table === "volume") return (row as Rows["volume"]).name;
   if (table === "grant") return (row as Grant).name;
   if (table === "alert") return hostOf(row as Alert);
@@ -116,7 +116,7 @@ export function changeWords(command: AskedCommand, { before, after }: Seen, view
     case "useVolume":
     case "forgetVolume": {
       const node = view.node(command.nodeId);
-      return [`node ${node === undefined ? command.nodeId : hostnameOf(node)}`];
+      return [`node ${node === undefined ? command.nodeId : getHostname(node)}`];
     }
     case "takeOver":
       return [`managers given up: ${command.lost.length}`];
@@ -136,7 +136,7 @@ export function changeWords(command: AskedCommand, { before, after }: Seen, view
 function serviceWords(before: ServiceSpec | undefined, after: ServiceSpec): readonly string[] {
   if (before === undefined) return [`image ${after.TaskTemplate.ContainerSpec.Image}`];
   try {
-    return changesOf(before, after);
+    return describeChanges(before, after);
   } catch {
     return []; // An older version may have stored an invalid spec, which can be replaced all the same.
   }
@@ -159,7 +159,7 @@ function nodeWords(before: NodeSpec | undefined, { Availability, Role, Labels }:
   return [
     ...(before.Availability === Availability ? [] : [`availability ${before.Availability} → ${Availability}`]),
     ...(before.Role === Role ? [] : [`role ${before.Role} → ${Role}`]),
-    ...changedFields({ Labels: before.Labels }, { Labels }).map(() => "labels"),
+    ...findChangedFields({ Labels: before.Labels }, { Labels }).map(() => "labels"),
   ];
 }
 
@@ -179,7 +179,7 @@ function settingWords(before: SwarmSpec, after: SwarmSpec): readonly string[] {
   const others = (spec: SwarmSpec): object => ({ ...spec, Labels: omit(spec.Labels, names) });
   const changed = names.filter((name) => name in after.Labels && after.Labels[name] !== before.Labels[name]);
   return [
-    ...changedFields(others(before), others(after)).map((name) => settings[name] ?? name),
+    ...findChangedFields(others(before), others(after)).map((name) => settings[name] ?? name),
     ...changed.map((name) => `${name}=${after.Labels[name]}`),
   ];
 }

@@ -3,7 +3,7 @@ import type { NodeId } from "../../base/id.ts";
 import { limits } from "../../base/limit.ts";
 import { containerLabel } from "../../model/attachment-label.ts";
 import type { Command, CommandResult } from "../../model/command.ts";
-import { networkNeedsOf, unmetNeeds } from "../../model/network-needs.ts";
+import { findUnmetRequirements, getNetworkRequirements } from "../../model/network-needs.ts";
 import type { NetworkAttachmentConfig } from "../../model/service-spec.ts";
 import { addressForIpv6, poolAt, reservedAddresses } from "../../overlay-net/network-address.ts";
 import { hostIn } from "../../overlay-net/subnet.ts";
@@ -40,7 +40,7 @@ export function attach(draft: Draft, command: Command & { kind: "attach" }, cont
       throw new SkeinError("FORBIDDEN", { reason: "the container is on that network already" });
     const TaskTemplate = { ...before.spec.TaskTemplate, Networks: networks };
     // The task has its node already, so the scheduler does not look at it again.
-    const [lack] = unmetNeeds(networkNeedsOf({ ...TaskTemplate, Networks: added }, draft), node);
+    const [lack] = findUnmetRequirements(getNetworkRequirements({ ...TaskTemplate, Networks: added }, draft), node);
     if (added.length > 0 && lack !== undefined) throw precondition(`this node cannot join the network: ${lack}`);
     const changed = { ...before, spec: { ...before.spec, TaskTemplate } };
     draft.put("service", changed);

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { SkeinError } from "../../base/error.ts";
 import { asId } from "../../base/id.ts";
 import type { Command } from "../../model/command.ts";
-import { revisionsOf } from "../../model/revision.ts";
+import { listRevisions } from "../../model/revision.ts";
 import { convertEvent } from "../api/convert-event.ts";
 import { networkSpec, serviceSpec } from "../plan/scenario/spec.ts";
 import { World } from "../plan/scenario/world.ts";
@@ -27,7 +27,7 @@ function serviceIn({ state }: World) {
   return service;
 }
 
-const audited = ({ state }: World) => [...state.auditedTurns()].flatMap(({ changes }) => changes);
+const audited = ({ state }: World) => [...state.auditBatches()].flatMap(({ changes }) => changes);
 const listed = (world: World) => audited(world).map(({ asked, details }) => `${asked}: ${details}`);
 
 test("a change is noted with who asked for it, from where, and in which words", () => {
@@ -167,7 +167,7 @@ test("revisions keep who made them, also when a rollback returns to them", () =>
   world.must(update(world, ["image=web:2"], { by: "bob" }));
   world.must(update(world, ["image=web:3"], {}));
   world.must({ kind: "rollBackService", id: serviceIn(world).id, revision: 1, by: "carol" });
-  expect(revisionsOf(serviceIn(world)).map(({ number, by }) => [number, by])).toEqual([
+  expect(listRevisions(serviceIn(world)).map(({ number, by }) => [number, by])).toEqual([
     [1, "alice"],
     [2, "bob"],
     [3, undefined],

@@ -1,6 +1,6 @@
 import type { Instant } from "../../base/clock.ts";
 import { limits } from "../../base/limit.ts";
-import type { AuditedChange, AuditedTurn, RefusedRequest } from "../../model/audit.ts";
+import type { AuditBatch, AuditedChange, DeniedRequest } from "../../model/audit.ts";
 import type { Command, CommandResult } from "../../model/command.ts";
 import { newMeta } from "../../model/meta.ts";
 import type { Rows, TableName } from "../../model/view.ts";
@@ -53,13 +53,13 @@ export function noteRefusal(
 }
 
 /** The same for requests that were refused before they became commands. */
-export function noteRefusedRequests(draft: Draft, requests: readonly RefusedRequest[], now: Instant): CommandResult {
+export function noteRefusedRequests(draft: Draft, requests: readonly DeniedRequest[], now: Instant): CommandResult {
   for (const request of requests) countRefusal(draft, { ...request, details: "" }, now);
-  forgetRefusals(draft, [...draft.auditedTurns()].filter(isRefusal));
+  forgetRefusals(draft, [...draft.auditBatches()].filter(isRefusal));
   return done;
 }
 
-function countRefusal(draft: Draft, refusal: RefusedRequest & Pick<AuditedChange, "details">, now: Instant): void {
+function countRefusal(draft: Draft, refusal: DeniedRequest & Pick<AuditedChange, "details">, now: Instant): void {
   const { reason, count, ...words } = refusal;
   const id = `${words.by}: ${words.asked}: ${cut(reason)}`;
   const former = draft.get("audit", id);
@@ -100,7 +100,7 @@ function cut(text: string): string {
 
 /** Deletes the oldest changes if there are too many. Of the refused ones, those go first whose user has the most. */
 export function forgetAudited(draft: Draft, now: Instant): void {
-  const rows = [...draft.auditedTurns()];
+  const rows = [...draft.auditBatches()];
   const made = rows.filter((row) => !isRefusal(row));
   // The rows of a table are ordered by their creation. The latest ones stay until there are enough of them.
   let kept = 0;
@@ -112,11 +112,11 @@ export function forgetAudited(draft: Draft, now: Instant): void {
   if (rows.length - made.length > limits.auditedRefusalsMax) forgetRefusals(draft, rows.filter(isRefusal));
 }
 
-function isRefusal({ changes }: AuditedTurn): boolean {
+function isRefusal({ changes }: AuditBatch): boolean {
   return changes[0]?.refused !== undefined;
 }
 
-function forgetRefusals(draft: Draft, refused: readonly AuditedTurn[]): void {
+function forgetRefusals(draft: Draft, refused: readonly AuditBatch[]): void {
   const sorted = refused.toSorted((left, right) => left.meta.updatedAt - right.meta.updatedAt);
   const users = [...Map.groupBy(sorted, ({ changes }) => changes[0]?.by).values()].map((rows) => ({ rows, gone: 0 }));
   for (let surplus = refused.length - limits.auditedRefusalsMax; surplus > 0; surplus -= 1) {

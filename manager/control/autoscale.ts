@@ -1,6 +1,6 @@
-import { autoscaleOf, clamp, withReplicas } from "../../model/autoscale.ts";
+import { clamp, parseAutoscale, withReplicas } from "../../model/autoscale.ts";
 import type { Command, CommandResult } from "../../model/command.ts";
-import { modeOf } from "../../model/service.ts";
+import { getMode } from "../../model/service.ts";
 import type { Draft } from "../store/draft.ts";
 import { done, requireRow } from "./check.ts";
 import type { Context } from "./context.ts";
@@ -15,8 +15,8 @@ export function autoscaleService(
   { now }: Context,
 ): CommandResult {
   const service = requireRow(draft, "service", id);
-  const range = autoscaleOf(service.spec);
-  const mode = modeOf(service.spec.Mode);
+  const range = parseAutoscale(service.spec);
+  const mode = getMode(service.spec.Mode);
   // A user has changed the service meanwhile.
   if (range === undefined || mode.kind !== "replicated" || mode.replicas !== from) return done;
   const spec = withReplicas(service.spec, clamp(replicas, range));

@@ -1,10 +1,10 @@
 import { assertPresent } from "../../base/assert.ts";
 import { SkeinError } from "../../base/error.ts";
 import { parseSubnet } from "../../base/ip/ipv4.ts";
-import { ipv4PoolsOf } from "../../model/addressing.ts";
+import { getIpv4Pools } from "../../model/addressing.ts";
 import type { Cluster } from "../../model/cluster.ts";
 import type { CommandResult } from "../../model/command.ts";
-import { networksOfMachine } from "../../model/description.ts";
+import { getHostSubnets } from "../../model/description.ts";
 import type { Network } from "../../model/network.ts";
 import type { Rows, TableName } from "../../model/view.ts";
 import type { Draft } from "../store/draft.ts";
@@ -52,12 +52,12 @@ export function activeNetworks(draft: Draft): readonly Network[] {
 }
 
 export function subnetsOfNetworks(networks: readonly Network[]): readonly string[] {
-  return networks.flatMap(ipv4PoolsOf).flatMap(({ subnet }) => (isSubnet(subnet) ? [subnet] : []));
+  return networks.flatMap(getIpv4Pools).flatMap(({ subnet }) => (isSubnet(subnet) ? [subnet] : []));
 }
 
 /** The networks that the nodes' machines are on, without duplicates. */
 export function machineNetworksOf(draft: Draft): readonly string[] {
-  return [...new Set([...draft.nodes()].flatMap(networksOfMachine))].filter(isSubnet);
+  return [...new Set([...draft.nodes()].flatMap(getHostSubnets))].filter(isSubnet);
 }
 
 /** One row with an invalid subnet must not block the choice of subnets for all other networks. */

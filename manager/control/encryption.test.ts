@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
 import { asId } from "../../base/id.ts";
-import { type NodeEncryption, vniOf } from "../../model/encryption.ts";
+import { getVni, type NodeEncryption } from "../../model/encryption.ts";
 import type { Labels } from "../../model/meta.ts";
 import type { Network } from "../../model/network.ts";
 import { parseDescription } from "../../model/parse/node-message.ts";
-import { isWanted } from "../../model/task.ts";
+import { isDesiredAlive } from "../../model/task.ts";
 import { word } from "../../overlay-net/script.ts";
 import { Assigner } from "../assign/assigner.ts";
 import { networkSpec, serviceSpec } from "../plan/scenario/spec.ts";
@@ -48,7 +48,7 @@ class Swarm extends World {
   }
 
   get placed(): unknown[] {
-    return [...new Set([...this.state.tasks()].filter(isWanted).map((task) => task.nodeId ?? task.status.error))];
+    return [...new Set([...this.state.tasks()].filter(isDesiredAlive).map((task) => task.nodeId ?? task.status.error))];
   }
 
   get encryption() {
@@ -71,7 +71,7 @@ test("nodes encrypt from the first encrypted network to the last", () => {
 test("an encrypted network has an identifier of its own, stored in a form that former versions refuse", () => {
   const world = swarm();
   const [secret, plain] = [world.network("secret"), world.network("plain", {})];
-  expect([vniOf(secret), vniOf(plain)]).toEqual([4097, 4098]);
+  expect([getVni(secret), getVni(plain)]).toEqual([4097, 4098]);
   expect(() => word.vni(secret.vni)).toThrow("is not a VXLAN identifier");
 });
 

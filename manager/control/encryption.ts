@@ -1,13 +1,13 @@
 import { invalid } from "../../base/error.ts";
 import type { Cluster, SwarmSpec } from "../../model/cluster.ts";
 import {
-  asksEncryption,
   type ClusterEncryption,
   encryptionLabels,
-  encryptionOf,
+  getEncryption,
+  getEncryptionProblem,
   isEncrypted,
   isMeshEncrypted,
-  whyCannotEncrypt,
+  requestsEncryption,
 } from "../../model/encryption.ts";
 import type { NetworkSpec } from "../../model/network.ts";
 import type { Node, Role } from "../../model/node.ts";
@@ -39,8 +39,8 @@ export function updateEncryption(draft: Draft, context: Context): void {
 /** Throws PRECONDITION if what is encrypted rules out this node in that role. A node that was never described counts as able. */
 export function requireEncryption(draft: Draft, node: Pick<Node, "id" | "description">, role: Role): void {
   const cluster = clusterOf(draft);
-  const problem = whyCannotEncrypt(node);
-  if (encryptionOf(cluster) === undefined || node.description === undefined || problem === undefined) return;
+  const problem = getEncryptionProblem(node);
+  if (getEncryption(cluster) === undefined || node.description === undefined || problem === undefined) return;
   const name = node.description.hostname || node.id;
   if (isMeshEncrypted(cluster)) {
     throw precondition(`an encrypted mesh needs every node to encrypt, and node ${name} cannot: ${problem}`);
@@ -60,7 +60,7 @@ export function withEncryptionLabels(spec: SwarmSpec, before: SwarmSpec): SwarmS
 /** The spec of a new network in this swarm. Throws INVALID if it asks for clear text where all new networks are encrypted. */
 export function withSwarmEncryption(draft: Draft, spec: NetworkSpec): NetworkSpec {
   const isOverlay = !spec.Ingress && ["", "overlay"].includes(spec.Driver);
-  if (!isOverlay || !encryptsEverything(clusterOf(draft).spec) || asksEncryption(spec.Options)) return spec;
+  if (!isOverlay || !encryptsEverything(clusterOf(draft).spec) || requestsEncryption(spec.Options)) return spec;
   if (!("encrypted" in spec.Options)) return { ...spec, Options: { ...spec.Options, encrypted: "" } };
   throw invalid("Options.encrypted: this swarm encrypts all new networks: leave the option out");
 }

@@ -1,6 +1,6 @@
 import type { Instant } from "../../base/clock.ts";
-import { type JobRuns, withEnd, withRun } from "../../model/job-run.ts";
-import { nextRun, type Schedule, scheduleOf } from "../../model/schedule.ts";
+import { appendRun, endActiveRun, type JobRuns } from "../../model/job-run.ts";
+import { getNextRun, parseSchedule, type Schedule } from "../../model/schedule.ts";
 import type { Service } from "../../model/service.ts";
 import type { ServiceSpec } from "../../model/service-spec.ts";
 import { isStopped } from "../../model/service-stop.ts";
@@ -14,7 +14,7 @@ export function isJob(spec: ServiceSpec): boolean {
 /** The job's part of a new service: it runs at once, or is scheduled. */
 export function newJob(spec: ServiceSpec, now: Instant): JobPart {
   if (!isJob(spec)) return {};
-  const schedule = scheduleOf(spec.Labels);
+  const schedule = parseSchedule(spec.Labels);
   if (schedule === undefined) return { jobIteration: 0, jobLastExecution: now };
   return { jobIteration: 0, runs: { ...dueAfter(schedule, now), history: [] } };
 }
@@ -24,12 +24,12 @@ export function updatedJob(before: Service, spec: ServiceSpec, now: Instant): Jo
   if (!isJob(spec)) return {};
   const isForced = before.spec.TaskTemplate.ForceUpdate !== spec.TaskTemplate.ForceUpdate;
   const iteration = (before.jobIteration ?? 0) + 1;
-  const schedule = scheduleOf(spec.Labels);
+  const schedule = parseSchedule(spec.Labels);
   if (schedule === undefined) return { jobIteration: iteration, jobLastExecution: now };
   const isResumed = isStopped(before.spec) && !isStopped(spec);
   const runs = rescheduled(before, { schedule, isResumed }, now);
   if (!isForced) return { runs };
-  const history = withRun(withEnd(runs.history, { outcome: "replaced", endedAt: now }), {
+  const history = appendRun(endActiveRun(runs.history, { outcome: "replaced", endedAt: now }), {
     due: now,
     iteration,
     startedAt: now,
@@ -41,7 +41,7 @@ export function updatedJob(before: Service, spec: ServiceSpec, now: Instant): Jo
 /** The job's part after an update that leaves the spec unchanged; undefined if the service is not a job that runs on demand. */
 export function repeatedJob(service: Service, now: Instant): JobPart | undefined {
   const { spec } = service;
-  if (!isJob(spec) || isStopped(spec) || scheduleOf(spec.Labels) !== undefined) return undefined;
+  if (!isJob(spec) || isStopped(spec) || parseSchedule(spec.Labels) !== undefined) return undefined;
   return updatedJob(service, spec, now);
 }
 
@@ -53,7 +53,7 @@ export function rolledBackJob(before: Service, spec: ServiceSpec, now: Instant):
 
 /** The job's part after a stopped job was started again. Runs that it missed are not made up for. */
 export function resumedJob(before: Service, spec: ServiceSpec, now: Instant): Pick<JobPart, "runs"> {
-  const schedule = scheduleOf(spec.Labels);
+  const schedule = parseSchedule(spec.Labels);
   if (before.runs === undefined || schedule === undefined) return {};
   return { runs: rescheduled(before, { schedule, isResumed: !isStopped(spec) }, now) };
 }
@@ -66,15 +66,15 @@ function rescheduled(
 ): JobRuns {
   const { runs } = before;
   if (runs === undefined) return { ...dueAfter(schedule, now), history: adopted(before) };
-  const isSame = JSON.stringify(scheduleOf(before.spec.Labels)) === JSON.stringify(schedule);
+  const isSame = JSON.stringify(parseSchedule(before.spec.Labels)) === JSON.stringify(schedule);
   if (isSame && !isResumed) return runs;
   const { queued, history } = runs;
-  const kept = queued === undefined ? history : withRun(history, { due: queued, outcome: "skipped" });
+  const kept = queued === undefined ? history : appendRun(history, { due: queued, outcome: "skipped" });
   return { ...dueAfter(schedule, now), history: kept };
 }
 
 function dueAfter(schedule: Schedule, now: Instant): Pick<JobRuns, "due"> {
-  const due = nextRun(schedule, now);
+  const due = getNextRun(schedule, now);
   return due === undefined ? {} : { due };
 }
 

@@ -1,7 +1,7 @@
 import type { Instant } from "../../base/clock.ts";
 import { limits, times } from "../../base/limit.ts";
 import type { CommandResult } from "../../model/command.ts";
-import { type ChangeKey, type KeyedChange, resultUnder } from "../../model/keyed-change.ts";
+import { getStoredResult, type IdempotencyKey, type IdempotencyRecord } from "../../model/keyed-change.ts";
 import { newMeta } from "../../model/meta.ts";
 import type { Draft } from "../store/draft.ts";
 
@@ -10,8 +10,13 @@ import type { Draft } from "../store/draft.ts";
  * are written to the same draft, so the entry contains both or neither. Errors are not stored, because nothing was changed; a repeated
  * request is decided again.
  */
-export function changeOnce(draft: Draft, key: ChangeKey, now: Instant, change: () => CommandResult): CommandResult {
-  const made = resultUnder(key, draft.keyedChange(key.id));
+export function changeOnce(
+  draft: Draft,
+  key: IdempotencyKey,
+  now: Instant,
+  change: () => CommandResult,
+): CommandResult {
+  const made = getStoredResult(key, draft.keyedChange(key.id));
   if (made !== undefined) return made;
   const result = change();
   draft.put("keyedChange", { id: key.id, meta: newMeta(now), digest: key.digest, result });
@@ -21,7 +26,7 @@ export function changeOnce(draft: Draft, key: ChangeKey, now: Instant, change: (
 /** Deletes results that are too old, and the oldest ones if there are too many. */
 export function forgetKeyedChanges(draft: Draft, now: Instant): void {
   // The rows of a table are ordered by their creation.
-  const made: readonly KeyedChange[] = [...draft.all("keyedChange")];
+  const made: readonly IdempotencyRecord[] = [...draft.all("keyedChange")];
   const surplus = made.length - limits.keyedChangesMax;
   for (const [at, { id, meta }] of made.entries()) {
     if (at >= surplus && meta.createdAt > now - times.keyedChangeMs) return;

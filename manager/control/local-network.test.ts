@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
 import { asId } from "../../base/id.ts";
 import { omit } from "../../base/omit.ts";
-import { networkNeedsOf, unmetNeeds } from "../../model/network-needs.ts";
+import { findUnmetRequirements, getNetworkRequirements } from "../../model/network-needs.ts";
 import { parseNetworkSpec } from "../../model/parse/network-spec.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
 import { joining, World } from "../plan/scenario/world.ts";
@@ -52,11 +52,11 @@ test.each([
   const world = withFormer("worker");
   for (const spec of [lan, parseNetworkSpec({ Name: "shop" })]) world.must({ kind: "createNetwork", spec });
   world.must({ kind: "createService", spec: serviceOn(networks) });
-  const needs = networkNeedsOf(
+  const needs = getNetworkRequirements(
     assertPresent(world.state.serviceByName("web"), "the service").spec.TaskTemplate,
     world.state,
   );
-  expect([...world.state.nodes()].filter((node) => unmetNeeds(needs, node).length > 0).map(({ id }) => id)).toEqual(
-    nodes,
-  );
+  expect(
+    [...world.state.nodes()].filter((node) => findUnmetRequirements(needs, node).length > 0).map(({ id }) => id),
+  ).toEqual(nodes);
 });

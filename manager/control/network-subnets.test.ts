@@ -4,7 +4,7 @@ import { SkeinError } from "../../base/error.ts";
 import { asId } from "../../base/id.ts";
 import type { Command } from "../../model/command.ts";
 import type { Network, NetworkSpec } from "../../model/network.ts";
-import { networkNeedsOf, unmetNeeds } from "../../model/network-needs.ts";
+import { findUnmetRequirements, getNetworkRequirements } from "../../model/network-needs.ts";
 import { validateNetworkSpec } from "../../model/parse/network-spec.ts";
 import type { NetworkAttachmentConfig } from "../../model/service-spec.ts";
 import { convertNetwork } from "../api/convert-network.ts";
@@ -153,10 +153,10 @@ test.each([
 ])("what a node at %s with a path MTU of %d lacks for dual-stack networks", (dataPathAddress, pathMtu, lacks) => {
   const world = upgraded();
   const Networks = [{ Target: create(world, [], { EnableIPv6: true }).id }];
-  const needs = networkNeedsOf({ ...serviceSpec("web", []).TaskTemplate, Networks }, world.state);
+  const needs = getNetworkRequirements({ ...serviceSpec("web", []).TaskTemplate, Networks }, world.state);
   const node = assertPresent(world.state.get("node", "m1"), "the node");
   const description = { ...assertPresent(node.description, "a description"), pathMtu };
-  expect(unmetNeeds(needs, { ...node, dataPathAddress, description })).toEqual(lacks);
+  expect(findUnmetRequirements(needs, { ...node, dataPathAddress, description })).toEqual(lacks);
 });
 
 test("reuses all requested subnets of a removed network that still has tasks, but does not choose them automatically", () => {

@@ -2,8 +2,14 @@ import { invalid } from "../../base/error.ts";
 import { isIpv6 } from "../../base/ip/address.ts";
 import { contains, overlaps, parseSubnet, sizeOf } from "../../base/ip/ipv4.ts";
 import { contains6, parseAddress6, parseSubnet6 } from "../../base/ip/ipv6.ts";
-import { type Addressing, asksForIpv6, configsOf, hasSeveralSubnets, type Pool } from "../../model/addressing.ts";
-import { hostnameOf, networksOfMachine } from "../../model/description.ts";
+import {
+  type Addressing,
+  getIpamConfigs,
+  hasMultipleSubnets,
+  type Pool,
+  requestsIpv6,
+} from "../../model/addressing.ts";
+import { getHostname, getHostSubnets } from "../../model/description.ts";
 import type { Network, NetworkSpec } from "../../model/network.ts";
 import type { Node } from "../../model/node.ts";
 import { blocksInUse } from "../../overlay-net/slice.ts";
@@ -14,19 +20,21 @@ import { activeNetworks, clusterOf, machineNetworksOf, precondition, subnetsOfNe
 
 /** The subnets and gateways of a new overlay network. */
 export function allocateSubnets(draft: Draft, spec: NetworkSpec): Addressing {
-  const [config = {}, ...others] = configsOf(spec, 4);
-  if (others.length > 0 || asksForIpv6(spec))
+  const [config = {}, ...others] = getIpamConfigs(spec, 4);
+  if (others.length > 0 || requestsIpv6(spec))
     for (const node of draft.nodes()) if (node.manager || node.spec.Role === "manager") refuseFormerManager(node);
   const first = ipv4Pool(draft, config, []);
   const pools = [first];
   for (const other of others) pools.push(ipv4Pool(draft, other, pools));
   const ipv4 = { ...first, ...(others.length > 0 && { morePools: pools.slice(1) }) };
-  if (!asksForIpv6(spec)) return ipv4;
+  if (!requestsIpv6(spec)) return ipv4;
   const ipv6 = allocateIpv6Pool({
     clusterId: clusterOf(draft).id,
-    config: configsOf(spec, 6)[0] ?? {},
+    config: getIpamConfigs(spec, 6)[0] ?? {},
     size: pools.reduce((sum, { subnet }) => sum + sizeOf(parseSubnet(subnet)), 0),
-    taken: competingNetworks(draft, configsOf(spec, 6)[0]?.Subnet).flatMap((network) => network.ipv6?.subnet ?? []),
+    taken: competingNetworks(draft, getIpamConfigs(spec, 6)[0]?.Subnet).flatMap(
+      (network) => network.ipv6?.subnet ?? [],
+    ),
   });
   refuseNodeAddress(draft, ipv6.subnet);
   return { ...ipv4, ipv6 };
@@ -34,7 +42,7 @@ export function allocateSubnets(draft: Draft, spec: NetworkSpec): Addressing {
 
 /** Throws PRECONDITION if the node must not become a manager, because it would not understand some network. */
 export function requireSeveralSubnets(draft: Draft, node: Pick<Node, "description">): void {
-  if ([...draft.networks()].some(hasSeveralSubnets)) refuseFormerManager(node);
+  if ([...draft.networks()].some(hasMultipleSubnets)) refuseFormerManager(node);
 }
 
 /** As a leader, a former version would tell nodes of the first subnet alone. A node that was never described counts as able. */
@@ -74,7 +82,7 @@ function refuseNodeAddress(draft: Draft, subnet: string): void {
   const own = parseSubnet6(subnet);
   const node = [...draft.nodes()].find(({ dataPathAddress: at }) => isIpv6(at) && contains6(own, parseAddress6(at)));
   if (node !== undefined)
-    throw invalid(`subnet ${subnet} contains the address of node ${hostnameOf(node)}: choose another one`);
+    throw invalid(`subnet ${subnet} contains the address of node ${getHostname(node)}: choose another one`);
 }
 
 /** Checks a subnet that the user has chosen. Automatically chosen ones avoid the machines' networks as long as others are free. */
@@ -82,8 +90,8 @@ export function refuseMachineNetwork(draft: Draft, subnet: string): void {
   const own = parseSubnet(subnet);
   const network = machineNetworksOf(draft).find((one) => overlaps(parseSubnet(one), own));
   if (network === undefined) return;
-  const node = [...draft.nodes()].find((one) => networksOfMachine(one).includes(network));
-  const reason = `overlaps with ${network}, which node ${node && hostnameOf(node)} is on`;
+  const node = [...draft.nodes()].find((one) => getHostSubnets(one).includes(network));
+  const reason = `overlaps with ${network}, which node ${node && getHostname(node)} is on`;
   throw invalid(`subnet ${subnet} ${reason}: tasks could not reach the machines there; choose another one`);
 }
 

@@ -1,8 +1,8 @@
 import { invalid, SkeinError } from "../../base/error.ts";
 import type { NetworkId } from "../../base/id.ts";
 import type { CommandResult } from "../../model/command.ts";
-import { hostnameOf } from "../../model/description.ts";
-import { asksEncryption, vniOf } from "../../model/encryption.ts";
+import { getHostname } from "../../model/description.ts";
+import { getVni, requestsEncryption } from "../../model/encryption.ts";
 import { lacksLocalNetworks, localDrivers } from "../../model/local-network.ts";
 import { newMeta } from "../../model/meta.ts";
 import type { NetworkSpec } from "../../model/network.ts";
@@ -10,7 +10,7 @@ import type { Node } from "../../model/node.ts";
 import { isSame } from "../../model/same.ts";
 import type { Service } from "../../model/service.ts";
 import { isStoppedContainer } from "../../model/standalone.ts";
-import { compareStates, isWanted, type Task } from "../../model/task.ts";
+import { compareStates, isDesiredAlive, type Task } from "../../model/task.ts";
 import { mtuOption } from "../../overlay-net/container-networking.ts";
 import { blocksInUse } from "../../overlay-net/slice.ts";
 import { allocateSubnet, gatewayOf } from "../../overlay-net/subnet.ts";
@@ -53,7 +53,7 @@ export function createNetwork(draft: Draft, asked: NetworkSpec, context: Context
   const subnets = allocateSubnets(draft, spec);
   const id = context.mint<"network">();
   const free = vniFor(draft, spec);
-  const vni = asksEncryption(spec.Options) ? -free : free;
+  const vni = requestsEncryption(spec.Options) ? -free : free;
   const kind = spec.Ingress ? "ingress" : "overlay";
   draft.put("network", { id, meta: newMeta(context.now), spec, kind, vni, ...subnets, nextHost: 2 });
   updateEncryption(draft, context);
@@ -128,7 +128,7 @@ function refuseNeededIngress(draft: Draft): void {
 }
 
 function usesNetwork(task: Task): boolean {
-  return isWanted(task) && compareStates(task.status.state, "running") <= 0;
+  return isDesiredAlive(task) && compareStates(task.status.state, "running") <= 0;
 }
 
 /**
@@ -140,7 +140,7 @@ function createLocalNetwork(draft: Draft, spec: NetworkSpec, context: Context): 
     (node) => (node.manager || node.spec.Role === "manager") && lacksLocalNetworks(node),
   );
   if (former !== undefined)
-    throw precondition(`Driver: manager ${hostnameOf(former)} knows no ${spec.Driver} networks: upgrade it first`);
+    throw precondition(`Driver: manager ${getHostname(former)} knows no ${spec.Driver} networks: upgrade it first`);
   const [{ Subnet = "", Gateway, IPRange = "" } = {}] = spec.IPAM.Config;
   const row = {
     id: context.mint<"network">(),
@@ -200,11 +200,11 @@ function unusedOptions({ Ingress, Options }: NetworkSpec): readonly string[] {
 function vniFor(draft: Draft, spec: NetworkSpec): number {
   const asked = spec.Options[vniOption];
   if (spec.Ingress) return ingressVni;
-  if (asked === undefined || asked === "") return allocateVni(new Set([...draft.networks()].map(vniOf)));
+  if (asked === undefined || asked === "") return allocateVni(new Set([...draft.networks()].map(getVni)));
   const vni = Number.parseInt(asked, 10);
   const usable = asked.split(",").every((one) => /^\d+$/.test(one)) && vni >= 1 && vni < 2 ** 24;
   if (!usable) throw invalid(`vxlanid_list "${asked}" is not one free VXLAN identifier from 1 to ${2 ** 24 - 1}`);
-  if (vni === meshVni || vni === ingressVni || activeNetworks(draft).some((network) => vniOf(network) === vni))
+  if (vni === meshVni || vni === ingressVni || activeNetworks(draft).some((network) => getVni(network) === vni))
     throw invalid(`VXLAN identifier ${vni} is used by another network`);
   return vni;
 }

@@ -7,7 +7,7 @@ import type { Cluster } from "../../model/cluster.ts";
 import type { Command, CommandResult, JoinCommand } from "../../model/command.ts";
 import { newMeta } from "../../model/meta.ts";
 import { isDownOrLocked, type Node } from "../../model/node.ts";
-import { orphanedByRemoval } from "../../model/orphaned-task.ts";
+import { markOrphaned } from "../../model/orphaned-task.ts";
 import { compareStates } from "../../model/task.ts";
 import { allocateSlice, blockOf, blocksInUse, foreignBlocks } from "../../overlay-net/slice.ts";
 import type { Draft } from "../store/draft.ts";
@@ -181,6 +181,6 @@ function orphanTasks(draft: Draft, node: Node, now: Instant): void {
     if (compareStates(task.status.state, "complete") >= 0) continue;
     if (size.bytes >= limits.entryBytesMax) return;
     size.addTask(task);
-    draft.put("task", orphanedByRemoval(task, now));
+    draft.put("task", markOrphaned(task, now));
   }
 }

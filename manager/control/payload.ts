@@ -1,7 +1,7 @@
 import { invalid, SkeinError } from "../../base/error.ts";
 import type { CommandResult } from "../../model/command.ts";
 import { type Labels, newMeta } from "../../model/meta.ts";
-import type { Config, PayloadSpec, Secret } from "../../model/secret.ts";
+import type { Config, Secret, SecretOrConfigSpec } from "../../model/secret.ts";
 import type { Draft } from "../store/draft.ts";
 import { nameKey } from "../store/index.ts";
 import { done, requireInSequence, requireRow } from "./check.ts";
@@ -11,7 +11,12 @@ import { isSameStackObject } from "./stack.ts";
 /** Secrets and configs differ in what can be read back, but are created, updated and removed alike. */
 export type PayloadKind = "secret" | "config";
 
-export function createPayload(draft: Draft, kind: PayloadKind, spec: PayloadSpec, context: Context): CommandResult {
+export function createPayload(
+  draft: Draft,
+  kind: PayloadKind,
+  spec: SecretOrConfigSpec,
+  context: Context,
+): CommandResult {
   const [existing] = draft.find(kind, "name", nameKey(spec.Name));
   if (existing !== undefined) {
     const isDeployed = isSameStackObject(existing.spec, spec) && isSameContent(existing.spec, spec);
@@ -33,7 +38,7 @@ export function createPayload(draft: Draft, kind: PayloadKind, spec: PayloadSpec
 export function updatePayload(
   draft: Draft,
   kind: PayloadKind,
-  command: { readonly id: string; readonly version: number; readonly spec: PayloadSpec },
+  command: { readonly id: string; readonly version: number; readonly spec: SecretOrConfigSpec },
 ): CommandResult {
   const row = requireRow(draft, kind, command.id);
   if (!isSameStackObject(row.spec, command.spec)) requireInSequence(draft, kind, row, command.version);
@@ -44,7 +49,7 @@ export function updatePayload(
   return done;
 }
 
-type Content = { readonly [Field in "Driver" | "Templating" | "Data"]?: PayloadSpec[Field] | undefined };
+type Content = { readonly [Field in "Driver" | "Templating" | "Data"]?: SecretOrConfigSpec[Field] | undefined };
 
 function isSameContent(there: Content, asked: Content): boolean {
   const textOf = ({ Driver, Templating, Data }: Content): string => JSON.stringify([Driver, Templating, Data]);

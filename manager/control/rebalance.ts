@@ -1,5 +1,5 @@
 import type { Command, CommandResult } from "../../model/command.ts";
-import { reasonAgainstMoving } from "../../model/rebalance.ts";
+import { getRebalanceBlocker } from "../../model/rebalance.ts";
 import type { Draft } from "../store/draft.ts";
 import { done, precondition, requireRow } from "./check.ts";
 import type { Context } from "./context.ts";
@@ -11,7 +11,7 @@ export function rebalanceService(
   { now }: Context,
 ): CommandResult {
   const service = requireRow(draft, "service", id);
-  const reason = reasonAgainstMoving(service);
+  const reason = getRebalanceBlocker(service);
   if (reason !== undefined) throw precondition(`service ${service.spec.Name} ${reason}: its tasks are not moved`);
   if (service.rebalance?.state === "running") return done;
   draft.put("service", { ...service, rebalance: { state: "running", startedAt: now, message: "moving tasks" } });

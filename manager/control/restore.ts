@@ -1,5 +1,5 @@
 import type { CommandResult, JoinCommand } from "../../model/command.ts";
-import { hostnameOf } from "../../model/description.ts";
+import { getHostname } from "../../model/description.ts";
 import type { Node } from "../../model/node.ts";
 import type { Service } from "../../model/service.ts";
 import type { View } from "../../model/view.ts";
@@ -45,7 +45,7 @@ export function isManager({ spec, manager }: Node): boolean {
 
 /** The node in the backup that this host was before. Hostnames need not be unique, so an ambiguous match is no match. */
 export function predecessorOf({ description, dataPathAddress }: JoinCommand, nodes: readonly Node[]): Node | undefined {
-  const named = nodes.filter((node) => hostnameOf(node) === description?.hostname);
+  const named = nodes.filter((node) => getHostname(node) === description?.hostname);
   const matches = named.length > 1 ? named.filter((node) => node.dataPathAddress === dataPathAddress) : named;
   return matches.length === 1 ? matches[0] : undefined;
 }

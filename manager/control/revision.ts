@@ -1,7 +1,7 @@
-import { scaledAsNow } from "../../model/autoscale.ts";
+import { keepCurrentReplicas } from "../../model/autoscale.ts";
 import type { Command, CommandResult } from "../../model/command.ts";
-import { withAuthFor } from "../../model/registry-auth.ts";
-import { returned, revisionOf, revisionsOf } from "../../model/revision.ts";
+import { withRollbackAuth } from "../../model/registry-auth.ts";
+import { getCurrentRevision, listRevisions, reviseForRollback } from "../../model/revision.ts";
 import type { Service } from "../../model/service.ts";
 import { isStopped, withStopped } from "../../model/service-stop.ts";
 import type { Draft } from "../store/draft.ts";
@@ -17,17 +17,17 @@ export function rollBackTo(
   { now }: Context,
 ): CommandResult {
   const service = requireRow(draft, "service", id);
-  const { number, spec, specVersion } = revisionOf(service);
+  const { number, spec, specVersion } = getCurrentRevision(service);
   if (number === revision) throw precondition(`service ${spec.Name} runs revision ${revision} already`);
   const target = service.revisions?.find((one) => one.number === revision);
   if (target === undefined) throw precondition(`service ${spec.Name} has no revision ${revision}, ${known(service)}`);
   // The networks, secrets and configs of that revision may have been removed.
-  const asked = withStopped(scaledAsNow(target.spec, service), isStopped(spec));
+  const asked = withStopped(keepCurrentReplicas(target.spec, service), isStopped(spec));
   const to = { spec: checkedSpec(draft, asked, service), specVersion: target.specVersion };
-  const { runs: _, ...rest } = withAuthFor(service, to.spec);
+  const { runs: _, ...rest } = withRollbackAuth(service, to.spec);
   draft.put("service", {
     ...rest,
-    ...returned(service, to, { now, by }),
+    ...reviseForRollback(service, to, { now, by }),
     previousSpec: spec,
     previousSpecVersion: specVersion,
     ...rollbackStatus(service, `manually requested rollback to revision ${revision}`, now),
@@ -37,7 +37,7 @@ export function rollBackTo(
 }
 
 function known(service: Service): string {
-  return `it knows ${revisionsOf(service)
+  return `it knows ${listRevisions(service)
     .map(({ number }) => number)
     .join(", ")}`;
 }

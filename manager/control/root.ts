@@ -1,7 +1,7 @@
 import { SkeinError } from "../../base/error.ts";
 import type { Cluster } from "../../model/cluster.ts";
 import type { Command, CommandResult } from "../../model/command.ts";
-import { hostnameOf } from "../../model/description.ts";
+import { getHostname } from "../../model/description.ts";
 import type { Node, TlsDescription } from "../../model/node.ts";
 import type { RootChange } from "../../model/root.ts";
 import type { Draft } from "../store/draft.ts";
@@ -57,7 +57,7 @@ function requireFollowers(draft: Draft): void {
     ({ status, description }) => status.state !== "down" && description !== undefined && !description.followsRoot,
   );
   if (older.length === 0) return;
-  const names = older.slice(0, 5).map((node) => hostnameOf(node) || node.id);
+  const names = older.slice(0, 5).map((node) => getHostname(node) || node.id);
   const more = older.length > names.length ? ` and ${older.length - names.length} more` : "";
   const reason = `nodes with a former version of Skein cannot move to a new root certificate: ${names.join(", ")}${more}`;
   throw precondition(`${reason}. Upgrade them first, or remove them`);

@@ -1,5 +1,5 @@
 import type { Command, CommandResult } from "../../model/command.ts";
-import { isStopped, startOf, withStopped } from "../../model/service-stop.ts";
+import { getStartedAt, isStopped, withStopped } from "../../model/service-stop.ts";
 import type { Draft } from "../store/draft.ts";
 import { done, precondition, requireRow } from "./check.ts";
 import type { Context } from "./context.ts";
@@ -15,7 +15,12 @@ export function stopService(
   const service = requireRow(draft, "service", id);
   if (isStopped(service.spec) === stopped) return done;
   const spec = withStopped(service.spec, stopped);
-  draft.put("service", { ...service, spec, ...startOf(service.spec, spec, now), ...resumedJob(service, spec, now) });
+  draft.put("service", {
+    ...service,
+    spec,
+    ...getStartedAt(service.spec, spec, now),
+    ...resumedJob(service, spec, now),
+  });
   return done;
 }
 

@@ -3,19 +3,25 @@ import { SkeinError } from "../../base/error.ts";
 import { maxOf } from "../../base/extremes.ts";
 import { omit } from "../../base/omit.ts";
 import { validateAffinity } from "../../model/affinity.ts";
-import { scaledAsAsked, scaledAsNow, validateAutoscale } from "../../model/autoscale.ts";
-import { isSameSpec, isSameWork } from "../../model/canonical-spec.ts";
+import { applyRequestedReplicas, keepCurrentReplicas, validateAutoscale } from "../../model/autoscale.ts";
+import { hasSameTasks, isSameSpec } from "../../model/canonical-spec.ts";
 import type { Command, CommandResult } from "../../model/command.ts";
-import { hostnameOf } from "../../model/description.ts";
+import { getHostname } from "../../model/description.ts";
 import { isExclusive, lacksLocalNetworks } from "../../model/local-network.ts";
 import { newMeta } from "../../model/meta.ts";
 import { validateMinAvailable } from "../../model/move-first.ts";
-import { boundAuth, isSameRegistry, withAuthFor, withBoundAuth } from "../../model/registry-auth.ts";
-import { formerOf, newRevision, type Origin, returned, revised } from "../../model/revision.ts";
+import { bindAuth, isSameRegistry, withBoundAuth, withRollbackAuth } from "../../model/registry-auth.ts";
+import {
+  getRollbackTarget,
+  newRevision,
+  type Origin,
+  reviseForRollback,
+  reviseForUpdate,
+} from "../../model/revision.ts";
 import { validateSchedule } from "../../model/schedule.ts";
-import { modeOf, type Service } from "../../model/service.ts";
+import { getMode, type Service } from "../../model/service.ts";
 import type { ServiceSpec } from "../../model/service-spec.ts";
-import { startOf } from "../../model/service-stop.ts";
+import { getStartedAt } from "../../model/service-stop.ts";
 import { isTerminal } from "../../model/task.ts";
 import { validateTaskCount } from "../../model/task-count.ts";
 import { validateVolumeAffinity } from "../../model/volume-affinity.ts";
@@ -46,7 +52,7 @@ export function createService(
     const { warnings } = replaceUnseen(draft, existing, replacement, context);
     return { id: existing.id, warnings };
   }
-  const scaled = scaledAsAsked(checkedSpec(draft, command.spec, undefined));
+  const scaled = applyRequestedReplicas(checkedSpec(draft, command.spec, undefined));
   const { spec } = scaled;
   const id = context.mint<"service">();
   draft.put("service", {
@@ -57,7 +63,7 @@ export function createService(
     ...(by === undefined ? {} : { revision: newRevision(1, { now: context.now, by }) }),
     endpoint: { ports: [], virtualIps: [] },
     ...newJob(spec, context.now),
-    ...(registryAuth === undefined ? {} : { registryAuth: boundAuth(registryAuth, spec) }),
+    ...(registryAuth === undefined ? {} : { registryAuth: bindAuth(registryAuth, spec) }),
   });
   return { id, warnings: volumeWarnings(draft, requireRow(draft, "service", id)) };
 }
@@ -107,25 +113,25 @@ type Replacement = Pick<
 function replaceSpec(draft: Draft, stored: Service, command: Replacement, context: Context): CommandResult {
   const service = withBoundAuth(stored);
   refuseChangeOfKind(service.spec, command.spec);
-  const { spec: asked, ...scale } = scaledAsAsked(
+  const { spec: asked, ...scale } = applyRequestedReplicas(
     withForcedRestart(draft, service, checkedSpec(draft, command.spec, service)),
     service,
   );
-  const sent = command.registryAuth && boundAuth(command.registryAuth, asked);
+  const sent = command.registryAuth && bindAuth(command.registryAuth, asked);
   const registryAuth = sent ?? authFrom(service, command.registryAuthFrom);
   if (holds(isSameSpec, service.spec, asked)) return keepSpec(draft, service, registryAuth);
-  const isClean = holds(isSameWork, service.spec, asked);
+  const isClean = holds(hasSameTasks, service.spec, asked);
   const spec = isClean ? withWorkOf(service.spec, asked) : asked;
   const specVersion = isClean ? service.specVersion : nextSpecVersion(draft, service);
   // A new update cancels a running one.
   const rest = omit(service, ["updateStatus", "runs", "previousRegistryAuth", "scale"]);
   draft.put("service", {
     ...rest,
-    ...revised(service, { spec, specVersion }, { now: context.now, by: command.by }),
+    ...reviseForUpdate(service, { spec, specVersion }, { now: context.now, by: command.by }),
     ...scale,
     previousSpec: service.spec,
     previousSpecVersion: service.specVersion,
-    ...startOf(service.spec, spec, context.now),
+    ...getStartedAt(service.spec, spec, context.now),
     ...updatedJob(service, spec, context.now),
     ...(registryAuth === undefined ? {} : { registryAuth }),
     ...(service.registryAuth === undefined ? {} : { previousRegistryAuth: service.registryAuth }),
@@ -155,17 +161,17 @@ export function removeService(
 
 function rollBack(draft: Draft, service: Service, origin: Origin): CommandResult {
   const { now } = origin;
-  const former = formerOf(service);
+  const former = getRollbackTarget(service);
   if (former === undefined) throw precondition(`service ${service.id} does not have a previous spec`);
   // The networks, secrets and configs of the previous spec may have been removed.
-  const previousSpec = checkedSpec(draft, scaledAsNow(former.spec, service), service);
-  const { runs: _, ...rest } = withAuthFor(service, previousSpec);
+  const previousSpec = checkedSpec(draft, keepCurrentReplicas(former.spec, service), service);
+  const { runs: _, ...rest } = withRollbackAuth(service, previousSpec);
   draft.put("service", {
     ...rest,
-    ...returned(service, { spec: previousSpec, specVersion: former.specVersion }, origin),
+    ...reviseForRollback(service, { spec: previousSpec, specVersion: former.specVersion }, origin),
     previousSpec: service.spec,
     previousSpecVersion: service.specVersion,
-    ...startOf(service.spec, previousSpec, now),
+    ...getStartedAt(service.spec, previousSpec, now),
     ...rollbackStatus(service, "manually requested rollback", now),
     ...rolledBackJob(service, previousSpec, now),
   });
@@ -210,13 +216,13 @@ function refuseBridgePortsOnFormer(draft: Draft, spec: ServiceSpec): void {
   const former = [...draft.nodes()].find(lacksLocalNetworks);
   if (former !== undefined)
     throw precondition(
-      `EndpointSpec.Ports: node ${hostnameOf(former)} publishes no ports from network bridge: upgrade it first`,
+      `EndpointSpec.Ports: node ${getHostname(former)} publishes no ports from network bridge: upgrade it first`,
     );
 }
 
 function refuseChangeOfKind(before: ServiceSpec, after: ServiceSpec): void {
   if (before.Name !== after.Name) throw unsupported("renaming services is not supported");
-  if (modeOf(before.Mode).kind !== modeOf(after.Mode).kind) throw unsupported("service mode change is not allowed");
+  if (getMode(before.Mode).kind !== getMode(after.Mode).kind) throw unsupported("service mode change is not allowed");
 }
 
 /**

@@ -1,8 +1,8 @@
 import { invalid } from "../../base/error.ts";
 import { limits } from "../../base/limit.ts";
-import { autoscaleOf } from "../../model/autoscale.ts";
+import { parseAutoscale } from "../../model/autoscale.ts";
 import type { Command } from "../../model/command.ts";
-import { modeOf, type Service } from "../../model/service.ts";
+import { getMode, type Service } from "../../model/service.ts";
 import type { PortConfig, ServiceSpec } from "../../model/service-spec.ts";
 import { dynamicPorts } from "../../overlay-net/published-port.ts";
 import type { Draft } from "../store/draft.ts";
@@ -104,9 +104,9 @@ function payloadBytes({ TaskTemplate }: ServiceSpec, draft: Draft): number {
 
 /** Each task's row has a copy of the ports and attachments, and each port's assignment lists every task. */
 function endpointBytes(spec: ServiceSpec, draft: Draft): number {
-  const mode = modeOf(spec.Mode);
+  const mode = getMode(spec.Mode);
   const bytes = jsonBytes(spec.EndpointSpec?.Ports) + jsonBytes(networksOf({ spec }));
-  if (mode.kind === "replicated") return bytes * (autoscaleOf(spec)?.max ?? mode.replicas);
+  if (mode.kind === "replicated") return bytes * (parseAutoscale(spec)?.max ?? mode.replicas);
   return bytes * (mode.kind === "replicated-job" ? mode.completions : [...draft.nodes()].length);
 }
 

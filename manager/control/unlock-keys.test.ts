@@ -3,7 +3,7 @@ import { asId } from "../../base/id.ts";
 import { limits } from "../../base/limit.ts";
 import type { Command } from "../../model/command.ts";
 import { defaultSwarmSpec } from "../../model/parse/swarm-spec.ts";
-import { unlockKeysOf } from "../../model/unlock-keys.ts";
+import { getActiveUnlockKeys } from "../../model/unlock-keys.ts";
 import { joining, versionOf, World } from "../plan/scenario/world.ts";
 
 let world: World;
@@ -26,7 +26,7 @@ function tell(unlockKey: string): void {
 
 function keys(): readonly string[] {
   const cluster = world.state.cluster();
-  return cluster === undefined ? [] : unlockKeysOf(cluster);
+  return cluster === undefined ? [] : getActiveUnlockKeys(cluster);
 }
 
 test("a new key is taken when autolock begins and when the user asks for one; former ones are kept", () => {

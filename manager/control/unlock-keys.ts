@@ -4,7 +4,7 @@ import { limits } from "../../base/limit.ts";
 import type { Cluster } from "../../model/cluster.ts";
 import type { Command, CommandResult } from "../../model/command.ts";
 import type { Node } from "../../model/node.ts";
-import { newestUnlockKey } from "../../model/unlock-keys.ts";
+import { getNewestUnlockKey } from "../../model/unlock-keys.ts";
 import type { Draft } from "../store/draft.ts";
 import { clusterOf, done, precondition } from "./check.ts";
 
@@ -27,7 +27,7 @@ export function unlockKeysAfter(
 /** From now on managers lock their disks with this key, unless it has been replaced meanwhile. */
 export function tellUnlockKey(draft: Draft, { unlockKey }: Command & { kind: "tellUnlockKey" }): CommandResult {
   const cluster = clusterOf(draft);
-  const newest = newestUnlockKey(cluster);
+  const newest = getNewestUnlockKey(cluster);
   if (newest?.key !== unlockKey) throw new SkeinError("UNAVAILABLE", { reason: "the unlock key has just changed" });
   if (!newest.isTold) draft.put("cluster", { ...cluster, toldUnlockKey: unlockKey });
   return done;

@@ -2,12 +2,12 @@ import type { Instant } from "../../base/clock.ts";
 import { SkeinError } from "../../base/error.ts";
 import { omit } from "../../base/omit.ts";
 import type { Command, CommandResult } from "../../model/command.ts";
-import { hostnameOf } from "../../model/description.ts";
+import { getHostname } from "../../model/description.ts";
 import { newMeta } from "../../model/meta.ts";
 import type { Node } from "../../model/node.ts";
 import { isSame } from "../../model/same.ts";
 import type { Service } from "../../model/service.ts";
-import { isWanted, type Task } from "../../model/task.ts";
+import { isDesiredAlive, type Task } from "../../model/task.ts";
 import {
   holdsData,
   isAnonymousName,
@@ -61,7 +61,7 @@ function mergeReported(
   volume: ReportedVolume,
   { node, storeId, now }: { readonly node: Node; readonly storeId: string; readonly now: Instant },
 ): Volume {
-  const place = { id: volumeId(node.id, volume.name), nodeId: node.id, hostname: hostnameOf(node), storeId };
+  const place = { id: volumeId(node.id, volume.name), nodeId: node.id, hostname: getHostname(node), storeId };
   if (before === undefined) return { ...volume, ...place, meta: newMeta(now) };
   if (!isOfOtherStore(before, storeId)) return { ...omit(before, ["stack"]), ...volume, ...place };
   // An empty volume in a new store does not replace the data in the previous store.
@@ -73,7 +73,7 @@ function mergeReported(
 export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }, { now }: Context): CommandResult {
   const { name, allowEmpty } = command;
   const node = requireRow(draft, "node", command.nodeId);
-  const hostname = hostnameOf(node);
+  const hostname = getHostname(node);
   const copies = requireCopies(draft, name, now);
   const own = copies.find(({ nodeId }) => nodeId === node.id);
   const present = own === undefined || isDetached(draft, own) ? undefined : own;
@@ -117,7 +117,7 @@ function requireCopies(draft: Draft, name: string, now: Instant): readonly Volum
 /** Returns a warning if the copy has data. Deletes nothing on the node. */
 function abandonCopy(draft: Draft, copy: Volume, now: Instant): readonly string[] {
   const { name, hostname } = copy;
-  for (const task of tasksMounting(draft, copy).filter(isWanted)) {
+  for (const task of tasksMounting(draft, copy).filter(isDesiredAlive)) {
     const service = draft.service(task.serviceId);
     if (service === undefined || !followsVolumes(service)) continue;
     if (draft.node(copy.nodeId)?.status.state !== "down" && !isDetached(draft, copy)) {
@@ -151,7 +151,7 @@ export function refuseRemovalWithData(
   const names = needed.slice(0, 10).map(({ name }) => name);
   const cause = `it has the data of volume ${names.join(", ")}${needed.length > names.length ? " and more" : ""}`;
   const fix = `with --force, tasks that need the data wait until the host joins again or "skein volume forget" abandons the data`;
-  throw precondition(`node ${hostnameOf(node) || id} can't be removed without --force: ${cause}; ${fix}`);
+  throw precondition(`node ${getHostname(node) || id} can't be removed without --force: ${cause}; ${fix}`);
 }
 
 /** Warnings for a new service whose first task will wait for its data, or will not use the existing data. */
@@ -172,7 +172,7 @@ export function volumeWarnings(draft: Draft, service: Service): readonly string[
   const obstacle = obstacleOn(node, service);
   return obstacle === undefined
     ? []
-    : [`${subject} waits: its volume data is on ${hostnameOf(node)}, which ${obstacle}`];
+    : [`${subject} waits: its volume data is on ${getHostname(node)}, which ${obstacle}`];
 }
 
 function obstacleOn(node: Node, { spec }: Service): string | undefined {

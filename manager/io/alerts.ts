@@ -3,7 +3,7 @@ import type { Clock } from "../../base/clock.ts";
 import { getErrorMessage } from "../../base/error.ts";
 import type { AlertId } from "../../base/id.ts";
 import { repeat } from "../../base/io/repeat.ts";
-import type { Alert, ToldProblem } from "../../model/alert.ts";
+import type { Alert, NotifiedProblem } from "../../model/alert.ts";
 import type { Command } from "../../model/command.ts";
 import type { Problem } from "../../model/live.ts";
 import type { View } from "../../model/view.ts";
@@ -55,7 +55,7 @@ export class Alerts {
     // A webhook that was added later is told what others know already.
     const isLasting = ({ id }: Problem): boolean => told.has(id) || isSettled(id);
     const lasting = [...problems.values()].filter(isLasting);
-    const isOver = ({ id }: ToldProblem): boolean => !problems.has(id) && isSettled(id);
+    const isOver = ({ id }: NotifiedProblem): boolean => !problems.has(id) && isSettled(id);
     await Promise.all(alerts.map((alert) => this.#tell(alert, { lasting, isOver, now }, signal)));
   }
 
@@ -101,6 +101,6 @@ export class Alerts {
 
 interface News {
   readonly lasting: readonly Problem[];
-  readonly isOver: (problem: ToldProblem) => boolean;
+  readonly isOver: (problem: NotifiedProblem) => boolean;
   readonly now: number;
 }

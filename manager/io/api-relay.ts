@@ -4,10 +4,10 @@ import type { TLSSocket } from "node:tls";
 import { SkeinError } from "../../base/error.ts";
 import { asId, type NodeId } from "../../base/id.ts";
 import type { Cluster } from "../../model/cluster.ts";
-import { hostnameOf } from "../../model/description.ts";
-import { hostOf } from "../../model/host-port.ts";
+import { getHostname } from "../../model/description.ts";
+import { getHost } from "../../model/host-port.ts";
 import type { Node } from "../../model/node.ts";
-import { trustedRoots } from "../../model/root.ts";
+import { getTrustedRoots } from "../../model/root.ts";
 import type { View } from "../../model/view.ts";
 import { workerIdentityOf } from "../ca/identity.ts";
 import type { ServerNames } from "../ca/io/server-certificate.ts";
@@ -87,7 +87,7 @@ export class ApiRelayHandler {
     for (const [other, { createdAt }] of this.#responders) {
       if (now - createdAt > responderLifetimeMs) this.#responders.delete(other);
     }
-    const purpose = JSON.stringify([wanted.subject, trustedRoots(wanted.cluster)]);
+    const purpose = JSON.stringify([wanted.subject, getTrustedRoots(wanted.cluster)]);
     const known = this.#responders.get(key);
     if (known !== undefined && (known.purpose === purpose || now - known.createdAt < signingIntervalMs))
       return known.server;
@@ -145,9 +145,9 @@ function parseRequest(line: string): ApiRelayRequest {
 }
 
 function storedNamesOf(node: Node): ServerNames {
-  const advertised = node.manager === undefined ? [] : [hostOf(node.manager.address)];
+  const advertised = node.manager === undefined ? [] : [getHost(node.manager.address)];
   const loopback = ["localhost", "127.0.0.1", "::1"];
-  return splitNames([hostnameOf(node), node.status.address, node.dataPathAddress, ...advertised, ...loopback]);
+  return splitNames([getHostname(node), node.status.address, node.dataPathAddress, ...advertised, ...loopback]);
 }
 
 /** Separates DNS names from IP addresses, and drops everything else. */

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import { limits } from "../../base/limit.ts";
-import { type AssignmentItem, keyOf } from "../../model/assignment.ts";
+import { type AssignmentItem, getItemKey } from "../../model/assignment.ts";
 import { v1 } from "../../proto/rpc.ts";
 import { shelvesOf } from "../../worker/io/shelves.ts";
 import type { Wanted } from "../assign/assigner.ts";
@@ -15,7 +15,7 @@ const peer = (id: string, dataPathAddress = "10.0.0.1"): AssignmentItem => ({
   dataPathAddress,
 });
 const setOf = (...items: AssignmentItem[]): Wanted => {
-  return { own: new Map(items.map((item) => [keyOf(item), item])), shared: [] };
+  return { own: new Map(items.map((item) => [getItemKey(item), item])), shared: [] };
 };
 const shown = (stream: AssignmentStream, wanted: Wanted) =>
   stream

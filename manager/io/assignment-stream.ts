@@ -1,7 +1,7 @@
 import { digestJson } from "../../base/io/digest.ts";
 import { limits } from "../../base/limit.ts";
-import type { AssignmentItem, Assignments, PayloadItem } from "../../model/assignment.ts";
-import { isOwnBucket, type Shelf } from "../../model/shelf.ts";
+import type { AssignmentItem, Assignments, SecretOrConfigItem } from "../../model/assignment.ts";
+import { type AssignmentBucket, hasDedicatedBucket } from "../../model/shelf.ts";
 import type { Wanted } from "../assign/assigner.ts";
 import type { SharedPart } from "../assign/shared-part.ts";
 import { partBytesMax, type SharedGroup, sharedDelta } from "./shared-groups.ts";
@@ -49,7 +49,10 @@ export class AssignmentStream {
   #payloadsFollow = false;
 
   /** `isIncremental` is the field `incremental` of the worker's hello. */
-  constructor(held: readonly Shelf[] = [], { isIncremental = false }: { readonly isIncremental?: boolean } = {}) {
+  constructor(
+    held: readonly AssignmentBucket[] = [],
+    { isIncremental = false }: { readonly isIncremental?: boolean } = {},
+  ) {
     this.#held = new Map(held.map(({ name, digest }) => [name, digest]));
     this.#isIncremental = isIncremental;
   }
@@ -96,7 +99,7 @@ export class AssignmentStream {
    */
   #withinPayloadLimit(own: Assignments): Assignments {
     if (own === this.#own) return own;
-    const missing: (readonly [string, PayloadItem])[] = [];
+    const missing: (readonly [string, SecretOrConfigItem])[] = [];
     for (const [key, item] of own) {
       if (item.kind !== "secret" && item.kind !== "config") continue;
       if (!(this.#own?.has(key) ?? this.#isHeld(key, item))) missing.push([key, item]);
@@ -116,7 +119,7 @@ export class AssignmentStream {
 
   /** Whether the worker has this task, secret or config: from an earlier session, or from an earlier set of this session. */
   #isHeld(key: string, item: AssignmentItem): boolean {
-    if (!isOwnBucket(item)) return false;
+    if (!hasDedicatedBucket(item)) return false;
     if (this.#own !== undefined) return this.#isIncremental && !differs(this.#own.get(key), item);
     return this.#held.has(key) && this.#held.get(key) === digestJson(item);
   }

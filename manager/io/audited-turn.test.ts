@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { never } from "../../base/clock.ts";
 import { asId, type Id } from "../../base/id.ts";
 import { limits } from "../../base/limit.ts";
-import type { AuditedChange, AuditedTurn } from "../../model/audit.ts";
+import type { AuditBatch, AuditedChange } from "../../model/audit.ts";
 import type { Command } from "../../model/command.ts";
 import { serviceSpec } from "../plan/scenario/spec.ts";
 import { apply, createState, type State } from "../store/state.ts";
@@ -30,8 +30,8 @@ class Turns {
     return turn.outcomes.map((outcome) => (outcome.kind === "done" ? "done" : outcome.error.code));
   }
 
-  get audited(): readonly (AuditedChange & Pick<AuditedTurn, "meta">)[] {
-    return [...this.state.auditedTurns()].flatMap(({ meta, changes }) =>
+  get audited(): readonly (AuditedChange & Pick<AuditBatch, "meta">)[] {
+    return [...this.state.auditBatches()].flatMap(({ meta, changes }) =>
       changes.map((change) => ({ meta, ...change })),
     );
   }

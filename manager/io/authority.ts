@@ -7,7 +7,7 @@ import type { Cluster } from "../../model/cluster.ts";
 import type { IssuedCertificate } from "../../model/command.ts";
 import type { Availability, Role } from "../../model/node.ts";
 import { parseDataPathAddress, parseDescription } from "../../model/parse/node-message.ts";
-import { trustedRoots } from "../../model/root.ts";
+import { getTrustedRoots } from "../../model/root.ts";
 import type { skein } from "../../proto/gen/skein.js";
 import { identityOfCall } from "../access/access.ts";
 import { apiChain } from "../ca/api-chain.ts";
@@ -68,7 +68,7 @@ export async function issue(
     request: request.request ?? "",
     validity,
   });
-  const roots = trustedRoots(cluster);
+  const roots = getTrustedRoots(cluster);
   const issued = await recordOf({ call, publicKey, roots, now });
   if (right.kind === "join") await enrol(leading, request, { nodeId, role, issued, peer: call.getPeer() }, signal);
   else await leading.submit({ kind: "setRole", nodeId, role, issued }, signal);

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { asId, type NodeId } from "../../base/id.ts";
-import { keyOf } from "../../model/assignment.ts";
+import { getItemKey } from "../../model/assignment.ts";
 import { drainOlderNodeMs, drainTimeoutMs } from "../../model/drain.ts";
 import { noDataplane } from "../../worker/dataplane.ts";
 import { DataPath } from "../../worker/io/data-path.ts";
@@ -40,7 +40,7 @@ class TestNode {
     const shared = wanted?.shared.flatMap((part) => [...part.keys()].flatMap((key) => part.get(key)?.item ?? [])) ?? [];
     this.#version += 1;
     this.#path.set(
-      new Map([...shared, ...(wanted?.own.values() ?? [])].map((item) => [keyOf(item), item])),
+      new Map([...shared, ...(wanted?.own.values() ?? [])].map((item) => [getItemKey(item), item])),
       this.#version,
     );
   }

@@ -1,5 +1,5 @@
 import { SkeinError } from "../../base/error.ts";
-import { hostnameOf } from "../../model/description.ts";
+import { getHostname } from "../../model/description.ts";
 import type { Observation } from "../../model/observation.ts";
 import type { View } from "../../model/view.ts";
 import type { RaftStatus } from "../../raft/io/types.ts";
@@ -20,7 +20,7 @@ export function describeFullManagers({ members }: Members, view: View): string |
   const nodes = [...view.nodes()];
   const disks = full.map(({ id, address, fullDirectory }) => {
     const node = nodes.find(({ manager }) => manager?.raftId === id);
-    return `${fullDirectory} on manager ${(node && hostnameOf(node)) || address}`;
+    return `${fullDirectory} on manager ${(node && getHostname(node)) || address}`;
   });
   return `no space left for the Raft log in ${disks.join(" and in ")}. Free disk space there; recovery is automatic`;
 }

@@ -11,7 +11,7 @@ import type { OutageCause, ServiceOutage } from "../../model/node-outage.ts";
 import type { NodeVerdict } from "../../model/node-verdict.ts";
 import type { Observation } from "../../model/observation.ts";
 import type { Move } from "../../model/rebalance.ts";
-import { type PreparedCa, trustedRoots } from "../../model/root.ts";
+import { getTrustedRoots, type PreparedCa } from "../../model/root.ts";
 import type { Service } from "../../model/service.ts";
 import type { Task } from "../../model/task.ts";
 import type { View } from "../../model/view.ts";
@@ -404,7 +404,7 @@ export class Leader implements ManagerPort {
     }
     if (step?.kind === "expect") {
       const { tlsOf } = await import("../ca/io/certificate.ts");
-      await this.submit({ ...step, kind: "expectOnRoot", tls: tlsOf(trustedRoots(cluster)) }, signal);
+      await this.submit({ ...step, kind: "expectOnRoot", tls: tlsOf(getTrustedRoots(cluster)) }, signal);
     }
   }
 

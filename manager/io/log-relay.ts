@@ -1,7 +1,7 @@
 import * as grpc from "@grpc/grpc-js";
 import { SkeinError } from "../../base/error.ts";
 import type { NodeId } from "../../base/id.ts";
-import { reportedText, reportedTime } from "../../model/parse/node-message.ts";
+import { sanitizeText, sanitizeTimestamp } from "../../model/parse/node-message.ts";
 import type { skein } from "../../proto/gen/skein.js";
 import { toServiceError } from "../../proto/grpc-error.ts";
 import type { dispatcher } from "../../proto/rpc.ts";
@@ -98,7 +98,7 @@ function receive(source: LogSource, chunk: skein.v1.LogChunk.$Properties): void 
   source.hasBegun = true;
   for (const line of chunk.lines ?? []) {
     const stream = line.stream === 2 ? "stderr" : "stdout";
-    source.onLine({ stream, timestamp: reportedTime(line.timestamp ?? ""), text: line.text ?? new Uint8Array() });
+    source.onLine({ stream, timestamp: sanitizeTimestamp(line.timestamp ?? ""), text: line.text ?? new Uint8Array() });
   }
-  if (chunk.error) source.onEnd({ kind: "failed", message: reportedText(chunk.error) });
+  if (chunk.error) source.onEnd({ kind: "failed", message: sanitizeText(chunk.error) });
 }

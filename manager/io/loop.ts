@@ -5,10 +5,10 @@ import { SkeinError } from "../../base/error.ts";
 import { type Id, idFromBytes, type NodeId } from "../../base/id.ts";
 import { limits, times } from "../../base/limit.ts";
 import type { Command, CommandResult } from "../../model/command.ts";
-import { hostnameOf } from "../../model/description.ts";
+import { getHostname } from "../../model/description.ts";
 import type { Node } from "../../model/node.ts";
 import type { Observation } from "../../model/observation.ts";
-import { unlockKeysOf } from "../../model/unlock-keys.ts";
+import { getActiveUnlockKeys } from "../../model/unlock-keys.ts";
 import { RaftError } from "../../raft/io/errors.ts";
 import type { RaftNode } from "../../raft/io/types.ts";
 import type { Draft } from "../store/draft.ts";
@@ -198,7 +198,7 @@ export class Loop {
       const unknown = row.status?.state === "unknown" ? ' for node in "unknown" state' : "";
       const message = `heartbeat failure${unknown}${this.#unlockHint(row)}`;
       this.#push({ kind: "nodeStatus", nodeId: node, state: "down", message });
-      this.#options.log("a node is down", { node, hostname: hostnameOf(row) });
+      this.#options.log("a node is down", { node, hostname: getHostname(row) });
       this.#options.onExpired(node);
     }
   }
@@ -206,7 +206,7 @@ export class Loop {
   /** A locked manager cannot say itself why it is silent. */
   #unlockHint({ manager }: Node): string {
     const cluster = this.#options.store.state.cluster();
-    if (manager === undefined || cluster === undefined || unlockKeysOf(cluster).length === 0) return "";
+    if (manager === undefined || cluster === undefined || getActiveUnlockKeys(cluster).length === 0) return "";
     return ": if this manager has restarted, it waits for `docker swarm unlock`";
   }
 

@@ -1,6 +1,6 @@
 import { SkeinError } from "../../base/error.ts";
 import { abortable } from "../../base/io/abortable.ts";
-import { replyDocument, reportedText } from "../../model/parse/node-message.ts";
+import { parseReplyJson, sanitizeText } from "../../model/parse/node-message.ts";
 import type { skein } from "../../proto/gen/skein.js";
 
 type Question = skein.v1.Question.$Properties;
@@ -38,8 +38,8 @@ export class Questions {
     try {
       this.#send({ id, topic, body: Buffer.from(JSON.stringify(body ?? null)) });
       const reply = await abortable(promise, signal);
-      if (reply.error) throw new SkeinError("UNAVAILABLE", { reason: reportedText(reply.error) });
-      return replyDocument(reply.body ?? new Uint8Array());
+      if (reply.error) throw new SkeinError("UNAVAILABLE", { reason: sanitizeText(reply.error) });
+      return parseReplyJson(reply.body ?? new Uint8Array());
     } finally {
       this.#waiting.delete(id);
     }

@@ -5,7 +5,7 @@ import type { Cluster, RootCa } from "../../model/cluster.ts";
 import type { Command } from "../../model/command.ts";
 import type { NodeDescription } from "../../model/node.ts";
 import { defaultSwarmSpec } from "../../model/parse/swarm-spec.ts";
-import { trustedRoots } from "../../model/root.ts";
+import { getTrustedRoots } from "../../model/root.ts";
 import { joining, World } from "../plan/scenario/world.ts";
 import { nextRootStep } from "./root-move.ts";
 
@@ -61,7 +61,7 @@ class Move {
 
   /** The node gets a certificate, as the leader signs them now. */
   certify(...ids: readonly NodeId[]): void {
-    const tls = { trustRoot: trustedRoots(this.cluster), issuerSubject: "", issuerPublicKey: "" };
+    const tls = { trustRoot: getTrustedRoots(this.cluster), issuerSubject: "", issuerPublicKey: "" };
     for (const nodeId of ids) {
       const { role } = this.world.state.node(nodeId) ?? { role: "worker" };
       const issued = { tls, record: { issuedAt: this.world.now, keys: [] } };
@@ -89,7 +89,7 @@ class Move {
 test("the former root goes when all nodes have a certificate of the next one", () => {
   const move = new Move();
   move.to("second");
-  expect(trustedRoots(move.cluster)).toBe("second\n\n");
+  expect(getTrustedRoots(move.cluster)).toBe("second\n\n");
   move.certify(m1);
   expect(move.step(m1)).toBeUndefined();
   move.certify(w1);
@@ -113,7 +113,7 @@ test("a node that is away blocks nothing, and counts as moved in the end", () =>
   expect(move.step(m1)).toBeUndefined();
   move.certify(m1);
   expect(move.step(m1)).toEqual({ kind: "expect", nodes: [w1] });
-  const tls = { trustRoot: trustedRoots(move.cluster), issuerSubject: "", issuerPublicKey: "" };
+  const tls = { trustRoot: getTrustedRoots(move.cluster), issuerSubject: "", issuerPublicKey: "" };
   move.world.must({ kind: "expectOnRoot", nodes: [w1], tls });
   expect(move.step(m1)).toBeUndefined();
 });
@@ -169,7 +169,7 @@ test("the way back from the middle ends the rotation at once, and nodes follow",
   const back = { kind: "updateCluster", version: meta.version, spec: defaultSwarmSpec } as const;
   expect(move.try({ ...back, root: { kind: "stay", root: rootCa } })).toBeUndefined();
   expect(move.cluster.nextRoot).toBeUndefined();
-  expect(trustedRoots(move.cluster)).toBe("second\n");
+  expect(getTrustedRoots(move.cluster)).toBe("second\n");
   expect(move.step(m1)).toBeUndefined();
   move.certify(w1);
   expect(move.world.state.node(w1)?.description?.tls?.trustRoot).toBe("second\n");

@@ -1,7 +1,7 @@
 import type { NodeId } from "../../base/id.ts";
 import type { Cluster } from "../../model/cluster.ts";
 import { isDownOrLocked, type Node } from "../../model/node.ts";
-import { trustedRoots } from "../../model/root.ts";
+import { getTrustedRoots } from "../../model/root.ts";
 
 /** A step of the nodes' move to another root certificate. */
 export type RootStep =
@@ -19,7 +19,7 @@ export interface RootMoveState {
 
 /** The next step, or undefined while nodes still have to move, and when all have. */
 export function nextRootStep({ cluster, nodes, reachable }: RootMoveState): RootStep | undefined {
-  const roots = trustedRoots(cluster);
+  const roots = getTrustedRoots(cluster);
   const away: NodeId[] = [];
   for (const { id, status, description } of nodes) {
     if (description?.tls?.trustRoot === roots) continue;

@@ -3,9 +3,9 @@ import type { Clock, Instant } from "../../base/clock.ts";
 import { getErrorMessage, SkeinError } from "../../base/error.ts";
 import { asId, type NodeId, type ServiceId, type TaskId } from "../../base/id.ts";
 import { repeat } from "../../base/io/repeat.ts";
-import { autoscaleOf } from "../../model/autoscale.ts";
+import { parseAutoscale } from "../../model/autoscale.ts";
 import type { Command } from "../../model/command.ts";
-import { modeOf, type Service } from "../../model/service.ts";
+import { getMode, type Service } from "../../model/service.ts";
 import { isStopped } from "../../model/service-stop.ts";
 import type { Task } from "../../model/task.ts";
 import type { View } from "../../model/view.ts";
@@ -87,7 +87,7 @@ export class Scaling {
     this.#scalers.set(id, scaler);
     const load = { running: running.length, asked: asked.length, cores };
     const next = scaler.look(service, load, this.#port.clock.now());
-    const mode = modeOf(service.spec.Mode);
+    const mode = getMode(service.spec.Mode);
     if (next === undefined || mode.kind !== "replicated") return;
     const { replicas: from } = mode;
     await this.#port.submit({ kind: "autoscaleService", id, from, ...next }, signal);
@@ -98,7 +98,7 @@ export class Scaling {
 /** Whether the service is autoscaled. One whose row is invalid is not. */
 function isScaled({ spec, removedAt }: Service): boolean {
   try {
-    return removedAt === undefined && autoscaleOf(spec) !== undefined && !isStopped(spec);
+    return removedAt === undefined && parseAutoscale(spec) !== undefined && !isStopped(spec);
   } catch {
     return false;
   }

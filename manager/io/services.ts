@@ -2,7 +2,7 @@ import type * as grpc from "@grpc/grpc-js";
 import { SkeinError } from "../../base/error.ts";
 import { asId } from "../../base/id.ts";
 import type { Cluster } from "../../model/cluster.ts";
-import { attachmentDocument } from "../../model/parse/node-message.ts";
+import { parseAttachmentJson } from "../../model/parse/node-message.ts";
 import { toServiceError } from "../../proto/grpc-error.ts";
 import { authority, dispatcher, managers } from "../../proto/rpc.ts";
 import { requireIdentity, requireWorkerIdentity } from "../access/access.ts";
@@ -80,7 +80,7 @@ export function addServices(server: grpc.Server, manager: () => Manager): void {
       started(call, () => manager().leading().tunnels.answer(requireWorkerIdentity(call).nodeId, call)),
     publishLog,
     attach: unary(({ request }: AttachRequest, call, signal) => {
-      const document = attachmentDocument(request ?? new Uint8Array());
+      const document = parseAttachmentJson(request ?? new Uint8Array());
       return attach(settled(manager()), requireIdentity(call).nodeId, { document, signal });
     }),
     detach: unary(async ({ id }: DetachRequest, call, signal) => {

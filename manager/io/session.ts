@@ -4,7 +4,7 @@ import type { NodeId } from "../../base/id.ts";
 import { limits, times } from "../../base/limit.ts";
 import type { NodeStatus } from "../../model/node.ts";
 import type { Observation } from "../../model/observation.ts";
-import { parseDataPathAddress, parseDescription, parseReport, reportedText } from "../../model/parse/node-message.ts";
+import { parseDataPathAddress, parseDescription, parseReport, sanitizeText } from "../../model/parse/node-message.ts";
 import { FragmentReceiver, FragmentSender } from "../../proto/fragments.ts";
 import type { skein } from "../../proto/gen/skein.js";
 import { toServiceError } from "../../proto/grpc-error.ts";
@@ -148,7 +148,7 @@ export class Session {
     else if (describe != null) this.#observe(this.#nodeStatus({ description: describe.description ?? undefined }));
     else if (reports != null) this.#reports(reports);
     else if (reply != null) this.questions.take(reply);
-    else if (unable != null) this.#observe(this.#without("down", reportedText(unable.reason ?? "")));
+    else if (unable != null) this.#observe(this.#without("down", sanitizeText(unable.reason ?? "")));
     else if (restarting != null) this.#observe(this.#without("unknown", "skeind restarts"));
     else if (inventory != null) this.#startAssignments(inventory.shelves ?? []);
     else if (fragment == null)
@@ -214,7 +214,7 @@ export class Session {
     return {
       kind: "nodeStatus",
       nodeId: this.node,
-      ...(said.unable ? { state: "down", message: reportedText(said.unable) } : this.connectedStatus),
+      ...(said.unable ? { state: "down", message: sanitizeText(said.unable) } : this.connectedStatus),
       ...(said.address === undefined ? {} : { address: said.address }),
       ...(said.dataPathAddress ? { dataPathAddress: said.dataPathAddress } : {}),
       ...(description === undefined ? {} : { description }),

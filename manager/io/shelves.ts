@@ -1,6 +1,6 @@
 import { assertPresent } from "../../base/assert.ts";
 import { digestStrings } from "../../base/io/digest.ts";
-import { type Shelf, shelfOf } from "../../model/shelf.ts";
+import { type AssignmentBucket, getSharedBucket } from "../../model/shelf.ts";
 import type { SharedPart } from "../assign/shared-part.ts";
 import { groupsOf, type SharedGroup } from "./shared-groups.ts";
 
@@ -37,7 +37,7 @@ class Shelves {
       for (const [name, shelf] of this.#shelves) if (shelf.drop(key)) this.#shelves.delete(name);
       return;
     }
-    const name = assertPresent(shelfOf(item), "the shelf of what many hold");
+    const name = assertPresent(getSharedBucket(item), "the shelf of what many hold");
     const shelf = this.#shelves.get(name) ?? new StockedShelf(name, this.#part);
     shelf.put(key);
     this.#shelves.set(name, shelf);
@@ -45,7 +45,7 @@ class Shelves {
 }
 
 /** The digest and the encoded items are computed on first use, once for all workers. */
-class StockedShelf implements Shelf {
+class StockedShelf implements AssignmentBucket {
   readonly name: string;
   readonly #part: SharedPart;
   readonly #keys = new Set<string>();

@@ -1,7 +1,7 @@
 import type { Clock } from "../../base/clock.ts";
 import { SkeinError } from "../../base/error.ts";
 import type { Cluster } from "../../model/cluster.ts";
-import { trustedRoots } from "../../model/root.ts";
+import { getTrustedRoots } from "../../model/root.ts";
 import type { View } from "../../model/view.ts";
 import type { skein } from "../../proto/gen/skein.js";
 import { apiChain } from "../ca/api-chain.ts";
@@ -49,7 +49,7 @@ export async function signAgain(
   return {
     ...identity,
     certificate: `${certificate.trimEnd()}\n${apiChain(cluster)}`,
-    rootCertificate: trustedRoots(cluster),
+    rootCertificate: getTrustedRoots(cluster),
     managers: [...managerAddresses(view)],
   };
 }

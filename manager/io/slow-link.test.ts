@@ -3,7 +3,7 @@ import { asId } from "../../base/id.ts";
 import { realRandom } from "../../base/io/real.ts";
 import { Tunnel } from "../../base/io/tunnel.ts";
 import type { Assignments } from "../../model/assignment.ts";
-import type { Shelf } from "../../model/shelf.ts";
+import type { AssignmentBucket } from "../../model/shelf.ts";
 import { dispatcher } from "../../proto/rpc.ts";
 import { SlowLink } from "../../raft/test/slow-link.ts";
 import { descriptionOf } from "../../worker/engine/description.ts";
@@ -69,7 +69,10 @@ test("keeps the session while a large reply is sent, and sends a new description
 });
 
 test("keeps the session while a large inventory is sent", async () => {
-  const shelves: Shelf[] = Array.from({ length: 15_000 }, (_, at) => ({ name: `task/${at}`, digest: "d".repeat(22) }));
+  const shelves: AssignmentBucket[] = Array.from({ length: 15_000 }, (_, at) => ({
+    name: `task/${at}`,
+    digest: "d".repeat(22),
+  }));
   const { leader, link, warnings } = await connect({ shelves: () => shelves });
   expect(link.inward.deliveredBytes).toBeGreaterThan(500_000);
   expect(leader.view().node(nodeId)?.status.state).toBe("ready");

@@ -2,7 +2,7 @@ import * as grpc from "@grpc/grpc-js";
 import { SkeinError } from "../../base/error.ts";
 import { asId, type NodeId } from "../../base/id.ts";
 import { times } from "../../base/limit.ts";
-import { reportedText } from "../../model/parse/node-message.ts";
+import { sanitizeText } from "../../model/parse/node-message.ts";
 import type { skein } from "../../proto/gen/skein.js";
 import { toServiceError } from "../../proto/grpc-error.ts";
 import type { Session } from "./session.ts";
@@ -45,7 +45,7 @@ export class Tunnels {
       const asked = this.#taken(id ?? "", node);
       if (asked === undefined) return refuse(call, new SkeinError("NOT_FOUND", { kind: "tunnel", name: id ?? "" }));
       if (!error) return join(asked.call, call);
-      const reason = `the Docker Engine of node ${this.#port.nameOf(node)} does not answer: ${reportedText(error)}`;
+      const reason = `the Docker Engine of node ${this.#port.nameOf(node)} does not answer: ${sanitizeText(error)}`;
       refuse(asked.call, new SkeinError("UNAVAILABLE", { reason }));
       call.end();
     });

@@ -2,7 +2,7 @@ import { beforeEach, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import type { Span } from "../../model/usage.ts";
 import { minuteMs, seriesMax, UsageHistory } from "../../model/usage-history.ts";
-import { usageBy } from "../../model/usage-track.ts";
+import { buildUsage } from "../../model/usage-track.ts";
 import type { UsageSubject } from "../api/usage-port.ts";
 import { UsageCollector } from "./usage-collector.ts";
 
@@ -45,7 +45,7 @@ async function pass(minutes: number, leader?: UsageCollector): Promise<void> {
     for (const { history, tasks, aheadMs } of nodes.values()) {
       history.record(
         now + aheadMs,
-        Object.entries(tasks).map(([task, cores]) => ({ task, service: "web", usage: usageBy(() => cores) })),
+        Object.entries(tasks).map(([task, cores]) => ({ task, service: "web", usage: buildUsage(() => cores) })),
       );
     }
     await leader?.collect();

@@ -5,8 +5,8 @@ import { abortable } from "../../base/io/abortable.ts";
 import { wait } from "../../base/io/wait.ts";
 import { parseCurrentUsage, parsePastUsage } from "../../model/parse/usage-message.ts";
 import type { CurrentUsage, MachineUsage, Span, Usage, UsageChart } from "../../model/usage.ts";
-import { minuteMs, spans, stepAt, UsageHistory } from "../../model/usage-history.ts";
-import { usageBy } from "../../model/usage-track.ts";
+import { getStepAt, minuteMs, spans, UsageHistory } from "../../model/usage-history.ts";
+import { buildUsage } from "../../model/usage-track.ts";
 import type { UsagePort, UsageSubject } from "../api/usage-port.ts";
 import type { Questions } from "./questions.ts";
 
@@ -88,7 +88,7 @@ export class UsageCollector implements UsagePort {
 
   async chart(subject: UsageSubject, span: Span): Promise<UsageChart> {
     const { stepMs, steps: length } = spans[span];
-    const first = stepAt(span, this.#port.clock.now() - lagMs) - length;
+    const first = getStepAt(span, this.#port.clock.now() - lagMs) - length;
     const isSum = "service" in subject;
     await this.#update(isSum ? this.#port.nodes() : [subject.node]);
     const steps = Array.from({ length }, (): Usage | null => null);
@@ -102,18 +102,18 @@ export class UsageCollector implements UsagePort {
           if (sample === undefined) continue;
           // A task counts for the part of the step in which it ran. Otherwise each update would double the sum.
           const share = isSum ? Math.min(1, (sample.minutes * minuteMs) / stepMs) : 1;
-          steps[at] = usageBy((measure) => (sum?.[measure] ?? 0) + sample.usage[measure] * share);
+          steps[at] = buildUsage((measure) => (sum?.[measure] ?? 0) + sample.usage[measure] * share);
         }
         if (++added % seriesAtOnce === 0) await setImmediate();
       }
     }
-    const rounded = steps.map((step) => step && usageBy((measure) => Number(step[measure].toPrecision(3))));
+    const rounded = steps.map((step) => step && buildUsage((measure) => Number(step[measure].toPrecision(3))));
     return { from: first * stepMs, stepMs, steps: rounded };
   }
 
   #update(nodes: readonly NodeId[]): Promise<void> {
     return this.#each(nodes, "usage-history", (node, questions) => {
-      const minute = stepAt("hour", this.#port.clock.now() - lagMs);
+      const minute = getStepAt("hour", this.#port.clock.now() - lagMs);
       const known = this.#asked.get(questions);
       if (known !== undefined && (known.minute === minute || this.#copying.has(questions))) return known.done;
       this.#copying.add(questions);

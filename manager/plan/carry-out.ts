@@ -3,14 +3,14 @@ import type { Instant } from "../../base/clock.ts";
 import { SkeinError } from "../../base/error.ts";
 import type { TaskId } from "../../base/id.ts";
 import { omit } from "../../base/omit.ts";
-import { scaledAsNow } from "../../model/autoscale.ts";
+import { keepCurrentReplicas } from "../../model/autoscale.ts";
 import { newMeta } from "../../model/meta.ts";
 import type { Network } from "../../model/network.ts";
-import { withAuthFor } from "../../model/registry-auth.ts";
-import { returned } from "../../model/revision.ts";
-import { modeOf, type Service } from "../../model/service.ts";
+import { withRollbackAuth } from "../../model/registry-auth.ts";
+import { reviseForRollback } from "../../model/revision.ts";
+import { getMode, type Service } from "../../model/service.ts";
 import type { ServiceSpec, TaskSpec } from "../../model/service-spec.ts";
-import { startOf } from "../../model/service-stop.ts";
+import { getStartedAt } from "../../model/service-stop.ts";
 import { type DesiredState, isAssigned, type Task } from "../../model/task.ts";
 import type { Draft } from "../store/draft.ts";
 import { resolvedSpec } from "../store/references.ts";
@@ -148,7 +148,7 @@ function stillStopping(
 ): TaskId | undefined {
   // Tasks that begin as `ready` are checked by `promote` before they start.
   if (desired === "ready" || isFenced(service) || !waitsForAll(service)) return undefined;
-  const { kind } = modeOf(service.spec.Mode);
+  const { kind } = getMode(service.spec.Mode);
   const isByNode = kind === "global" || kind === "global-job";
   const scene = { service, view: draft };
   const stopping = places.in(isByNode && nodeId !== undefined ? nodeId : slot).filter(isStopping);
@@ -187,7 +187,7 @@ function rollBack(
 ): void {
   const { previousSpec, previousSpecVersion = service.specVersion } = service;
   if (previousSpec === undefined) return;
-  const target = scaledAsNow(previousSpec, service);
+  const target = keepCurrentReplicas(previousSpec, service);
   const obstacle = obstacleTo(draft, target, service);
   if (obstacle !== undefined) {
     const updateStatus = { ...paused, message: `${paused.message}; it cannot be rolled back: ${obstacle}` };
@@ -195,9 +195,9 @@ function rollBack(
     return;
   }
   draft.put("service", {
-    ...omit(withAuthFor(service, target), ["previousSpec", "previousSpecVersion"]),
-    ...returned(service, { spec: target, specVersion: previousSpecVersion }, { now }),
-    ...startOf(service.spec, target, now),
+    ...omit(withRollbackAuth(service, target), ["previousSpec", "previousSpecVersion"]),
+    ...reviseForRollback(service, { spec: target, specVersion: previousSpecVersion }, { now }),
+    ...getStartedAt(service.spec, target, now),
     updateStatus: { state: "rollback_started", startedAt: now, message },
   });
 }

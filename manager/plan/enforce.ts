@@ -1,8 +1,8 @@
 import { type Instant, never } from "../../base/clock.ts";
 import type { NodeId, TaskId } from "../../base/id.ts";
-import { movesFirst } from "../../model/move-first.ts";
+import { startsReplacementFirst } from "../../model/move-first.ts";
 import type { NodeDescription } from "../../model/node.ts";
-import { settingsOf } from "../../model/service-settings.ts";
+import { getServiceSettings } from "../../model/service-settings.ts";
 import { isAssigned, isLive, isRunning, isSuccessor, type Task } from "../../model/task.ts";
 import { countGeneric } from "../../scheduler/generic.ts";
 import { type Amounts, type Demand, demandOf, excessOf } from "../../scheduler/load.ts";
@@ -55,7 +55,10 @@ function takesRoom(task: Task, room: Room, kept: Map<TaskId, Demand>): boolean {
 
 function crowded(draft: Draft, task: Task, now: Instant): Task {
   const spec = draft.service(task.serviceId)?.spec;
-  const mayStay = spec !== undefined && isRunning(task) && (movesFirst(spec) || settingsOf(spec).minAvailable > 0);
+  const mayStay =
+    spec !== undefined &&
+    isRunning(task) &&
+    (startsReplacementFirst(spec) || getServiceSettings(spec).minAvailable > 0);
   return mayStay ? { ...task, crowded: true } : wanted(task, "shutdown", now);
 }
 

@@ -1,12 +1,12 @@
 import { getErrorMessage } from "../../base/error.ts";
-import { hostnameOf } from "../../model/description.ts";
+import { getHostname } from "../../model/description.ts";
 import { minAvailableLabel } from "../../model/min-available.ts";
-import { misfitOf } from "../../model/misfit.ts";
-import { movesFirst } from "../../model/move-first.ts";
-import { networkNeedsOf } from "../../model/network-needs.ts";
-import { isDrainedAtOnce, type Node } from "../../model/node.ts";
+import { findSchemaViolation } from "../../model/misfit.ts";
+import { startsReplacementFirst } from "../../model/move-first.ts";
+import { getNetworkRequirements } from "../../model/network-needs.ts";
+import { isImmediateDrain, type Node } from "../../model/node.ts";
 import type { NodeVerdict } from "../../model/node-verdict.ts";
-import { modeOf, type Service } from "../../model/service.ts";
+import { getMode, type Service } from "../../model/service.ts";
 import { isAvailable, type Task } from "../../model/task.ts";
 import type { View } from "../../model/view.ts";
 import { reasonsAgainst } from "../../scheduler/filter.ts";
@@ -29,7 +29,7 @@ export function explainService(view: View, service: Service): readonly NodeVerdi
   let judge: ((node: Node) => NodeVerdict) | undefined;
   return [...view.nodes()].map((node) => {
     const refused = (why: string): NodeVerdict => {
-      return { nodeId: node.id, hostname: hostnameOf(node), tasks: 0, reasons: [why] };
+      return { nodeId: node.id, hostname: getHostname(node), tasks: 0, reasons: [why] };
     };
     const why = aside ?? asideIn(node.status?.message);
     if (why !== undefined) return refused(why);
@@ -37,7 +37,7 @@ export function explainService(view: View, service: Service): readonly NodeVerdi
       judge ??= judgeOf(view, service);
       return judge(node);
     } catch (error) {
-      return refused(`cannot be judged: ${misfitOf(node) ?? getErrorMessage(error)}`); // Plans cannot judge this node either.
+      return refused(`cannot be judged: ${findSchemaViolation(node) ?? getErrorMessage(error)}`); // Plans cannot judge this node either.
     }
   });
 }
@@ -53,13 +53,13 @@ function judgeOf(view: View, service: Service): (node: Node) => NodeVerdict {
       spec: taskSpecOf(service),
       specVersion: service.specVersion,
       ports: service.endpoint.ports,
-      networkNeeds: networkNeedsOf(taskSpecOf(service), view, service.endpoint.ports),
+      networkNeeds: getNetworkRequirements(taskSpecOf(service), view, service.endpoint.ports),
       ...(neighbours === undefined ? {} : { neighbours }),
       ...(predecessor === undefined ? {} : { predecessor }),
     },
     serviceLoad,
   );
-  const { kind } = modeOf(service.spec.Mode);
+  const { kind } = getMode(service.spec.Mode);
   const isGlobal = kind === "global" || kind === "global-job";
   const awaiting = slotsAwaitingHome(service, view);
   const undecided = volumeWaitReasons(service, view);
@@ -84,9 +84,9 @@ function judgeOf(view: View, service: Service): (node: Node) => NodeVerdict {
 
 /** Why the service's tasks on a drained node still run. */
 function whyStill({ spec }: Service, node: Node, running: readonly Task[]): readonly string[] {
-  const waits = node.spec.Availability === "drain" && node.status.state !== "down" && !isDrainedAtOnce(node);
+  const waits = node.spec.Availability === "drain" && node.status.state !== "down" && !isImmediateDrain(node);
   if (!waits || running.length === 0) return [];
   const who = running.length === 1 ? "its task goes on" : `its ${running.length} tasks go on`;
-  if (movesFirst(spec)) return [`${who} until others run in their place`];
+  if (startsReplacementFirst(spec)) return [`${who} until others run in their place`];
   return [`${who} until more run than ${minAvailableLabel}=${spec.Labels[minAvailableLabel] ?? ""} asks for`];
 }

@@ -5,8 +5,8 @@ import { asId, type Id, type NodeId } from "../../base/id.ts";
 import { times } from "../../base/limit.ts";
 import type { Node } from "../../model/node.ts";
 import type { OutageCause, ServiceOutage } from "../../model/node-outage.ts";
-import { modeOf } from "../../model/service.ts";
-import { settingsOf } from "../../model/service-settings.ts";
+import { getMode } from "../../model/service.ts";
+import { getServiceSettings } from "../../model/service-settings.ts";
 import type { ServiceSpec } from "../../model/service-spec.ts";
 import { isAssigned, isLive, type Task } from "../../model/task.ts";
 import { type Draft, draftOf } from "../store/draft.ts";
@@ -34,7 +34,7 @@ export function outageOf(
   return [...Map.groupBy(lost, ({ serviceId }) => serviceId)].map(([serviceId, tasks]) => {
     const { spec } = assertPresent(view.service(serviceId), "the task's service");
     const outage = { serviceId, tasks: tasks.length, moves: new Map<NodeId, number>() };
-    if (modeOf(spec.Mode).kind.startsWith("global")) return { ...outage, reasons: ["one runs on each node"] };
+    if (getMode(spec.Mode).kind.startsWith("global")) return { ...outage, reasons: ["one runs on each node"] };
     const reasons = new Set<string>();
     for (const heir of heirsOf(tasks, after)) {
       if (heir === undefined) reasons.add(whyNone(spec, cause));
@@ -99,7 +99,7 @@ function heirsOf(lost: readonly Task[], after: IndexedView): readonly (Task | un
 }
 
 function whyNone(spec: ServiceSpec, cause: OutageCause): string {
-  const { onLost } = settingsOf(spec);
+  const { onLost } = getServiceSettings(spec);
   return cause === "drain" || onLost.kind === "replace"
     ? "nothing takes its place"
     : `waits for the node (label skein.on-lost=${onLost.kind})`;

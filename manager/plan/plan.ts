@@ -2,7 +2,7 @@ import { assert, unreachable } from "../../base/assert.ts";
 import { type Instant, never } from "../../base/clock.ts";
 import { addToCount } from "../../base/count.ts";
 import { asId, type Id, type NodeId, type ServiceId } from "../../base/id.ts";
-import { modeOf, type Service } from "../../model/service.ts";
+import { getMode, type Service } from "../../model/service.ts";
 import { isAssigned, isSuccessor } from "../../model/task.ts";
 import type { Change } from "../../model/view.ts";
 import type { Draft } from "../store/draft.ts";
@@ -171,7 +171,7 @@ function reconcile(
   const settled = reconcileHalt(service, tasks) ?? reconcileAttachment(service, draft);
   if (settled !== undefined) return settled;
   const input = { service, tasks, view: draft, now, allowance };
-  const mode = modeOf(service.spec.Mode);
+  const mode = getMode(service.spec.Mode);
   switch (mode.kind) {
     case "replicated":
       return reconcileReplicated({ ...input, others, replicas: mode.replicas });

@@ -1,9 +1,9 @@
 import { type Instant, never } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
 import { limits, times } from "../../base/limit.ts";
-import { orphanedByRemoval } from "../../model/orphaned-task.ts";
+import { markOrphaned } from "../../model/orphaned-task.ts";
 import type { Service } from "../../model/service.ts";
-import { isAssigned, isTerminal, isWanted, type Task } from "../../model/task.ts";
+import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../../model/task.ts";
 import type { Draft } from "../store/draft.ts";
 import type { PlanTurn } from "./index/plan-turn.ts";
 import { placeOf } from "./index/slot.ts";
@@ -34,7 +34,7 @@ function orphanOnRemovedNodes(draft: Draft, tasks: readonly Task[], { budget, no
   const isOnRemovedNode = ({ nodeId }: Task): boolean =>
     nodeId !== undefined && clusterIndex.fleet.get(nodeId) === undefined && draft.node(nodeId) === undefined;
   const left = tasks.filter((task) => isAssigned(task) && !isTerminal(task) && isOnRemovedNode(task));
-  for (const task of left) if (budget.spend(task)) draft.put("task", orphanedByRemoval(task, now));
+  for (const task of left) if (budget.spend(task)) draft.put("task", markOrphaned(task, now));
   return left.length === 0;
 }
 
@@ -84,7 +84,7 @@ function pastHistory(draft: Draft, service: Service, tasks: readonly Task[]): re
   const dead = tasks.filter((task) => task.desiredState === "shutdown" && isTerminal(task));
   if (dead.length <= limit) return [];
   const slotOf = (task: Task) => placeOf(service, task);
-  const filled = new Set(tasks.filter(isWanted).map(slotOf));
+  const filled = new Set(tasks.filter(isDesiredAlive).map(slotOf));
   return [...Map.groupBy(dead, slotOf)].flatMap(([slot, history]) => {
     const spare = history.sort(byEnd).slice(0, Math.max(0, history.length - limit));
     const witness = witnessOf(service, history);

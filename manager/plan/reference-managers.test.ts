@@ -2,7 +2,7 @@ import { beforeEach, expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
 import { asId, type NodeId } from "../../base/id.ts";
 import type { Node } from "../../model/node.ts";
-import type { MeshReach } from "../../model/node-reach.ts";
+import type { MeshReachability } from "../../model/node-reach.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
 import { desiredOf } from "../../overlay-net/desired.ts";
 import { MeshReachMonitor } from "../../overlay-net/io/mesh-reach.ts";
@@ -31,14 +31,14 @@ function nodeOf(id: NodeId): Node {
   return assertPresent(world.state.node(id), "the node");
 }
 
-function report(nodeId: NodeId, meshReach: MeshReach): void {
+function report(nodeId: NodeId, meshReach: MeshReachability): void {
   const { description, dataPathAddress: address } = nodeOf(nodeId);
   const changed = { ...assertPresent(description, "a description"), meshReach };
   world.observe({ kind: "nodeStatus", nodeId, state: "ready", message: "", address, description: changed });
 }
 
 /** The result of m1's probes if no peer responds. */
-async function probeWithoutResponses(): Promise<MeshReach> {
+async function probeWithoutResponses(): Promise<MeshReachability> {
   const { own, shared } = assertPresent(assigner.wantedOf(m1), "the assignments");
   const items = shared.flatMap((part) =>
     [...part.keys()].map((key) => [key, assertPresent(part.get(key), key).item] as const),

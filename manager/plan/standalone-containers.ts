@@ -1,5 +1,5 @@
 import type { NodeId } from "../../base/id.ts";
-import { hostnameOf } from "../../model/description.ts";
+import { getHostname } from "../../model/description.ts";
 import type { Node } from "../../model/node.ts";
 import { isRejoinOf } from "../../model/node-entries.ts";
 import { isAssigned, isTerminal, type Task } from "../../model/task.ts";
@@ -31,6 +31,6 @@ export function releaseStandaloneContainers(draft: Draft, node: Node, turn: Pick
 export function findReplacedIds(draft: Draft, { id, row }: Change & { table: "node" }): readonly NodeId[] {
   if (row === undefined) return [];
   const before = draft.before("node", id);
-  if (before?.dataPathAddress === row.dataPathAddress && hostnameOf(before) === hostnameOf(row)) return [];
+  if (before?.dataPathAddress === row.dataPathAddress && getHostname(before) === getHostname(row)) return [];
   return [...draft.nodes()].filter((other) => isRejoinOf(row, other)).map((other) => other.id);
 }

@@ -1,7 +1,7 @@
 import type { Instant } from "../../base/clock.ts";
 import { asId, type NodeId } from "../../base/id.ts";
 import { omit } from "../../base/omit.ts";
-import { hostnameOf } from "../../model/description.ts";
+import { getHostname } from "../../model/description.ts";
 import type { Node } from "../../model/node.ts";
 import type { Service } from "../../model/service.ts";
 import { isAssigned, isLive, type Task } from "../../model/task.ts";
@@ -83,7 +83,7 @@ function trackReport(draft: Draft, id: NodeId, now: Instant): void {
   bindTasks(draft, id);
   // The same host may have left the swarm with a version that reported no volumes.
   for (const former of [...draft.nodes()]) {
-    if (former.status.state !== "down" || hostnameOf(former) !== hostnameOf(node)) continue;
+    if (former.status.state !== "down" || getHostname(former) !== getHostname(node)) continue;
     if (draft.volumeReport(former.id) === undefined) rememberHomes(draft, draft.services(), now, former);
   }
   for (const copy of draft.find("volume", "node", id)) followRejoin(draft, copy, now);

@@ -3,7 +3,7 @@ import { assertPresent } from "../../base/assert.ts";
 import { asId } from "../../base/id.ts";
 import type { Availability } from "../../model/node.ts";
 import type { Service } from "../../model/service.ts";
-import { isTerminal, isWanted, type Task } from "../../model/task.ts";
+import { isDesiredAlive, isTerminal, type Task } from "../../model/task.ts";
 import type { Rows, TableName } from "../../model/view.ts";
 import { Assigner } from "../assign/assigner.ts";
 import { draftOf } from "../store/draft.ts";
@@ -190,11 +190,11 @@ class Cluster {
       const tasks = [...world.state.tasks()].filter((task) => task.nodeId !== undefined && !isTerminal(task));
       const isUp = (task: Task): boolean => world.state.node(task.nodeId ?? asId(""))?.status.state === "ready";
       this.report(
-        tasks.filter((task) => isUp(task) && isWanted(task) && task.status.state !== "running"),
+        tasks.filter((task) => isUp(task) && isDesiredAlive(task) && task.status.state !== "running"),
         "running",
       );
       this.report(
-        tasks.filter((task) => isUp(task) && !isWanted(task)),
+        tasks.filter((task) => isUp(task) && !isDesiredAlive(task)),
         "shutdown",
       );
     }

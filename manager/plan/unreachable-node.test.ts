@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
 import { asId } from "../../base/id.ts";
-import { networkNeedsOf, unmetNeeds } from "../../model/network-needs.ts";
+import { findUnmetRequirements, getNetworkRequirements } from "../../model/network-needs.ts";
 import type { NodeDescription } from "../../model/node.ts";
 import { parseNetworkSpec } from "../../model/parse/network-spec.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
@@ -83,6 +83,9 @@ test("keeps unencrypted networks off a node behind a router when only the mesh i
   const { TaskTemplate } = assertPresent(world.state.serviceByName("web"), "the service").spec;
   const cluster = { ...world.state.cluster(), encryption: { covers: "mesh" } };
   const view: View = Object.create(world.state, { cluster: { value: () => cluster } });
-  const lacks = unmetNeeds(networkNeedsOf(TaskTemplate, view), assertPresent(world.state.node(nodeId), "the node"));
+  const lacks = findUnmetRequirements(
+    getNetworkRequirements(TaskTemplate, view),
+    assertPresent(world.state.node(nodeId), "the node"),
+  );
   expect(lacks).toContainEqual(expect.stringContaining("can only use encrypted networks"));
 });

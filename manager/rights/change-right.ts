@@ -1,12 +1,12 @@
 import { SkeinError } from "../../base/error.ts";
 import { asId, type ServiceId } from "../../base/id.ts";
 import type { Caller } from "../../model/access.ts";
-import { affinityOf, stackLabel } from "../../model/affinity.ts";
+import { parseAffinity, stackLabel } from "../../model/affinity.ts";
 import type { Command } from "../../model/command.ts";
 import { localDrivers } from "../../model/local-network.ts";
 import type { Labels } from "../../model/meta.ts";
 import type { NetworkSpec } from "../../model/network.ts";
-import { formerOf } from "../../model/revision.ts";
+import { getRollbackTarget } from "../../model/revision.ts";
 import { isSame } from "../../model/same.ts";
 import type { Service } from "../../model/service.ts";
 import type { ContainerSpec, ServiceSpec } from "../../model/service-spec.ts";
@@ -89,7 +89,7 @@ function specOf(command: SpecCommand, before: Service | undefined): ServiceSpec 
     return before?.revisions?.find(({ number }) => number === command.revision)?.spec;
   }
   const isRollback = command.kind === "updateService" && command.rollback;
-  return isRollback ? before && formerOf(before)?.spec : command.spec;
+  return isRollback ? before && getRollbackTarget(before)?.spec : command.spec;
 }
 
 function requireService({ visible }: AllAndVisible, id: ServiceId): Service {
@@ -141,7 +141,7 @@ interface Rowed extends AllAndVisible {
 /** The service refers only to what the caller sees, and asks for nothing that gives root on a node. */
 function requireUsable(caller: Caller, spec: ServiceSpec, rows: Rowed): void {
   const { all, visible, before } = rows;
-  const isPlaced = before !== undefined && isSame(affinityOf(before.Labels), affinityOf(spec.Labels));
+  const isPlaced = before !== undefined && isSame(parseAffinity(before.Labels), parseAffinity(spec.Labels));
   if (caller.stacks !== undefined && !isPlaced) requireOwnNeighbours(caller, spec, rows);
   // What an admin has set up may be scaled and relabelled, as long as the same containers run.
   const kept = before !== undefined && isSame(workOf(before, all), workOf(spec, all));
@@ -173,7 +173,7 @@ function mayReadLabels(container: ContainerSpec, all: View): boolean {
 
 /** Where the tasks of other stacks run is not the caller's to find out, or to decide. */
 function requireOwnNeighbours(caller: Caller, spec: ServiceSpec, { all, visible }: AllAndVisible): void {
-  const { needs = [], prefers = [] } = affinityOf(spec.Labels) ?? {};
+  const { needs = [], prefers = [] } = parseAffinity(spec.Labels) ?? {};
   for (const { names } of [...needs, ...prefers]) {
     const written = names.at(-1) ?? "";
     const meant = names.find((name) => all.serviceByName(name) !== undefined);

@@ -1,5 +1,5 @@
-import type { Rights } from "../../model/access.ts";
-import { poolsOf } from "../../model/addressing.ts";
+import type { Permissions } from "../../model/access.ts";
+import { getPools } from "../../model/addressing.ts";
 import type { View } from "../../model/view.ts";
 import { isVisible } from "./visible-view.ts";
 
@@ -7,7 +7,7 @@ import { isVisible } from "./visible-view.ts";
  * Removes from a text what names objects that somebody with these rights does not see: their names, ids and subnets.
  * The function is made once for many texts.
  */
-export function hidingNames(rights: Rights, all: View): (text: string) => string {
+export function hidingNames(rights: Permissions, all: View): (text: string) => string {
   if (rights.stacks === undefined) return (text) => text;
   const hidden = new Set<string>();
   for (const row of all.services()) if (!isVisible(rights, "service", row)) hidden.add(row.id).add(row.spec.Name);
@@ -16,7 +16,7 @@ export function hidingNames(rights: Rights, all: View): (text: string) => string
   for (const row of all.tasks()) if (!isVisible(rights, "task", row)) hidden.add(row.id);
   for (const row of all.networks()) {
     if (!isVisible(rights, "network", row))
-      for (const name of [row.id, row.spec.Name, ...poolsOf(row).map(({ subnet }) => subnet)]) hidden.add(name);
+      for (const name of [row.id, row.spec.Name, ...getPools(row).map(({ subnet }) => subnet)]) hidden.add(name);
   }
   hidden.delete("");
   // A name ends where the text goes on with a sign that names can have, too: "web.1", "web.", "10.0.0.0/24".

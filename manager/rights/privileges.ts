@@ -1,13 +1,13 @@
-import type { Rights } from "../../model/access.ts";
+import type { Permissions } from "../../model/access.ts";
 import {
-  devicesOf,
-  gpusOf,
   ipcLabel,
   isDockerSocket,
   isPrivileged,
   keepsEngineSocket,
+  parseDevices,
+  parseGpuCount,
   pidLabel,
-  viewsDockerSocket,
+  usesReadOnlySocket,
 } from "../../model/container-label.ts";
 import type { Network } from "../../model/network.ts";
 import { takePortsLabel } from "../../model/service-label.ts";
@@ -17,7 +17,7 @@ import type { ContainerSpec, Mount, NetworkAttachmentConfig, ServiceSpec, TaskSp
  * What a service asks for that gives root on its nodes, or leads there, each in a few words. Empty if it stays in its
  * containers. Networks must be given by name.
  */
-export function privilegesOf(rights: Rights, spec: ServiceSpec): readonly string[] {
+export function privilegesOf(rights: Permissions, spec: ServiceSpec): readonly string[] {
   const networks = [...(spec.Networks ?? []), ...(spec.TaskTemplate.Networks ?? [])];
   return [
     ...privilegesOfTask(rights, { spec: spec.TaskTemplate, networks: networks.map(({ Target }) => Target) }),
@@ -34,7 +34,7 @@ interface RunningTask {
 }
 
 /** The same for a task: what somebody has who can run programs in its container. */
-export function privilegesOfTask(rights: Rights, { spec, networks }: RunningTask): readonly string[] {
+export function privilegesOfTask(rights: Permissions, { spec, networks }: RunningTask): readonly string[] {
   const { ContainerSpec: container } = spec;
   return [
     ...(container.Mounts ?? []).flatMap((mount) => ofMount(rights, mount, container)),
@@ -52,9 +52,9 @@ export function privilegesOfNetworks(networks: readonly (Network | undefined)[])
   return networks.flatMap((one) => (one?.kind === "local" ? [`the ${one.spec.Driver} network ${one.spec.Name}`] : []));
 }
 
-function ofMount(rights: Rights, { Type, Source = "", Target, VolumeOptions }: Mount, container: ContainerSpec) {
+function ofMount(rights: Permissions, { Type, Source = "", Target, VolumeOptions }: Mount, container: ContainerSpec) {
   if (Type === "tmpfs" || Type === "image") return [];
-  if (Type === "bind" && isDockerSocket(Source) && viewsDockerSocket(container.Labels ?? {})) {
+  if (Type === "bind" && isDockerSocket(Source) && usesReadOnlySocket(container.Labels ?? {})) {
     return rights.stacks === undefined ? [] : ["a Docker socket, which shows all stacks"];
   }
   if (Type !== "volume") return [`a mount of ${Source} of the host`];
@@ -76,8 +76,8 @@ function isElsewhere({ type = "", o = "" }: Readonly<Record<string, string>>): b
 function ofLabels({ Labels = {} }: ContainerSpec): readonly string[] {
   return [
     ...(isPrivileged(Labels) ? ["skein.privileged"] : []),
-    ...(devicesOf(Labels).length > 0 ? ["skein.devices"] : []),
-    ...(gpusOf(Labels) === undefined ? [] : ["skein.gpus"]),
+    ...(parseDevices(Labels).length > 0 ? ["skein.devices"] : []),
+    ...(parseGpuCount(Labels) === undefined ? [] : ["skein.gpus"]),
     ...(Labels[pidLabel] === "host" ? [pidLabel] : []),
     ...(Labels[ipcLabel] === "host" ? [ipcLabel] : []),
     ...(keepsEngineSocket(Labels) ? ["skein.docker-socket"] : []),

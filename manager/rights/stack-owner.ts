@@ -1,4 +1,4 @@
-import type { Rights } from "../../model/access.ts";
+import type { Permissions } from "../../model/access.ts";
 import { stackLabel } from "../../model/affinity.ts";
 import type { Command } from "../../model/command.ts";
 import type { Labels } from "../../model/meta.ts";
@@ -20,12 +20,12 @@ export function hasStackPrefix(name: string, stack: string): boolean {
 }
 
 /** The caller's stack that an object of this name would belong to. The longest matching name wins. */
-export function stackByName({ stacks = [] }: Rights, name: string): string | undefined {
+export function stackByName({ stacks = [] }: Permissions, name: string): string | undefined {
   return stacks.filter((stack) => hasStackPrefix(name, stack)).sort((left, right) => right.length - left.length)[0];
 }
 
 /** Adds the owner label to a secret or config that a caller limited to stacks sends without any stack. */
-export function withOwnerLabel(rights: Rights, command: Command): Command {
+export function withOwnerLabel(rights: Permissions, command: Command): Command {
   switch (command.kind) {
     case "createSecret":
     case "createConfig":

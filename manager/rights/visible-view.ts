@@ -1,9 +1,9 @@
-import type { Grant, Rights } from "../../model/access.ts";
+import type { Grant, Permissions } from "../../model/access.ts";
 import { stackLabel } from "../../model/affinity.ts";
 import type { Alert } from "../../model/alert.ts";
-import type { AuditedTurn } from "../../model/audit.ts";
+import type { AuditBatch } from "../../model/audit.ts";
 import type { Cluster } from "../../model/cluster.ts";
-import type { KeyedChange } from "../../model/keyed-change.ts";
+import type { IdempotencyRecord } from "../../model/keyed-change.ts";
 import type { Labels } from "../../model/meta.ts";
 import type { Network } from "../../model/network.ts";
 import type { Node } from "../../model/node.ts";
@@ -19,12 +19,12 @@ import { ownerOf } from "./stack-owner.ts";
 import { visibleAuthor } from "./visible-author.ts";
 
 /** Whether these rights include the objects of a stack; `labels` are those of a service, network, secret or config. */
-export function isOfOwnStack({ stacks }: Rights, labels: Labels): boolean {
+export function isOfOwnStack({ stacks }: Permissions, labels: Labels): boolean {
   return stacks === undefined || stacks.includes(labels[stackLabel] ?? "");
 }
 
 /** Whether somebody with these rights sees the row at all. */
-export function isVisible<Table extends TableName>(rights: Rights, table: Table, row: Rows[Table]): boolean {
+export function isVisible<Table extends TableName>(rights: Permissions, table: Table, row: Rows[Table]): boolean {
   if (rights.role === "admin") return true;
   switch (table) {
     case "task":
@@ -57,10 +57,10 @@ function isSharedNetwork({ spec }: Network): boolean {
  * those who only look, without the values of environment variables and the content of configs.
  */
 export class VisibleView implements View {
-  readonly #rights: Rights;
+  readonly #rights: Permissions;
   readonly #all: View;
 
-  constructor(rights: Rights, all: View) {
+  constructor(rights: Permissions, all: View) {
     this.#rights = rights;
     this.#all = all;
   }
@@ -113,10 +113,10 @@ export class VisibleView implements View {
   *grants(): Generator<Grant> {
     if (this.#rights.role === "admin") yield* this.#all.grants();
   }
-  *auditedTurns(): Generator<AuditedTurn> {
-    if (this.#rights.role === "admin") yield* this.#all.auditedTurns();
+  *auditBatches(): Generator<AuditBatch> {
+    if (this.#rights.role === "admin") yield* this.#all.auditBatches();
   }
-  keyedChange(id: string): KeyedChange | undefined {
+  keyedChange(id: string): IdempotencyRecord | undefined {
     return this.#all.keyedChange(id);
   }
 
@@ -164,7 +164,7 @@ function listed<Row>(row: Row | undefined): readonly Row[] {
   return row === undefined ? [] : [row];
 }
 
-function withVisibleAuthors(rights: Rights, service: Service): Service {
+function withVisibleAuthors(rights: Permissions, service: Service): Service {
   const { revision, revisions } = service;
   if (revision?.by === undefined && revisions === undefined) return service;
   const shown = <Made extends { readonly by?: string | undefined }>(made: Made): Made =>

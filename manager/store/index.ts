@@ -1,11 +1,11 @@
 import type { NetworkId } from "../../base/id.ts";
 import type { Node } from "../../model/node.ts";
 import type { Service } from "../../model/service.ts";
-import { settingsOf } from "../../model/service-settings.ts";
+import { getServiceSettings } from "../../model/service-settings.ts";
 import type { PortConfig, TaskSpec } from "../../model/service-spec.ts";
 import { isTerminal, type Task } from "../../model/task.ts";
 import type { Rows, TableName } from "../../model/view.ts";
-import { nodeVolumeSources } from "../../model/volume-affinity.ts";
+import { getNodeVolumeSources } from "../../model/volume-affinity.ts";
 import type { Keys } from "./table.ts";
 
 /**
@@ -29,7 +29,7 @@ export const indexes = {
      */
     port: (service: Service) => (service.removedAt === undefined ? publishedPorts(service).map(portKey) : undefined),
     trait: traitsOf,
-    volume: keysInSpec(nodeVolumeSources),
+    volume: keysInSpec(getNodeVolumeSources),
     secret: keysInSpec(({ ContainerSpec }) => ContainerSpec.Secrets?.map(({ SecretID }) => SecretID)),
     config: keysInSpec(({ ContainerSpec }) => ContainerSpec.Configs?.map(({ ConfigID }) => ConfigID)),
   },
@@ -102,7 +102,7 @@ function traitsOf(service: Service): readonly ("everywhere" | "balanced" | "ingr
   const published = service.endpoint.ports.some((port) => port.PublishMode === "ingress");
   return [
     ...(Global === undefined && GlobalJob === undefined ? [] : (["everywhere"] as const)),
-    ...(settingsOf(service.spec).isRebalancedAlone ? (["balanced"] as const) : []),
+    ...(getServiceSettings(service.spec).isRebalancedAlone ? (["balanced"] as const) : []),
     ...(published ? (["ingress"] as const) : []),
   ];
 }

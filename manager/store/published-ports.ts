@@ -1,7 +1,7 @@
 import { invalid, SkeinError } from "../../base/error.ts";
 import type { Cluster } from "../../model/cluster.ts";
-import { hostnameOf, isListening } from "../../model/description.ts";
-import { encryptionOf } from "../../model/encryption.ts";
+import { getHostname, isListening } from "../../model/description.ts";
+import { getEncryption } from "../../model/encryption.ts";
 import type { Node } from "../../model/node.ts";
 import type { Service } from "../../model/service.ts";
 import { takePortsLabel } from "../../model/service-label.ts";
@@ -46,7 +46,7 @@ export function isTunnelPort(view: IndexedView, key: string): boolean {
 }
 
 function tunnelPortsOf(cluster: Cluster | undefined): readonly (number | undefined)[] {
-  return [cluster?.dataPathPort, encryptionOf(cluster)?.port];
+  return [cluster?.dataPathPort, getEncryption(cluster)?.port];
 }
 
 function hasIngress(view: IndexedView): boolean {
@@ -75,7 +75,7 @@ function refuseClusterPort(
  */
 function refuseListeners({ Protocol, PublishMode, PublishedPort = 0 }: PortConfig, nodes: readonly Node[]): void {
   if (Protocol !== "tcp" || PublishMode !== "ingress") return;
-  const names = nodes.filter((node) => isListening(node, PublishedPort)).map(hostnameOf);
+  const names = nodes.filter((node) => isListening(node, PublishedPort)).map(getHostname);
   if (names.length === 0) return;
   const shown = names.length > 3 ? `${names.slice(0, 3).join(", ")} and ${names.length - 3} more` : names.join(", ");
   throw invalid(

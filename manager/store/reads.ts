@@ -1,9 +1,9 @@
 import type { ConfigId, NetworkId, NodeId, SecretId, ServiceId, TaskId } from "../../base/id.ts";
 import type { Grant } from "../../model/access.ts";
 import type { Alert } from "../../model/alert.ts";
-import type { AuditedTurn } from "../../model/audit.ts";
+import type { AuditBatch } from "../../model/audit.ts";
 import type { Cluster } from "../../model/cluster.ts";
-import type { KeyedChange } from "../../model/keyed-change.ts";
+import type { IdempotencyRecord } from "../../model/keyed-change.ts";
 import type { Network } from "../../model/network.ts";
 import type { Node } from "../../model/node.ts";
 import type { Config, Secret } from "../../model/secret.ts";
@@ -133,10 +133,10 @@ export abstract class Reads implements IndexedView {
   grants(): Iterable<Grant> {
     return this.all("grant");
   }
-  auditedTurns(): Iterable<AuditedTurn> {
+  auditBatches(): Iterable<AuditBatch> {
     return this.all("audit");
   }
-  keyedChange(id: string): KeyedChange | undefined {
+  keyedChange(id: string): IdempotencyRecord | undefined {
     return this.get("keyedChange", id);
   }
 }

@@ -2,20 +2,20 @@ import type { Instant } from "../../base/clock.ts";
 import { SkeinError } from "../../base/error.ts";
 import type { NodeId } from "../../base/id.ts";
 import { stackLabel } from "../../model/affinity.ts";
-import { hostnameOf } from "../../model/description.ts";
+import { getHostname } from "../../model/description.ts";
 import { newMeta } from "../../model/meta.ts";
 import type { Node } from "../../model/node.ts";
-import { modeOf, type Service } from "../../model/service.ts";
+import { getMode, type Service } from "../../model/service.ts";
 import { isAssigned, isTerminal, type Task } from "../../model/task.ts";
 import { type TemplateNode, type TemplateTask, templateContext } from "../../model/template/context.ts";
 import { expandText } from "../../model/template/expand.ts";
 import type { View } from "../../model/view.ts";
 import { type Volume, volumeId } from "../../model/volume.ts";
-import { hasNodeVolumes, keepsVolumes, nodeVolumeSources } from "../../model/volume-affinity.ts";
+import { getNodeVolumeSources, hasNodeVolumes, keepsVolumes } from "../../model/volume-affinity.ts";
 
 /** Whether placement follows the service's volumes. A global service uses the copy on each node. */
 export function followsVolumes({ spec }: Pick<Service, "spec">): boolean {
-  return keepsVolumes(spec) && !modeOf(spec.Mode).kind.startsWith("global");
+  return keepsVolumes(spec) && !getMode(spec.Mode).kind.startsWith("global");
 }
 
 /** The volume name for a mount's source, which may be a template. Undefined if the template fails, as the task will. */
@@ -32,12 +32,12 @@ export function expandVolumeName(source: string, task: TemplateTask, node: Templ
 /** `hostname` is used if the node was removed. */
 export function templateNodeOf(id: NodeId, node: Node | undefined, hostname = ""): TemplateNode {
   const { architecture = "", os = "" } = node?.description ?? {};
-  return { id, hostname: node === undefined ? hostname : hostnameOf(node), architecture, os };
+  return { id, hostname: node === undefined ? hostname : getHostname(node), architecture, os };
 }
 
 /** The names of the local volumes that the task mounts on that node. */
 export function volumeNamesOf(task: TemplateTask & Pick<Task, "spec">, node: TemplateNode): readonly string[] {
-  return nodeVolumeSources(task.spec).flatMap((source) => expandVolumeName(source, task, node) ?? []);
+  return getNodeVolumeSources(task.spec).flatMap((source) => expandVolumeName(source, task, node) ?? []);
 }
 
 /** Whether the task mounts this copy, or did so. */
@@ -107,7 +107,7 @@ export function assumeCopies(
       name,
       content: "mounted",
       nodeId: node.id,
-      hostname: hostnameOf(node),
+      hostname: getHostname(node),
       ...(storeId !== undefined && { storeId }),
       ...(stack !== undefined && name.startsWith(`${stack}_`) && { stack }),
     }));

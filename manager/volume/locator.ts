@@ -1,12 +1,12 @@
 import type { NodeId } from "../../base/id.ts";
 import { stackLabel } from "../../model/affinity.ts";
-import { hostnameOf } from "../../model/description.ts";
-import { modeOf, type Service } from "../../model/service.ts";
+import { getHostname } from "../../model/description.ts";
+import { getMode, type Service } from "../../model/service.ts";
 import type { TaskSpec } from "../../model/service-spec.ts";
 import { isAssigned, isLive, type Task } from "../../model/task.ts";
 import type { View } from "../../model/view.ts";
-import { holdsData, isAnonymousName, type Volume, volumeId, volumeStoreOf } from "../../model/volume.ts";
-import { nodeVolumeSources } from "../../model/volume-affinity.ts";
+import { getVolumeStoreId, holdsData, isAnonymousName, type Volume, volumeId } from "../../model/volume.ts";
+import { getNodeVolumeSources } from "../../model/volume-affinity.ts";
 import { constraintsOf, meets } from "../../scheduler/constraint.ts";
 import {
   abandonHint,
@@ -58,14 +58,14 @@ export class VolumeLocator {
     this.#view = view;
     this.#service = service;
     this.#spec = spec;
-    const mode = modeOf(service.spec.Mode);
+    const mode = getMode(service.spec.Mode);
     this.#slotCount =
       mode.kind === "replicated" ? mode.replicas : mode.kind === "replicated-job" ? mode.completions : 0;
   }
 
   /** `home` is the node on which the slot last ran. */
   locate(slot: number, home: NodeId | undefined): VolumeLocation {
-    const volumes = nodeVolumeSources(this.#spec).map((source) => this.#mountedVolume(source, slot));
+    const volumes = getNodeVolumeSources(this.#spec).map((source) => this.#mountedVolume(source, slot));
     if (volumes.length === 0) return anywhere;
     const atHome = home === undefined ? undefined : this.#locateAtHome(volumes, slot, home);
     if (atHome !== undefined) return atHome;
@@ -79,7 +79,7 @@ export class VolumeLocator {
 
   /** The copies that the slot does not follow, because they belong to another service of the stack. */
   foreignCopies(slot: number): readonly Volume[] {
-    const copies = nodeVolumeSources(this.#spec).flatMap((source) => this.#copiesOf(source, slot));
+    const copies = getNodeVolumeSources(this.#spec).flatMap((source) => this.#copiesOf(source, slot));
     return copies.filter((copy) => holdsData(copy) && this.#isForeign(copy));
   }
 
@@ -105,7 +105,7 @@ export class VolumeLocator {
     const names = volumeNamesOf(task, templateNodeOf(nodeId, node));
     if (names.some((name) => this.#view.volume(volumeId(nodeId, name))?.isStale === true)) return false;
     const report = this.#view.volumeReport(nodeId);
-    const isComplete = report !== undefined && report.isPartial !== true && volumeStoreOf(node) !== undefined;
+    const isComplete = report !== undefined && report.isPartial !== true && getVolumeStoreId(node) !== undefined;
     return !isComplete || names.some(isAnonymousName);
   }
 
@@ -113,11 +113,11 @@ export class VolumeLocator {
   #awaitReports(): VolumeLocation | undefined {
     this.#unreported ??= [...this.#view.nodes()]
       .filter((node) => {
-        const storeId = volumeStoreOf(node);
+        const storeId = getVolumeStoreId(node);
         if (storeId === undefined || node.status.state === "down" || node.spec.Availability === "drain") return false;
         return this.#view.volumeReport(node.id)?.storeId !== storeId;
       })
-      .map((node) => hostnameOf(node) || node.id);
+      .map((node) => getHostname(node) || node.id);
     return this.#unreported.length === 0 ? undefined : waitForReports(this.#unreported);
   }
 
@@ -156,7 +156,7 @@ export class VolumeLocator {
     const [nodeId] = others
       .flatMap(({ id }) => [...this.#view.tasksOfService(id)])
       .filter((task) => isLive(task) && isAssigned(task) && task.away === undefined)
-      .filter((task) => nodeVolumeSources(task.spec).some((source) => sources.includes(source)))
+      .filter((task) => getNodeVolumeSources(task.spec).some((source) => sources.includes(source)))
       .flatMap((task) => (task.nodeId !== undefined && this.#isAllowed(task.nodeId) ? [task.nodeId] : []))
       .sort();
     if (nodeId !== undefined) return { kind: "node", nodeId };
@@ -197,7 +197,7 @@ export class VolumeLocator {
     const copy = detached[0] ?? copies[0];
     if (copy === undefined) return anywhere;
     if (detached.length === 0) {
-      const storeId = volumeStoreOf(this.#view.node(copy.nodeId));
+      const storeId = getVolumeStoreId(this.#view.node(copy.nodeId));
       const isCurrent = storeId === undefined || copy.storeId === undefined || copy.storeId === storeId;
       if (!isCurrent) return waitForReports([copy.hostname]);
       return this.#awaitRemovedService(copies) ?? { kind: "node", nodeId: copy.nodeId };

@@ -1,7 +1,7 @@
 import { nanosPerMs } from "../../base/clock.ts";
 import { invalid } from "../../base/error.ts";
 import type { CaConfig, ExternalCa } from "../cluster.ts";
-import { choice, count, type Field, labels, list, shape, textUpTo, whole } from "./schema.ts";
+import { boundedString, choice, count, type Field, integer, labels, list, objectSchema } from "./schema.ts";
 
 const certExpiryMin = 3_600_000 * nanosPerMs;
 /** Maximum lengths, in characters, of a PEM certificate or key and of a URL. */
@@ -11,16 +11,16 @@ const externalCasMax = 10;
 
 export const defaultCaConfig: CaConfig = { NodeCertExpiry: 90 * 24 * 3_600_000 * nanosPerMs };
 
-const pem = textUpTo(pemLengthMax);
+const pem = boundedString(pemLengthMax);
 
-export const caConfigOver = (defaults: CaConfig): Field<CaConfig> =>
-  shape<CaConfig>(
+export const createCaConfigSchema = (defaults: CaConfig): Field<CaConfig> =>
+  objectSchema<CaConfig>(
     {
-      NodeCertExpiry: whole,
+      NodeCertExpiry: integer,
       ForceRotate: count,
       ExternalCAs: list(
-        shape<ExternalCa>(
-          { Protocol: choice("cfssl"), URL: textUpTo(urlLengthMax), Options: labels, CACert: pem },
+        objectSchema<ExternalCa>(
+          { Protocol: choice("cfssl"), URL: boundedString(urlLengthMax), Options: labels, CACert: pem },
           { defaults: { Protocol: "cfssl", URL: "" } },
         ),
         externalCasMax,

@@ -12,7 +12,7 @@ const container = (more: Loose): Loose => task({ ContainerSpec: { Image: "busybo
 const file = (Name: string): Loose => ({ Name, UID: "0", GID: "0", Mode: 292 });
 
 /** Specs that a node would have to partly ignore, or for which it would reject every task. */
-const wrongSpecs: readonly (readonly [what: string, spec: Loose, text: string])[] = [
+const invalidSpecs: readonly (readonly [what: string, spec: Loose, text: string])[] = [
   [
     "a template that a task cannot fill",
     container({ Env: ["A={{.Task.Nothing}}"] }),
@@ -165,7 +165,7 @@ const wrongSpecs: readonly (readonly [what: string, spec: Loose, text: string])[
   ],
 ];
 
-test.each(wrongSpecs)("responds with 400 for %s", (_, spec, text) => {
+test.each(invalidSpecs)("responds with 400 for %s", (_, spec, text) => {
   const take = (): void => validateServiceSpec(parseServiceSpec(spec));
   expect(take).toThrow(SkeinError);
   expect(take).toThrow(expect.objectContaining({ http: 400, clientText: expect.stringContaining(text) }));

@@ -1,15 +1,15 @@
 import { invalid, SkeinError } from "../../base/error.ts";
 import { isIpAddress } from "../../base/ip/address.ts";
-import { pathInContainer } from "../container-file.ts";
+import { getContainerPath } from "../container-file.ts";
 import { validateContainerLabels } from "../container-label.ts";
 import type { ContainerSpec, FileTarget, Healthcheck } from "../service-spec.ts";
 import { isImageReference } from "./image-reference.ts";
 import { validateKernelSettings } from "./kernel-check.ts";
 import { validateMounts } from "./mount-check.ts";
-import { bytesIn, cleanPath, isAbsolutePath } from "./path.ts";
+import { byteLength, cleanPath, isAbsolutePath } from "./path.ts";
 import { validateProcess } from "./process-check.ts";
 import { validateSeccomp } from "./seccomp-check.ts";
-import { unusable } from "./unusable.ts";
+import { invalidField } from "./unusable.ts";
 
 /**
  * Throws INVALID for a container spec that every engine rejects, and 501 for features that Skein does not support.
@@ -37,18 +37,18 @@ export function validateContainerSpec(spec: ContainerSpec): void {
 
 /** Validates a spec after template expansion. Throws INVALID. */
 export function validateExpandedSpec({ Hostname = "", Mounts = [], Secrets = [], Configs = [] }: ContainerSpec): void {
-  if (bytesIn(Hostname) > hostnameBytesMax || Hostname.includes("\0")) {
-    throw unusable("Hostname", Hostname, `a name of at most ${hostnameBytesMax} bytes`);
+  if (byteLength(Hostname) > hostnameBytesMax || Hostname.includes("\0")) {
+    throw invalidField("Hostname", Hostname, `a name of at most ${hostnameBytesMax} bytes`);
   }
   const files = [
-    ...Secrets.map(({ File }) => pathInContainer("secret", File)),
-    ...Configs.flatMap(({ File }) => (File === undefined ? [] : [pathInContainer("config", File)])),
+    ...Secrets.map(({ File }) => getContainerPath("secret", File)),
+    ...Configs.flatMap(({ File }) => (File === undefined ? [] : [getContainerPath("config", File)])),
   ];
   const taken = new Set<string>();
   for (const target of [...Mounts.map(({ Target }) => Target), ...files]) {
-    const place = cleanPath(target);
-    if (taken.has(place)) throw invalid(`ContainerSpec: duplicate mount point: ${target}`);
-    taken.add(place);
+    const mountPoint = cleanPath(target);
+    if (taken.has(mountPoint)) throw invalid(`ContainerSpec: duplicate mount point: ${target}`);
+    taken.add(mountPoint);
   }
 }
 
@@ -57,15 +57,16 @@ const hostnameBytesMax = 64;
 function validateNames({ Hosts = [], DNSConfig }: ContainerSpec): void {
   for (const line of Hosts) {
     const [address = "", ...names] = line.trim().split(/\s+/);
-    if (names.length === 0) throw unusable("Hosts entry", line, '"IP name …"');
+    if (names.length === 0) throw invalidField("Hosts entry", line, '"IP name …"');
     if (!isIpAddress(address) && address !== "host-gateway") {
-      throw unusable("Hosts entry", line, '"IP name …", starting with an IP address or host-gateway');
+      throw invalidField("Hosts entry", line, '"IP name …", starting with an IP address or host-gateway');
     }
-    const wrong = names.find((name) => name.includes(":"));
-    if (wrong !== undefined) throw unusable("Hosts entry", line, `"IP name …", but "${wrong}" is not a valid hostname`);
+    const invalidName = names.find((name) => name.includes(":"));
+    if (invalidName !== undefined)
+      throw invalidField("Hosts entry", line, `"IP name …", but "${invalidName}" is not a valid hostname`);
   }
   for (const address of DNSConfig?.Nameservers ?? []) {
-    if (!isIpAddress(address)) throw unusable("DNSConfig.Nameservers entry", address, "an IP address");
+    if (!isIpAddress(address)) throw invalidField("DNSConfig.Nameservers entry", address, "an IP address");
   }
 }
 
@@ -87,7 +88,7 @@ function validateSecrets(spec: ContainerSpec): void {
     if (reference.SecretID === "" || reference.SecretName === "") throw invalid("malformed secret reference");
     if (reference.File.Name === "") throw invalid("malformed file secret reference, invalid target file name provided");
     validateFile("secret", reference.SecretName, reference.File);
-    claim(owners, "secret", reference.SecretName, reference.File);
+    claimTarget(owners, "secret", reference.SecretName, reference.File);
   }
 }
 
@@ -100,7 +101,7 @@ function validateConfigs(spec: ContainerSpec): void {
     if (reference.File === undefined) throw invalid("malformed config reference, no target provided");
     if (reference.File.Name === "") throw invalid("malformed file config reference, invalid target file name provided");
     validateFile("config", reference.ConfigName, reference.File);
-    claim(owners, "config", reference.ConfigName, reference.File);
+    claimTarget(owners, "config", reference.ConfigName, reference.File);
   }
 }
 
@@ -109,7 +110,7 @@ const modeMax = 0o7777;
 /** Docker Swarm leaves these checks to the node, which rejects every task. Clients send a missing owner as "". */
 function validateFile(kind: "secret" | "config", name: string, file: FileTarget): void {
   const { UID, GID, Mode } = file;
-  const path = pathInContainer(kind, file);
+  const path = getContainerPath(kind, file);
   if (!isAbsolutePath(path) || cleanPath(path) === "/") {
     throw invalid(`malformed ${kind} reference '${name}': File.Name must be the path of a file: ${file.Name}`);
   }
@@ -118,12 +119,12 @@ function validateFile(kind: "secret" | "config", name: string, file: FileTarget)
   if (Mode > modeMax) throw invalid(`malformed ${kind} reference '${name}': File.Mode cannot be more than 07777`);
 }
 
-function claim(owners: Map<string, string>, kind: "secret" | "config", name: string, file: FileTarget): void {
-  const place = cleanPath(pathInContainer(kind, file));
-  const owner = owners.get(place);
+function claimTarget(owners: Map<string, string>, kind: "secret" | "config", name: string, file: FileTarget): void {
+  const mountPoint = cleanPath(getContainerPath(kind, file));
+  const owner = owners.get(mountPoint);
   if (owner !== undefined)
     throw invalid(`${kind} references '${owner}' and '${name}' have a conflicting target: '${file.Name}'`);
-  owners.set(place, name);
+  owners.set(mountPoint, name);
 }
 
 function unsupported(reason: string): SkeinError {

@@ -8,31 +8,47 @@ import type {
   Privileges,
   SecretReference,
 } from "../service-spec.ts";
-import { choice, count, type Field, flag, kept, labels, list, marker, shape, text, textUpTo, whole } from "./schema.ts";
+import {
+  boundedString,
+  choice,
+  count,
+  type Field,
+  flag,
+  integer,
+  keepZero,
+  labels,
+  list,
+  marker,
+  objectSchema,
+  text,
+} from "./schema.ts";
 
-type Member<Key extends keyof ContainerSpec> = NonNullable<ContainerSpec[Key]>;
+type SpecField<Key extends keyof ContainerSpec> = NonNullable<ContainerSpec[Key]>;
 
-const privileges: Field<Privileges> = shape<Privileges>(
+const privileges: Field<Privileges> = objectSchema<Privileges>(
   {
-    CredentialSpec: shape<NonNullable<Privileges["CredentialSpec"]>>(
+    CredentialSpec: objectSchema<NonNullable<Privileges["CredentialSpec"]>>(
       { Config: text, File: text, Registry: text },
       { defaults: {} },
     ),
-    SELinuxContext: shape<NonNullable<Privileges["SELinuxContext"]>>(
+    SELinuxContext: objectSchema<NonNullable<Privileges["SELinuxContext"]>>(
       { Disable: flag, User: text, Role: text, Type: text, Level: text },
       { defaults: {} },
     ),
-    Seccomp: shape<NonNullable<Privileges["Seccomp"]>>(
+    Seccomp: objectSchema<NonNullable<Privileges["Seccomp"]>>(
       { Mode: choice("default", "unconfined", "custom"), Profile: text },
       { defaults: {} },
     ),
-    AppArmor: shape<NonNullable<Privileges["AppArmor"]>>({ Mode: choice("default", "disabled") }, { defaults: {} }),
+    AppArmor: objectSchema<NonNullable<Privileges["AppArmor"]>>(
+      { Mode: choice("default", "disabled") },
+      { defaults: {} },
+    ),
     NoNewPrivileges: flag,
   },
   { defaults: {} },
 );
 
-const bindOptions = shape<NonNullable<Mount["BindOptions"]>>(
+const bindOptions = objectSchema<NonNullable<Mount["BindOptions"]>>(
   {
     Propagation: choice("private", "rprivate", "shared", "rshared", "slave", "rslave"),
     NonRecursive: flag,
@@ -43,12 +59,12 @@ const bindOptions = shape<NonNullable<Mount["BindOptions"]>>(
   { defaults: {} },
 );
 
-const volumeOptions = shape<NonNullable<Mount["VolumeOptions"]>>(
+const volumeOptions = objectSchema<NonNullable<Mount["VolumeOptions"]>>(
   {
     NoCopy: flag,
     Labels: labels,
     Subpath: text,
-    DriverConfig: shape<NonNullable<NonNullable<Mount["VolumeOptions"]>["DriverConfig"]>>(
+    DriverConfig: objectSchema<NonNullable<NonNullable<Mount["VolumeOptions"]>["DriverConfig"]>>(
       { Name: text, Options: labels },
       { defaults: {} },
     ),
@@ -56,7 +72,7 @@ const volumeOptions = shape<NonNullable<Mount["VolumeOptions"]>>(
   { defaults: {} },
 );
 
-const mount: Field<Mount> = shape<Mount>(
+const mount: Field<Mount> = objectSchema<Mount>(
   {
     Type: choice("bind", "volume", "tmpfs", "npipe", "cluster", "image"),
     Source: text,
@@ -65,7 +81,7 @@ const mount: Field<Mount> = shape<Mount>(
     Consistency: choice("default", "consistent", "cached", "delegated"),
     BindOptions: bindOptions,
     VolumeOptions: volumeOptions,
-    TmpfsOptions: shape<NonNullable<Mount["TmpfsOptions"]>>(
+    TmpfsOptions: objectSchema<NonNullable<Mount["TmpfsOptions"]>>(
       { SizeBytes: count, Mode: count, Options: list(list(text)) },
       { defaults: {} },
     ),
@@ -73,34 +89,41 @@ const mount: Field<Mount> = shape<Mount>(
   },
   {
     defaults: { Type: "bind", Target: "" },
-    refused: { ImageOptions: "image mounts are not supported by this version" },
+    unsupported: { ImageOptions: "image mounts are not supported by this version" },
   },
 );
 
-const healthcheck: Field<Healthcheck> = shape<Healthcheck>(
-  { Test: list(text), Interval: whole, Timeout: whole, StartPeriod: whole, StartInterval: whole, Retries: whole },
+const healthcheck: Field<Healthcheck> = objectSchema<Healthcheck>(
+  {
+    Test: list(text),
+    Interval: integer,
+    Timeout: integer,
+    StartPeriod: integer,
+    StartInterval: integer,
+    Retries: integer,
+  },
   { defaults: {} },
 );
 
-const fileTarget: Field<FileTarget> = shape<FileTarget>(
+const fileTarget: Field<FileTarget> = objectSchema<FileTarget>(
   { Name: text, UID: text, GID: text, Mode: count },
   { defaults: { Name: "", UID: "", GID: "", Mode: 0 } },
 );
 
-const secretReference: Field<SecretReference> = shape<SecretReference>(
+const secretReference: Field<SecretReference> = objectSchema<SecretReference>(
   { File: fileTarget, SecretID: text, SecretName: text },
   { defaults: { File: { Name: "", UID: "", GID: "", Mode: 0 }, SecretID: "", SecretName: "" } },
 );
 
-const configReference: Field<ConfigReference> = shape<ConfigReference>(
+const configReference: Field<ConfigReference> = objectSchema<ConfigReference>(
   { File: fileTarget, Runtime: marker, ConfigID: text, ConfigName: text },
   { defaults: { ConfigID: "", ConfigName: "" } },
 );
 
 /** TaskTemplate.ContainerSpec as Docker's clients write it. */
-export const containerSpec: Field<ContainerSpec> = shape<ContainerSpec>(
+export const containerSpec: Field<ContainerSpec> = objectSchema<ContainerSpec>(
   {
-    Image: textUpTo(limits.imageLengthMax),
+    Image: boundedString(limits.imageLengthMax),
     Labels: labels,
     Command: list(text),
     Args: list(text),
@@ -110,16 +133,16 @@ export const containerSpec: Field<ContainerSpec> = shape<ContainerSpec>(
     User: text,
     Groups: list(text),
     Privileges: privileges,
-    Init: kept(flag),
+    Init: keepZero(flag),
     StopSignal: text,
     TTY: flag,
     OpenStdin: flag,
     ReadOnly: flag,
     Mounts: list(mount),
-    StopGracePeriod: kept(count),
+    StopGracePeriod: keepZero(count),
     Healthcheck: healthcheck,
     Hosts: list(text),
-    DNSConfig: shape<Member<"DNSConfig">>(
+    DNSConfig: objectSchema<SpecField<"DNSConfig">>(
       { Nameservers: list(text), Search: list(text), Options: list(text) },
       { defaults: {} },
     ),
@@ -130,12 +153,12 @@ export const containerSpec: Field<ContainerSpec> = shape<ContainerSpec>(
     CapabilityAdd: list(text),
     CapabilityDrop: list(text),
     Ulimits: list(
-      shape<Member<"Ulimits">[number]>(
-        { Name: text, Hard: whole, Soft: whole },
+      objectSchema<SpecField<"Ulimits">[number]>(
+        { Name: text, Hard: integer, Soft: integer },
         { defaults: { Name: "", Hard: 0, Soft: 0 } },
       ),
     ),
-    OomScoreAdj: whole,
+    OomScoreAdj: integer,
   },
   { defaults: { Image: "" } },
 );

@@ -2,7 +2,7 @@ import { validateCallerName, validateStackName } from "../../base/access-name.ts
 import { type Instant, nanosPerMs } from "../../base/clock.ts";
 import { invalid } from "../../base/error.ts";
 import { type AccessRole, accessRoles, type Grant } from "../access.ts";
-import { choice, count, type Field, flag, list, readDocument, shape, text } from "./schema.ts";
+import { choice, count, type Field, flag, list, objectSchema, readDocument, text } from "./schema.ts";
 
 /** Limited because each caller's permissions are checked against every object. */
 const stacksMax = 100;
@@ -21,8 +21,8 @@ interface GrantRequest {
 /** Parses a grant request. Throws BAD_REQUEST for wrong types and INVALID for invalid values. */
 export function parseGrantRequest(json: unknown, now: Instant): Omit<Grant, "id" | "meta"> {
   const { Name, Role, Stacks, Privileged, ExpiresIn, Credential } = readDocument(grantRequest, json);
-  const wrongName = validateCallerName(Name);
-  if (wrongName !== undefined) throw invalid(`Name: ${wrongName}`);
+  const nameError = validateCallerName(Name);
+  if (nameError !== undefined) throw invalid(`Name: ${nameError}`);
   if (Role === undefined) throw invalid(`Role: a role is required for ${Name}; use one of ${accessRoles.join(", ")}`);
   if (Stacks !== undefined) validateStacks(Stacks, Role);
   if (Privileged && Role !== "deploy")
@@ -47,16 +47,16 @@ export function parseGrantRequest(json: unknown, now: Instant): Omit<Grant, "id"
 function validateStacks(stacks: readonly string[], role: AccessRole): void {
   if (role === "admin")
     throw invalid("Stacks: the admin role cannot be limited to stacks; use the deploy or view role");
-  const problem = stacks.map(validateStackName).find((wrong) => wrong !== undefined);
+  const problem = stacks.map(validateStackName).find((error) => error !== undefined);
   if (problem !== undefined) throw invalid(`Stacks: ${problem}`);
 }
 
-const credential: Field<GrantRequest["Credential"]> = shape<GrantRequest["Credential"]>(
+const credential: Field<GrantRequest["Credential"]> = objectSchema<GrantRequest["Credential"]>(
   { Kind: choice("certificate", "token"), Digest: text },
   { defaults: { Digest: "" } },
 );
 
-const grantRequest: Field<GrantRequest> = shape<GrantRequest>(
+const grantRequest: Field<GrantRequest> = objectSchema<GrantRequest>(
   {
     Name: text,
     Role: choice(...accessRoles),

@@ -1,17 +1,17 @@
 import { ipcLabel } from "../container-label.ts";
 import type { ContainerSpec } from "../service-spec.ts";
-import { unusable } from "./unusable.ts";
+import { invalidField } from "./unusable.ts";
 
 /** Throws INVALID for ulimits, sysctls and OOM settings that no kernel allows in a container. */
 export function validateKernelSettings({ Ulimits = [], Sysctls = {}, OomScoreAdj = 0, Labels }: ContainerSpec): void {
-  if (Math.abs(OomScoreAdj) > 1000) throw unusable("OomScoreAdj", OomScoreAdj, "between -1000 and 1000");
+  if (Math.abs(OomScoreAdj) > 1000) throw invalidField("OomScoreAdj", OomScoreAdj, "between -1000 and 1000");
   for (const limit of Ulimits) validateUlimit(limit);
   for (const name of Object.keys(Sysctls)) {
-    if (!/^net[./][^./]/.test(name) && !isOfIpc(name) && !/^kernel[./]domainname$/.test(name)) {
-      throw unusable("Sysctls name", name, "a namespaced sysctl, such as net.*, fs.mqueue.* or kernel.shm*");
+    if (!/^net[./][^./]/.test(name) && !isIpcSysctl(name) && !/^kernel[./]domainname$/.test(name)) {
+      throw invalidField("Sysctls name", name, "a namespaced sysctl, such as net.*, fs.mqueue.* or kernel.shm*");
     }
-    if (Labels?.[ipcLabel] === "host" && isOfIpc(name)) {
-      throw unusable(
+    if (Labels?.[ipcLabel] === "host" && isIpcSysctl(name)) {
+      throw invalidField(
         "Sysctls name",
         name,
         `set on the node instead, because the container has the label ${ipcLabel}: host`,
@@ -20,7 +20,7 @@ export function validateKernelSettings({ Ulimits = [], Sysctls = {}, OomScoreAdj
   }
 }
 
-function isOfIpc(name: string): boolean {
+function isIpcSysctl(name: string): boolean {
   return /^(?:fs[./]mqueue[./][^./]|kernel[./](?:msgmax|msgmnb|msgmni|sem|shmall|shmmax|shmmni|shm_rmid_forced)$)/.test(
     name,
   );
@@ -30,12 +30,12 @@ type Ulimit = NonNullable<ContainerSpec["Ulimits"]>[number];
 
 function validateUlimit({ Name, Soft, Hard }: Ulimit): void {
   const name = Name.toLowerCase();
-  if (!ulimits.has(name)) throw unusable("Ulimits.Name", Name, `one of ${[...ulimits].join(", ")}`);
-  if (unsigned(Soft) > unsigned(Hard)) {
-    throw unusable(`Ulimits.Soft of ${name}`, Soft, `at most the hard limit, ${Hard} (-1 means unlimited)`);
+  if (!ulimits.has(name)) throw invalidField("Ulimits.Name", Name, `one of ${[...ulimits].join(", ")}`);
+  if (toUnsigned(Soft) > toUnsigned(Hard)) {
+    throw invalidField(`Ulimits.Soft of ${name}`, Soft, `at most the hard limit, ${Hard} (-1 means unlimited)`);
   }
-  if (name === "nofile" && unsigned(Hard) > openFilesMax) {
-    throw unusable(
+  if (name === "nofile" && toUnsigned(Hard) > openFilesMax) {
+    throw invalidField(
       "Ulimits.Hard of nofile",
       Hard,
       `between 0 and ${openFilesMax}; the number of open files cannot be unlimited`,
@@ -44,7 +44,7 @@ function validateUlimit({ Name, Soft, Hard }: Ulimit): void {
 }
 
 /** Converts a limit to unsigned, as the kernel does. -1 becomes the largest value and means unlimited. */
-function unsigned(limit: number): bigint {
+function toUnsigned(limit: number): bigint {
   return BigInt.asUintN(64, BigInt(limit));
 }
 

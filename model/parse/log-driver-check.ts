@@ -10,7 +10,7 @@ export function validateLogDriver(driver: TaskSpec["LogDriver"]): void {
   const { Name = "", Options = {} } = driver ?? {};
   if (Name === "none") return;
   for (const [option, value] of Object.entries(Options)) {
-    const problem = problemOf(Name, option, value);
+    const problem = checkOption(Name, option, value);
     if (problem !== undefined) throw invalid(`TaskSpec: invalid LogDriver.Options ${option} "${value}": ${problem}`);
   }
   if (Options["max-buffer-size"] !== undefined && !["non-blocking", undefined].includes(Options["mode"])) {
@@ -24,7 +24,7 @@ type Rule = (value: string) => string | undefined;
 const size: Rule = (value) => (parseSize(value) === undefined ? "must be a size such as 10m" : undefined);
 
 /** Options common to all log drivers. */
-const shared: ReadonlyMap<string, Rule> = new Map([
+const commonOptions: ReadonlyMap<string, Rule> = new Map([
   [
     "mode",
     (value) => (["", "blocking", "non-blocking"].includes(value) ? undefined : "must be blocking or non-blocking"),
@@ -32,24 +32,24 @@ const shared: ReadonlyMap<string, Rule> = new Map([
   ["max-buffer-size", size],
 ]);
 
-const word: Rule = () => undefined;
+const anyValue: Rule = () => undefined;
 
 /** Options of the file-based drivers, json-file and local. */
-const files: ReadonlyMap<string, Rule> = new Map([
+const fileDriverOptions: ReadonlyMap<string, Rule> = new Map([
   ["max-size", size],
   ["max-file", (value) => (/^\+?0*[1-9]\d{0,8}$/.test(value) ? undefined : "must be a positive integer")],
   [
     "compress",
     (value) => (/^(?:[01tTfF]|[Tt]rue|TRUE|[Ff]alse|FALSE)$/.test(value) ? undefined : "must be true or false"),
   ],
-  ...["labels", "labels-regex", "env", "env-regex", "tag"].map((name) => [name, word] as const),
+  ...["labels", "labels-regex", "env", "env-regex", "tag"].map((name) => [name, anyValue] as const),
 ]);
 
-function problemOf(driver: string, option: string, value: string): string | undefined {
-  const common = shared.get(option);
+function checkOption(driver: string, option: string, value: string): string | undefined {
+  const common = commonOptions.get(option);
   if (common !== undefined) return common(value);
   if (driver !== "json-file" && driver !== "local") return undefined;
   if (driver === "json-file" && option === "max-size" && parseSize(value) === 0) return "must be greater than 0";
-  const rule = files.get(option) ?? (option.startsWith("cache-") ? word : undefined);
+  const rule = fileDriverOptions.get(option) ?? (option.startsWith("cache-") ? anyValue : undefined);
   return rule === undefined ? `unknown option for the ${driver} driver` : rule(value);
 }

@@ -11,8 +11,9 @@ export function validateMounts(mounts: readonly Mount[]): void {
     if (mount.Type === "image") throw unsupported("ContainerSpec: image mounts are not supported by this version");
     if (mount.Type === "npipe") throw invalid("ContainerSpec: npipe mounts need Windows nodes");
     validatePaths(mount);
-    const wrong = misplacedOptions(mount) ?? bindProblem(mount) ?? volumeProblem(mount) ?? tmpfsProblem(mount);
-    if (wrong !== undefined) throw invalid(`ContainerSpec: invalid mount ${mount.Target}: ${wrong}`);
+    const problem =
+      checkOptionsMatchType(mount) ?? checkBindMount(mount) ?? checkVolumeMount(mount) ?? checkTmpfsMount(mount);
+    if (problem !== undefined) throw invalid(`ContainerSpec: invalid mount ${mount.Target}: ${problem}`);
   }
 }
 
@@ -41,15 +42,15 @@ function isAbsolute(path: string): boolean {
   return path.includes("{{") ? /^(?:\/|\{\{)/.test(path) : isAbsolutePath(path);
 }
 
-function misplacedOptions({ Type, BindOptions, VolumeOptions, TmpfsOptions }: Mount): string | undefined {
-  const wrong =
+function checkOptionsMatchType({ Type, BindOptions, VolumeOptions, TmpfsOptions }: Mount): string | undefined {
+  const problem =
     (BindOptions !== undefined && Type !== "bind" && "BindOptions") ||
     (VolumeOptions !== undefined && Type !== "volume" && "VolumeOptions") ||
     (TmpfsOptions !== undefined && Type !== "tmpfs" && "TmpfsOptions");
-  return wrong ? `${wrong} cannot be used with type ${Type}` : undefined;
+  return problem ? `${problem} cannot be used with type ${Type}` : undefined;
 }
 
-function bindProblem({ BindOptions: options, ReadOnly }: Mount): string | undefined {
+function checkBindMount({ BindOptions: options, ReadOnly }: Mount): string | undefined {
   if (!options?.ReadOnlyForceRecursive) return undefined;
   if (!ReadOnly) return "BindOptions.ReadOnlyForceRecursive needs ReadOnly";
   return options.ReadOnlyNonRecursive
@@ -57,12 +58,12 @@ function bindProblem({ BindOptions: options, ReadOnly }: Mount): string | undefi
     : undefined;
 }
 
-function volumeProblem({ Type, Source = "", ReadOnly, VolumeOptions: options }: Mount): string | undefined {
+function checkVolumeMount({ Type, Source = "", ReadOnly, VolumeOptions: options }: Mount): string | undefined {
   if (Type !== "volume") return undefined;
   const { Subpath = "", DriverConfig: driver } = options ?? {};
   if (Source === "" && ReadOnly) return "an anonymous volume cannot be ReadOnly, because it would always be empty";
   if (Subpath !== "" && Source === "") return "VolumeOptions.Subpath requires a named volume";
-  if (!isInside(Subpath)) return `VolumeOptions.Subpath "${Subpath}" must be a path inside the volume`;
+  if (!staysInsideVolume(Subpath)) return `VolumeOptions.Subpath "${Subpath}" must be a path inside the volume`;
   // If no driver is named, the volume may already exist on the node with any driver.
   if (driver?.Name === "local" && Source !== "" && !/^[a-z\d][\w.-]+$/i.test(Source) && !Source.includes("{{")) {
     return `"${Source}" is not a valid local volume name; use two or more characters from a-z, A-Z, 0-9, "_", "." and "-"`;
@@ -70,7 +71,7 @@ function volumeProblem({ Type, Source = "", ReadOnly, VolumeOptions: options }: 
   return undefined;
 }
 
-function isInside(path: string): boolean {
+function staysInsideVolume(path: string): boolean {
   let depth = 0;
   for (const name of path.split("/")) {
     if (name === "..") depth -= 1;
@@ -82,10 +83,10 @@ function isInside(path: string): boolean {
 
 const modeMax = 0o7777;
 
-function tmpfsProblem({ TmpfsOptions: { Mode = 0, Options = [] } = {} }: Mount): string | undefined {
+function checkTmpfsMount({ TmpfsOptions: { Mode = 0, Options = [] } = {} }: Mount): string | undefined {
   if (Mode > modeMax) return "TmpfsOptions.Mode cannot be more than 07777";
-  const wrong = Options.find((option) => !isTmpfsOption(option));
-  return wrong && `TmpfsOptions.Options contains ${JSON.stringify(wrong)}, which is not a tmpfs mount option`;
+  const problem = Options.find((option) => !isTmpfsOption(option));
+  return problem && `TmpfsOptions.Options contains ${JSON.stringify(problem)}, which is not a tmpfs mount option`;
 }
 
 function isTmpfsOption([name = "", value, ...more]: readonly string[]): boolean {

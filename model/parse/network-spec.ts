@@ -1,11 +1,11 @@
 import { invalid, SkeinError } from "../../base/error.ts";
 import { isIpv4, isIpv6, isIpv6Block } from "../../base/ip/address.ts";
 import { limits } from "../../base/limit.ts";
-import { asksForIpv6, configsOf, ipv6MtuMin } from "../addressing.ts";
+import { getIpamConfigs, ipv6MtuMin, requestsIpv6 } from "../addressing.ts";
 import { localDrivers } from "../local-network.ts";
 import type { NetworkSpec } from "../network.ts";
 import { validateName } from "./name.ts";
-import { flag, kept, labels, list, readDocument, shape, text } from "./schema.ts";
+import { flag, keepZero, labels, list, objectSchema, readDocument, text } from "./schema.ts";
 
 /** Parses the body of `POST /networks/create`. Only types are checked. */
 export function parseNetworkSpec(json: unknown): NetworkSpec {
@@ -31,7 +31,7 @@ export function validateNetworkSpec(spec: NetworkSpec): void {
   if (!spec.EnableIPv4) throw invalid("IPv4 cannot be disabled in a Swarm scoped network");
   validateOptions(spec);
   validateIpam(spec.IPAM);
-  if (asksForIpv6(spec)) validateIpv6(spec);
+  if (requestsIpv6(spec)) validateIpv6(spec);
 }
 
 function validateIpv6(spec: NetworkSpec): void {
@@ -39,7 +39,7 @@ function validateIpv6(spec: NetworkSpec): void {
     throw invalid(
       "EnableIPv6: not supported on the ingress network; to publish ports over IPv6, attach the service to a network created with --ipv6",
     );
-  if (configsOf(spec, 6).length > 1) throw invalid("IPAM.Config: a network can have at most one IPv6 subnet");
+  if (getIpamConfigs(spec, 6).length > 1) throw invalid("IPAM.Config: a network can have at most one IPv6 subnet");
   const mtu = Number(spec.Options["com.docker.network.driver.mtu"]);
   if (mtu > 0 && mtu < ipv6MtuMin)
     throw invalid(`Options.com.docker.network.driver.mtu: IPv6 needs at least ${ipv6MtuMin}, not ${mtu}`);
@@ -55,21 +55,21 @@ function validateOptions(spec: NetworkSpec): void {
 }
 
 function validateDriver({ Driver, ConfigFrom, Options, IPAM, EnableIPv6 }: NetworkSpec): void {
-  const others = localDrivers.join(", ");
+  const driverList = localDrivers.join(", ");
   if (Driver === "overlay") {
     if (ConfigFrom === undefined) return;
-    throw invalid(`ConfigFrom: not supported for overlay networks; use one of the drivers ${others}`);
+    throw invalid(`ConfigFrom: not supported for overlay networks; use one of the drivers ${driverList}`);
   }
   if (!localDrivers.includes(Driver))
-    throw unsupported(`Driver: swarm networks need one of the drivers overlay, ${others}, not ${Driver}`);
-  const ofOverlay = Object.keys(Options).find((key) =>
+    throw unsupported(`Driver: swarm networks need one of the drivers overlay, ${driverList}, not ${Driver}`);
+  const overlayOption = Object.keys(Options).find((key) =>
     /^(?:encrypted$|com\.docker\.network\.driver\.overlay\.)/.test(key),
   );
-  if (ofOverlay !== undefined)
-    throw invalid(`Options.${ofOverlay} applies only to overlay networks, not to ${Driver}; remove it`);
-  const remedy = "set them in a --config-only network on each node, and refer to that network with --config-from";
+  if (overlayOption !== undefined)
+    throw invalid(`Options.${overlayOption} applies only to overlay networks, not to ${Driver}; remove it`);
+  const hint = "set them in a --config-only network on each node, and refer to that network with --config-from";
   if (EnableIPv6 || IPAM.Config.length > 1 || IPAM.Config[0]?.Subnet?.includes(":") === true)
-    throw invalid(`IPAM.Config: for IPv6 or several subnets with the driver ${Driver}, ${remedy}`);
+    throw invalid(`IPAM.Config: for IPv6 or several subnets with the driver ${Driver}, ${hint}`);
   if (ConfigFrom !== undefined && (IPAM.Config.length > 0 || Object.keys(Options).length > 0))
     throw invalid(`ConfigFrom: subnets and options come from network ${ConfigFrom.Network}; set them there`);
 }
@@ -120,12 +120,12 @@ function unsupported(reason: string): SkeinError {
   return new SkeinError("NOT_IMPLEMENTED", { reason });
 }
 
-const ipam = shape<NetworkSpec["IPAM"]>(
+const ipam = objectSchema<NetworkSpec["IPAM"]>(
   {
     Driver: text,
     Options: labels,
     Config: list(
-      shape<NetworkSpec["IPAM"]["Config"][number]>(
+      objectSchema<NetworkSpec["IPAM"]["Config"][number]>(
         { Subnet: text, IPRange: text, Gateway: text, AuxiliaryAddresses: labels },
         { defaults: {} },
       ),
@@ -134,19 +134,19 @@ const ipam = shape<NetworkSpec["IPAM"]>(
   { defaults: { Driver: "default", Config: [] } },
 );
 
-const networkSpec = shape<NetworkSpec>(
+const networkSpec = objectSchema<NetworkSpec>(
   {
     Name: text,
     Labels: labels,
     Driver: text,
-    EnableIPv4: kept(flag),
+    EnableIPv4: keepZero(flag),
     EnableIPv6: flag,
     Internal: flag,
     Attachable: flag,
     Ingress: flag,
     Options: labels,
     IPAM: ipam,
-    ConfigFrom: shape<{ readonly Network: string }>({ Network: text }, { defaults: { Network: "" } }),
+    ConfigFrom: objectSchema<{ readonly Network: string }>({ Network: text }, { defaults: { Network: "" } }),
   },
   {
     defaults: {
@@ -161,7 +161,7 @@ const networkSpec = shape<NetworkSpec>(
       Options: {},
       IPAM: { Driver: "default", Config: [] },
     },
-    refused: {
+    unsupported: {
       ConfigOnly: "ConfigOnly networks are local to a node, not to the swarm",
     },
   },

@@ -8,7 +8,7 @@ import { parseDataPathAddress, parseDescription, parseReport } from "./node-mess
 const bytes = (value) => Buffer.from(JSON.stringify(value));
 
 /** A valid description, as sent by a worker. */
-const honest: NodeDescription = {
+const validDescription: NodeDescription = {
   hostname: "w9",
   architecture: "x86_64",
   os: "linux",
@@ -28,7 +28,7 @@ const honest: NodeDescription = {
 
 describe("node description", () => {
   test("accepts valid input unchanged", () => {
-    expect(parseDescription(bytes(honest))).toEqual(honest);
+    expect(parseDescription(bytes(validDescription))).toEqual(validDescription);
   });
 
   test.each([
@@ -50,19 +50,19 @@ describe("node description", () => {
     ["plugins", [5], "plugins[0] must be an object"],
     ["tls", "x", "tls must be an object"],
   ])("rejects the field %s with value %j and gives the reason", (field, value, why) => {
-    expect(() => parseDescription(bytes({ ...honest, [field]: value }))).toThrow(why);
+    expect(() => parseDescription(bytes({ ...validDescription, [field]: value }))).toThrow(why);
   });
 
   test("replaces control characters so that they cannot reach node listings", () => {
     const { hostname, engineLabels } = parseDescription(
-      bytes({ ...honest, hostname: "w9\u001b[2J", engineLabels: { a: "b\u009b" } }),
+      bytes({ ...validDescription, hostname: "w9\u001b[2J", engineLabels: { a: "b\u009b" } }),
     );
     expect([hostname, engineLabels]).toEqual(["w9\uFFFD[2J", { a: "b\uFFFD" }]);
   });
 
   test("rejects a description that exceeds the size limit", () => {
     const engineLabels = { a: "b".repeat(limits.descriptionBytesMax) };
-    expect(() => parseDescription(bytes({ ...honest, engineLabels }))).toThrow("a node's description has");
+    expect(() => parseDescription(bytes({ ...validDescription, engineLabels }))).toThrow("a node's description has");
   });
 
   test("rejects arbitrary input with a validation error instead of crashing", () => {
@@ -70,11 +70,11 @@ describe("node description", () => {
       fc.uint8Array({ maxLength: 50 }),
       fc.json().map((text) => Buffer.from(text)),
       fc
-        .tuple(fc.constantFrom(...Object.keys(honest)), fc.jsonValue())
-        .map(([field, value]) => bytes({ ...honest, [field]: value })),
+        .tuple(fc.constantFrom(...Object.keys(validDescription)), fc.jsonValue())
+        .map(([field, value]) => bytes({ ...validDescription, [field]: value })),
     );
-    fc.assert(fc.property(anything, (message) => isReadOrRefused(() => parseDescription(message))));
-    fc.assert(fc.property(anything, (message) => isReadOrRefused(() => parseReport(message))));
+    fc.assert(fc.property(anything, (message) => isParsedOrRejected(() => parseDescription(message))));
+    fc.assert(fc.property(anything, (message) => isParsedOrRejected(() => parseReport(message))));
   });
 });
 
@@ -126,7 +126,7 @@ test("accepts an IPv4 address or an empty string as the data path address", () =
   }
 });
 
-function isReadOrRefused(read) {
+function isParsedOrRejected(read) {
   try {
     read();
     return true;

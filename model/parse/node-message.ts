@@ -6,7 +6,7 @@ import type { TaskReport } from "../assignment.ts";
 import { isWireguardKey, type NodeEncryption } from "../encryption.ts";
 import type { Labels } from "../meta.ts";
 import type { NodeDescription } from "../node.ts";
-import { meshReaches } from "../node-reach.ts";
+import { meshReachabilities } from "../node-reach.ts";
 import type { GenericResource, PortConfig } from "../service-spec.ts";
 import { type TaskState, taskStates } from "../task.ts";
 import {
@@ -15,13 +15,13 @@ import {
   decimal,
   type Field,
   flag,
-  kept,
+  integer,
+  keepZero,
   labels,
   list,
+  objectSchema,
   readDocument,
-  shape,
   text,
-  whole,
 } from "./schema.ts";
 import { genericResource, port } from "./service-spec.ts";
 
@@ -34,54 +34,54 @@ import { genericResource, port } from "./service-spec.ts";
 
 /** Throws BAD_REQUEST. */
 export function parseDescription(json: Uint8Array): NodeDescription {
-  return readDocument(description, documentOf(json, "a node's description", limits.descriptionBytesMax));
+  return readDocument(description, parseJson(json, "a node's description", limits.descriptionBytesMax));
 }
 
 /** Throws BAD_REQUEST. */
 export function parseReport(json: Uint8Array): TaskReport {
-  return readDocument(report, documentOf(json, "a task's report"));
+  return readDocument(report, parseJson(json, "a task's report"));
 }
 
 /** Parses the node's data path address, which is "" until the node reports one. Throws BAD_REQUEST. */
 export function parseDataPathAddress(address: string): string {
   if (address === "" || isMachineAddress(address)) return address;
-  throw refusal(
-    `a node's data path address must be an IPv4 address such as 192.0.2.7 or an IPv6 address such as 2001:db8::7, not ${quoted(address)}`,
+  throw badRequest(
+    `a node's data path address must be an IPv4 address such as 192.0.2.7 or an IPv6 address such as 2001:db8::7, not ${quote(address)}`,
   );
 }
 
 /** Parses the JSON of a node's request to attach a standalone container. Throws BAD_REQUEST. */
-export function attachmentDocument(json: Uint8Array): unknown {
-  return documentOf(json, "a network attachment request", limits.attachmentBytesMax);
+export function parseAttachmentJson(json: Uint8Array): unknown {
+  return parseJson(json, "a network attachment request", limits.attachmentBytesMax);
 }
 
 /** Parses the JSON of a node's reply to a request from the leader. Throws BAD_REQUEST. */
-export function replyDocument(json: Uint8Array): unknown {
-  return documentOf(json, "a node's reply");
+export function parseReplyJson(json: Uint8Array): unknown {
+  return parseJson(json, "a node's reply");
 }
 
 /**
  * Sanitizes a log line's timestamp. Clients print it before the line, so anything not in the engine's format becomes
  * "".
  */
-export function reportedTime(text: string): string {
+export function sanitizeTimestamp(text: string): string {
   return /^[\d:.TZ+-]{0,40}$/.test(text) ? text : "";
 }
 
 /** Sanitizes a message from a node by replacing unprintable characters and truncating it. */
-export function reportedText(words: string): string {
+export function sanitizeText(freeText: string): string {
   const { reportedTextMax: max } = limits;
-  return toPrintable(words.length > max ? `${words.slice(0, max - 1)}…` : words);
+  return toPrintable(freeText.length > max ? `${freeText.slice(0, max - 1)}…` : freeText);
 }
 
-const words: Field<string> = { ...text, read: (value, path) => reportedText(text.read(value, path) ?? "") };
+const words: Field<string> = { ...text, read: (value, path) => sanitizeText(text.read(value, path) ?? "") };
 
-const wordLabels: Field<Labels> = {
+const sanitizedLabels: Field<Labels> = {
   ...labels,
   read: (value, path) =>
     Object.fromEntries(
       // `map` preserves the length of each pair.
-      Object.entries(labels.read(value, path) ?? {}).map((pair) => pair.map(reportedText)) as [string, string][],
+      Object.entries(labels.read(value, path) ?? {}).map((pair) => pair.map(sanitizeText)) as [string, string][],
     ),
 };
 
@@ -89,7 +89,7 @@ const wordLabels: Field<Labels> = {
  * A generic resource that a node advertises. The scheduler counts these resources, so a missing kind or a negative
  * amount is rejected.
  */
-const offered: Field<GenericResource> = {
+const advertisedResource: Field<GenericResource> = {
   ...genericResource,
   read(value, path) {
     const { NamedResourceSpec: named, DiscreteResourceSpec: discrete } = genericResource.read(value, path) ?? {};
@@ -99,7 +99,7 @@ const offered: Field<GenericResource> = {
     if (discrete !== undefined && named === undefined && discrete.Kind !== "" && discrete.Value >= 0) {
       return { DiscreteResourceSpec: discrete };
     }
-    throw refusal(`invalid JSON: ${path} must be a resource with a kind, and a value or a number`);
+    throw badRequest(`invalid JSON: ${path} must be a resource with a kind, and a value or a number`);
   },
 };
 
@@ -107,7 +107,7 @@ const portNumber: Field<number> = {
   ...count,
   read(value, path) {
     const number = count.read(value, path) ?? 0;
-    if (number < 1 || number > 65_535) throw refusal(`invalid JSON: ${path} must be a port from 1 to 65535`);
+    if (number < 1 || number > 65_535) throw badRequest(`invalid JSON: ${path} must be a port from 1 to 65535`);
     return number;
   },
 };
@@ -117,7 +117,7 @@ const subnet: Field<string> = {
   read(value, path) {
     const network = text.read(value, path) ?? "";
     if (network.includes("/") && isIpv4Block(network)) return network;
-    throw refusal(`invalid JSON: ${path} must be a subnet such as 10.0.5.0/24, not ${quoted(network)}`);
+    throw badRequest(`invalid JSON: ${path} must be a subnet such as 10.0.5.0/24, not ${quote(network)}`);
   },
 };
 
@@ -126,7 +126,7 @@ const publicKey: Field<string> = {
   read(value, path) {
     const key = text.read(value, path) ?? "";
     if (isWireguardKey(key)) return key;
-    throw refusal(`invalid JSON: ${path} must be 32 bytes in base64, not ${quoted(key)}`);
+    throw badRequest(`invalid JSON: ${path} must be 32 bytes in base64, not ${quote(key)}`);
   },
 };
 
@@ -135,40 +135,43 @@ const ipv4Address: Field<string> = {
   read(value, path) {
     const address = text.read(value, path) ?? "";
     if (isIpv4(address) && isMachineAddress(address)) return address;
-    throw refusal(`invalid JSON: ${path} must be a host's IPv4 address, not ${quoted(address)}`);
+    throw badRequest(`invalid JSON: ${path} must be a host's IPv4 address, not ${quote(address)}`);
   },
 };
 
-const description: Field<NodeDescription> = shape<NodeDescription>(
+const description: Field<NodeDescription> = objectSchema<NodeDescription>(
   {
     hostname: words,
     architecture: words,
     os: words,
-    nanoCpus: kept(count),
-    memoryBytes: kept(count),
-    genericResources: list(offered),
+    nanoCpus: keepZero(count),
+    memoryBytes: keepZero(count),
+    genericResources: list(advertisedResource),
     engineVersion: words,
-    engineLabels: kept(wordLabels),
-    plugins: kept(
+    engineLabels: keepZero(sanitizedLabels),
+    plugins: keepZero(
       list(
-        shape<NodeDescription["plugins"][number]>({ type: words, name: words }, { defaults: { type: "", name: "" } }),
+        objectSchema<NodeDescription["plugins"][number]>(
+          { type: words, name: words },
+          { defaults: { type: "", name: "" } },
+        ),
       ),
     ),
     listening: list(portNumber),
     networks: list(subnet),
     pathMtu: count,
     localAddress: ipv4Address,
-    meshReach: choice(...meshReaches),
+    meshReach: choice(...meshReachabilities),
     fullDisks: list(words),
     exhaustedDisks: list(words),
     unsupportedLimits: list(words),
     canLock: flag,
-    hasIpv6: kept(flag),
+    hasIpv6: keepZero(flag),
     hasLocalNetworks: flag,
-    encryption: kept(
-      shape<NodeEncryption>({ problem: words, publicKey, generation: count }, { defaults: { problem: "" } }),
+    encryption: keepZero(
+      objectSchema<NodeEncryption>({ problem: words, publicKey, generation: count }, { defaults: { problem: "" } }),
     ),
-    tls: shape<NonNullable<NodeDescription["tls"]>>(
+    tls: objectSchema<NonNullable<NodeDescription["tls"]>>(
       { trustRoot: text, issuerSubject: text, issuerPublicKey: text },
       { defaults: { trustRoot: "", issuerSubject: "", issuerPublicKey: "" } },
     ),
@@ -192,11 +195,11 @@ const boundPort: Field<PortConfig> = {
   ...port,
   read(value, path) {
     const bound = port.read(value, path);
-    return bound?.Name === undefined ? bound : { ...bound, Name: reportedText(bound.Name) };
+    return bound?.Name === undefined ? bound : { ...bound, Name: sanitizeText(bound.Name) };
   },
 };
 
-const report: Field<TaskReport> = shape<TaskReport>(
+const report: Field<TaskReport> = objectSchema<TaskReport>(
   {
     taskId: text as Field<TaskReport["taskId"]>, // The caller checks that the task belongs to the node.
     state: choice(...(Object.keys(taskStates) as TaskState[])), // Object.keys returns exactly these keys.
@@ -206,29 +209,29 @@ const report: Field<TaskReport> = shape<TaskReport>(
     imageWarning: words,
     containerId: words,
     pid: count,
-    exitCode: kept(whole),
+    exitCode: keepZero(integer),
     hostPorts: list(boundPort),
     isStarted: flag,
     hostname: words,
     containerName: words,
-    isStopped: kept(flag),
+    isStopped: keepZero(flag),
   },
   { defaults: { taskId: "" as TaskReport["taskId"], state: "new", timestamp: 0, message: "" } },
 );
 
-function documentOf(json: Uint8Array, what: string, bytesMax = Number.POSITIVE_INFINITY): unknown {
-  if (json.length > bytesMax) throw refusal(`${what} has ${json.length} bytes; at most ${bytesMax} are allowed`);
+function parseJson(json: Uint8Array, subject: string, bytesMax = Number.POSITIVE_INFINITY): unknown {
+  if (json.length > bytesMax) throw badRequest(`${subject} has ${json.length} bytes; at most ${bytesMax} are allowed`);
   try {
     return JSON.parse(new TextDecoder().decode(json));
   } catch (error) {
-    throw refusal(`${what} is not valid JSON: ${getErrorMessage(error)}`);
+    throw badRequest(`${subject} is not valid JSON: ${getErrorMessage(error)}`);
   }
 }
 
-function quoted(value: string): string {
+function quote(value: string): string {
   return JSON.stringify(value.length > 40 ? `${value.slice(0, 40)}…` : value);
 }
 
-function refusal(reason: string): SkeinError {
+function badRequest(reason: string): SkeinError {
   return new SkeinError("BAD_REQUEST", { reason });
 }

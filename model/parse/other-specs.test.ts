@@ -2,10 +2,10 @@ import { describe, expect, test } from "vitest";
 import { SkeinError } from "../../base/error.ts";
 import { parseNetworkSpec, validateNetworkSpec } from "./network-spec.ts";
 import { parseNodeSpec } from "./node-spec.ts";
-import { parsePayloadSpec, validatePayloadSpec } from "./payload-spec.ts";
+import { parseSecretOrConfigSpec, validateSecretOrConfigSpec } from "./payload-spec.ts";
 import { defaultSwarmSpec, parseSwarmSpec, validateSwarmSpec } from "./swarm-spec.ts";
 
-function refusalOf(run: () => unknown): { readonly http: number; readonly text: string } | undefined {
+function captureError(run: () => unknown): { readonly http: number; readonly text: string } | undefined {
   try {
     run();
     return undefined;
@@ -16,7 +16,7 @@ function refusalOf(run: () => unknown): { readonly http: number; readonly text: 
 }
 
 describe("networks", () => {
-  const take = (json: unknown) => refusalOf(() => validateNetworkSpec(parseNetworkSpec(json)));
+  const take = (json: unknown) => captureError(() => validateNetworkSpec(parseNetworkSpec(json)));
 
   test("parses the request sent by docker network create -d overlay", () => {
     const sent = {
@@ -97,12 +97,13 @@ describe("nodes", () => {
       'rpc error: code = InvalidArgument desc = label skein.drain: invalid value "soon"; the only valid value is "now"',
     ],
   ])("rejects %j", (json, text) => {
-    expect(refusalOf(() => parseNodeSpec(json))).toEqual({ http: 400, text });
+    expect(captureError(() => parseNodeSpec(json))).toEqual({ http: 400, text });
   });
 });
 
 describe("secrets and configs", () => {
-  const take = (json: unknown) => refusalOf(() => validatePayloadSpec("secret", parsePayloadSpec(json)));
+  const take = (json: unknown) =>
+    captureError(() => validateSecretOrConfigSpec("secret", parseSecretOrConfigSpec(json)));
   const bytes = (count: number) => Buffer.alloc(count, "x").toString("base64");
 
   test.each(["a", "a.b-c_d", "A".repeat(64)])("accepts the name %s", (Name) => {
@@ -123,7 +124,7 @@ describe("secrets and configs", () => {
     expect(take({ Name: "a", Data: bytes(512_000) })?.text).toContain(text);
     expect(take({ Name: "a" })?.text).toContain(text);
     expect(
-      refusalOf(() => validatePayloadSpec("config", { Name: "a", Labels: {}, Data: bytes(512_000) })),
+      captureError(() => validateSecretOrConfigSpec("config", { Name: "a", Labels: {}, Data: bytes(512_000) })),
     ).toBeUndefined();
   });
 
@@ -143,7 +144,7 @@ describe("secrets and configs", () => {
 
   test("preserves the templating driver", () => {
     const spec = { Name: "a", Labels: {}, Data: "eA==", Templating: { Name: "golang" } };
-    expect(parsePayloadSpec(spec)).toEqual(spec);
+    expect(parseSecretOrConfigSpec(spec)).toEqual(spec);
   });
 });
 
@@ -159,7 +160,7 @@ describe("swarm spec", () => {
       EncryptionConfig: { AutoLockManagers: false },
     };
     expect(parseSwarmSpec(sent)).toEqual(defaultSwarmSpec);
-    expect(refusalOf(() => validateSwarmSpec(parseSwarmSpec(sent), undefined))).toBeUndefined();
+    expect(captureError(() => validateSwarmSpec(parseSwarmSpec(sent), undefined))).toBeUndefined();
   });
 
   test("accepts any initial value for the CA rotation counter", () => {
@@ -185,7 +186,7 @@ describe("swarm spec", () => {
     [{ Raft: { ElectionTick: 3 } }, 501, "Raft.ElectionTick: the election timing cannot be changed"],
     [{ Raft: { HeartbeatTick: 2 } }, 501, "Raft.HeartbeatTick"],
   ])("rejects %j", (json, http, text) => {
-    const found = refusalOf(() => validateSwarmSpec(parseSwarmSpec(json), defaultSwarmSpec));
+    const found = captureError(() => validateSwarmSpec(parseSwarmSpec(json), defaultSwarmSpec));
     expect(found?.http).toBe(http);
     expect(found?.text).toContain(text);
   });

@@ -3,8 +3,8 @@ const nameBytesMax = 255;
 
 /** Returns whether the string is a valid absolute path on Linux. */
 export function isAbsolutePath(path: string): boolean {
-  if (!path.startsWith("/") || path.includes("\0") || bytesIn(path) > pathBytesMax) return false;
-  return path.split("/").every((name) => name.length <= nameBytesMax && bytesIn(name) <= nameBytesMax);
+  if (!path.startsWith("/") || path.includes("\0") || byteLength(path) > pathBytesMax) return false;
+  return path.split("/").every((name) => name.length <= nameBytesMax && byteLength(name) <= nameBytesMax);
 }
 
 /** Normalizes an absolute path: "/a//b/../c/" is "/a/c". */
@@ -17,6 +17,6 @@ export function cleanPath(path: string): string {
   return `/${names.join("/")}`;
 }
 
-export function bytesIn(text: string): number {
+export function byteLength(text: string): number {
   return new TextEncoder().encode(text).length;
 }

@@ -1,12 +1,12 @@
 import { invalid, SkeinError } from "../../base/error.ts";
 import { limits } from "../../base/limit.ts";
-import type { PayloadSpec } from "../secret.ts";
+import type { SecretOrConfigSpec } from "../secret.ts";
 import { isBase64 } from "./base64.ts";
-import { kept, labels, readDocument, shape, text, textUpTo } from "./schema.ts";
+import { boundedString, keepZero, labels, objectSchema, readDocument, text } from "./schema.ts";
 
 /** Parses the body of a request that creates or updates a secret or config. */
-export function parsePayloadSpec(json: unknown): PayloadSpec {
-  const spec = readDocument(payloadSpec, json);
+export function parseSecretOrConfigSpec(json: unknown): SecretOrConfigSpec {
+  const spec = readDocument(secretOrConfigSpec, json);
   if (spec.Data !== undefined && !isBase64(spec.Data)) {
     throw new SkeinError("BAD_REQUEST", { reason: "invalid JSON: Data must be standard base64" });
   }
@@ -16,7 +16,7 @@ export function parsePayloadSpec(json: unknown): PayloadSpec {
 }
 
 /** Throws INVALID unless name and data are valid for a new secret or config. */
-export function validatePayloadSpec(kind: "secret" | "config", spec: PayloadSpec): void {
+export function validateSecretOrConfigSpec(kind: "secret" | "config", spec: SecretOrConfigSpec): void {
   if (spec.Name === "") throw invalid("name must be provided");
   if (spec.Name.length > 64 || !/^[a-zA-Z0-9](?:[a-zA-Z0-9-_.]*[a-zA-Z0-9])?$/.test(spec.Name)) {
     throw invalid(
@@ -24,20 +24,20 @@ export function validatePayloadSpec(kind: "secret" | "config", spec: PayloadSpec
     );
   }
   const bytesMax = kind === "secret" ? limits.secretBytesMax : limits.configBytesMax;
-  const bytes = bytesOf(spec.Data ?? "");
+  const bytes = decodedLength(spec.Data ?? "");
   if (bytes === 0 || bytes >= bytesMax) {
     throw invalid(`${kind} data must be larger than 0 and less than ${bytesMax} bytes`);
   }
 }
 
 /** Docker Swarm accepts any templating driver and then fails every task, so Skein rejects unknown drivers up front. */
-function validateTemplating(templating: PayloadSpec["Templating"]): void {
+function validateTemplating(templating: SecretOrConfigSpec["Templating"]): void {
   if (templating === undefined) return;
   if (templating.Name !== "golang") throw invalid(`Templating.Name: "${templating.Name}" is not "golang"`);
   if (templating.Options !== undefined) throw invalid("Templating.Options: golang templates take no options");
 }
 
-function bytesOf(data: string): number {
+function decodedLength(data: string): number {
   const padding = data.endsWith("==") ? 2 : Number(data.endsWith("="));
   return (data.length / 4) * 3 - padding;
 }
@@ -46,9 +46,18 @@ function unsupported(reason: string): SkeinError {
   return new SkeinError("NOT_IMPLEMENTED", { reason });
 }
 
-const driver = shape<NonNullable<PayloadSpec["Driver"]>>({ Name: text, Options: labels }, { defaults: { Name: "" } });
+const driver = objectSchema<NonNullable<SecretOrConfigSpec["Driver"]>>(
+  { Name: text, Options: labels },
+  { defaults: { Name: "" } },
+);
 
-const payloadSpec = shape<PayloadSpec>(
-  { Name: text, Labels: kept(labels), Data: textUpTo(limits.requestBytesMax), Driver: driver, Templating: driver },
+const secretOrConfigSpec = objectSchema<SecretOrConfigSpec>(
+  {
+    Name: text,
+    Labels: keepZero(labels),
+    Data: boundedString(limits.requestBytesMax),
+    Driver: driver,
+    Templating: driver,
+  },
   { defaults: { Name: "", Labels: {} } },
 );

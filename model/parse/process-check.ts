@@ -1,36 +1,38 @@
 import { invalid } from "../../base/error.ts";
 import type { ContainerSpec } from "../service-spec.ts";
 import { isAbsolutePath } from "./path.ts";
-import { unusable } from "./unusable.ts";
+import { invalidField } from "./unusable.ts";
 
 /** Throws INVALID for settings that would prevent any engine from starting or stopping the container's process. */
 export function validateProcess(spec: ContainerSpec): void {
-  const { Command: [program, ...words] = [], Args = [], Dir, StopSignal, Env = [] } = spec;
-  if (program === "" && (words.length > 0 || Args.length === 0)) {
+  const { Command: [executable, ...commandArgs] = [], Args = [], Dir, StopSignal, Env = [] } = spec;
+  if (executable === "" && (commandArgs.length > 0 || Args.length === 0)) {
     throw invalid("ContainerSpec: Command must start with an executable; omit it to use the image's entrypoint");
   }
   for (const entry of Env) {
-    if (entry === "" || entry.startsWith("=") || entry.includes("\0")) throw unusable("Env entry", entry, "NAME=value");
+    if (entry === "" || entry.startsWith("=") || entry.includes("\0"))
+      throw invalidField("Env entry", entry, "NAME=value");
   }
-  if (Dir !== undefined && !isAbsolutePath(Dir)) throw unusable("Dir", Dir, "an absolute path");
+  if (Dir !== undefined && !isAbsolutePath(Dir)) throw invalidField("Dir", Dir, "an absolute path");
   if (StopSignal !== undefined && !isSignal(StopSignal)) {
-    throw unusable("StopSignal", StopSignal, "a signal name or number, such as SIGTERM or 15");
+    throw invalidField("StopSignal", StopSignal, "a signal name or number, such as SIGTERM or 15");
   }
   validateOwner(spec);
   for (const field of ["CapabilityAdd", "CapabilityDrop"] as const) {
     const unknown = spec[field]?.find((name) => !isCapability(name));
-    if (unknown !== undefined) throw unusable(`${field} entry`, unknown, "a capability such as CAP_NET_ADMIN, or ALL");
+    if (unknown !== undefined)
+      throw invalidField(`${field} entry`, unknown, "a capability such as CAP_NET_ADMIN, or ALL");
   }
 }
 
 /** Validates only numeric ids, because names are resolved inside the image. */
 function validateOwner({ User = "", Groups = [] }: ContainerSpec): void {
-  const isBeyond = (id: string): boolean => /^[+-]?\d+$/.test(id) && (Number(id) < 0 || Number(id) > idMax);
+  const isOutOfRange = (id: string): boolean => /^[+-]?\d+$/.test(id) && (Number(id) < 0 || Number(id) > idMax);
   const range = `between 0 and ${idMax} if it is numeric`;
-  if (User.split(":").some(isBeyond)) throw unusable("User", User, range);
+  if (User.split(":").some(isOutOfRange)) throw invalidField("User", User, range);
   for (const group of Groups) {
-    if (group === "" || group.includes(":")) throw unusable("Groups entry", group, "a group name or id");
-    if (isBeyond(group)) throw unusable("Groups entry", group, range);
+    if (group === "" || group.includes(":")) throw invalidField("Groups entry", group, "a group name or id");
+    if (isOutOfRange(group)) throw invalidField("Groups entry", group, range);
   }
 }
 

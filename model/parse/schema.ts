@@ -14,9 +14,9 @@ import type { Labels } from "../meta.ts";
  */
 export interface Field<Value> {
   /** Describes the expected value in errors: "X must be …". */
-  readonly what: string;
+  readonly expected: string;
   /** The plural description, used in "a list of …". */
-  readonly whats: string;
+  readonly expectedPlural: string;
   read(value: unknown, path: string): Value | undefined;
   /** If this is absent, zero values are kept. */
   isZero?(value: Value): boolean;
@@ -25,30 +25,32 @@ export interface Field<Value> {
 type RequiredKeys<Value> = { [Key in keyof Value]-?: object extends Pick<Value, Key> ? never : Key }[keyof Value];
 /** Requires a parser for every field, so that adding a field to the model without a parser is a compile error. */
 type Fields<Value> = { readonly [Key in keyof Value]-?: Field<Exclude<Value[Key], undefined>> };
-interface ShapeOptions<Value> {
+interface ObjectOptions<Value> {
   /** Default values for required fields that the user omits. */
   readonly defaults: Pick<Value, RequiredKeys<Value>>;
   /** Known but unsupported fields, each with the error to return if it is set. */
-  readonly refused?: Readonly<Record<string, string>>;
+  readonly unsupported?: Readonly<Record<string, string>>;
 }
 
 /** Returns a parser for an object with the given fields. */
-export function shape<Value extends object>(fields: Fields<Value>, options: ShapeOptions<Value>): Field<Value> {
+export function objectSchema<Value extends object>(fields: Fields<Value>, options: ObjectOptions<Value>): Field<Value> {
   const names = Object.keys(fields);
-  const members = entriesOf(fields).map(([name, field]) => ({ name, field }));
+  const entries = getFieldEntries(fields).map(([name, field]) => ({ name, field }));
   // Most keys use Docker's exact casing, so indexing both forms avoids lowercasing every key.
   const known = new Map(
-    members.flatMap((member) => [member.name, member.name.toLowerCase()].map((key) => [key, member])),
+    entries.flatMap((element) => [element.name, element.name.toLowerCase()].map((key) => [key, element])),
   );
-  const refused = new Map(Object.entries(options.refused ?? {}).map(([name, reason]) => [name.toLowerCase(), reason]));
+  const unsupported = new Map(
+    Object.entries(options.unsupported ?? {}).map(([name, reason]) => [name.toLowerCase(), reason]),
+  );
   const read = (value: unknown, path: string): Value => {
     const given: Record<string, unknown> = { ...options.defaults };
-    for (const [key, member] of membersOf(value, path)) {
+    for (const [key, element] of readEntries(value, path)) {
       const entry = known.get(key) ?? known.get(key.toLowerCase());
-      const reason = entry === undefined ? refused.get(key.toLowerCase()) : undefined;
-      if (reason !== undefined && !isEmpty(member)) throw new SkeinError("NOT_IMPLEMENTED", { reason });
-      if (entry === undefined || member === null || member === undefined) continue;
-      const parsed = entry.field.read(member, join(path, entry.name));
+      const reason = entry === undefined ? unsupported.get(key.toLowerCase()) : undefined;
+      if (reason !== undefined && !isEmpty(element)) throw new SkeinError("NOT_IMPLEMENTED", { reason });
+      if (entry === undefined || element === null || element === undefined) continue;
+      const parsed = entry.field.read(element, join(path, entry.name));
       if (parsed !== undefined && entry.field.isZero?.(parsed) !== true) given[entry.name] = parsed;
     }
     // Uses the schema's key order instead of the client's, so that equivalent specs serialize identically.
@@ -56,131 +58,135 @@ export function shape<Value extends object>(fields: Fields<Value>, options: Shap
     for (const name of names) if (name in given) result[name] = given[name];
     return result as Value; // The defaults cover the required fields, and every other field was validated by its parser.
   };
-  return { what: "an object", whats: "objects", read };
+  return { expected: "an object", expectedPlural: "objects", read };
 }
 
 /** A string of at most `lengthMax` characters. */
-export function textUpTo(lengthMax: number): Field<string> {
+export function boundedString(lengthMax: number): Field<string> {
   const read = (value: unknown, path: string): string => {
-    if (typeof value !== "string") return wrong(path, "a string");
-    return value.length > lengthMax ? wrong(path, `a string of at most ${lengthMax} characters`) : value;
+    if (typeof value !== "string") return throwTypeError(path, "a string");
+    return value.length > lengthMax ? throwTypeError(path, `a string of at most ${lengthMax} characters`) : value;
   };
-  return { what: "a string", whats: "strings", read, isZero: (value) => value === "" };
+  return { expected: "a string", expectedPlural: "strings", read, isZero: (value) => value === "" };
 }
 
-export const text = textUpTo(limits.textLengthMax);
+export const text = boundedString(limits.textLengthMax);
 
 export const flag: Field<boolean> = {
-  what: "true or false",
-  whats: "booleans",
-  read: (value, path) => (typeof value === "boolean" ? value : wrong(path, "true or false")),
+  expected: "true or false",
+  expectedPlural: "booleans",
+  read: (value, path) => (typeof value === "boolean" ? value : throwTypeError(path, "true or false")),
   isZero: (value) => !value,
 };
 
 /**
  * An integer, such as a duration, size or count. It must be below 2^63, because larger JSON numbers are too imprecise.
  */
-export const whole: Field<number> = {
-  what: "a whole number",
-  whats: "whole numbers",
+export const integer: Field<number> = {
+  expected: "a whole number",
+  expectedPlural: "whole numbers",
   read: (value, path) =>
     typeof value === "number" && Number.isInteger(value) && Math.abs(value) < 2 ** 63
       ? value
-      : wrong(path, "a whole number below 2^63"),
+      : throwTypeError(path, "a whole number below 2^63"),
   isZero: (value) => value === 0,
 };
 
 /** A non-negative integer. */
 export const count: Field<number> = {
-  ...whole,
-  what: "a whole number, 0 or more",
+  ...integer,
+  expected: "a whole number, 0 or more",
   read(value, path) {
-    const number = whole.read(value, path);
-    return number !== undefined && number < 0 ? wrong(path, "a whole number, 0 or more") : number;
+    const number = integer.read(value, path);
+    return number !== undefined && number < 0 ? throwTypeError(path, "a whole number, 0 or more") : number;
   },
 };
 
 export const decimal: Field<number> = {
-  what: "a number",
-  whats: "numbers",
-  read: (value, path) => (typeof value === "number" ? value : wrong(path, "a number")),
+  expected: "a number",
+  expectedPlural: "numbers",
+  read: (value, path) => (typeof value === "number" ? value : throwTypeError(path, "a number")),
   isZero: (value) => value === 0,
 };
 
 export const labels: Field<Labels> = {
-  what: "an object of strings",
-  whats: "objects of strings",
+  expected: "an object of strings",
+  expectedPlural: "objects of strings",
   read: (value, path) =>
     Object.fromEntries(
-      membersOf(value, path)
+      readEntries(value, path)
         .sort(([left], [right]) => (left < right ? -1 : 1))
-        .map(([key, member]) => [key, text.read(member ?? "", join(path, key)) ?? ""]),
+        .map(([key, element]) => [key, text.read(element ?? "", join(path, key)) ?? ""]),
     ),
   isZero: (value) => Object.keys(value).length === 0,
 };
 
 /** An object whose contents are ignored; only its presence matters. */
 export const marker: Field<Readonly<Record<never, never>>> = {
-  what: "an object",
-  whats: "objects",
+  expected: "an object",
+  expectedPlural: "objects",
   read(value, path) {
-    membersOf(value, path);
+    readEntries(value, path);
     return {};
   },
 };
 
-const word = textUpTo(limits.quantityLengthMax);
+const enumString = boundedString(limits.quantityLengthMax);
 
 /** Parses a case-insensitive enum value. An empty string is treated as absent. */
-export function choice<Word extends string>(...words: readonly Word[]): Field<Word> {
-  const what = `one of ${words.join(", ")}`;
+export function choice<Word extends string>(...allowedValues: readonly Word[]): Field<Word> {
+  const expected = `one of ${allowedValues.join(", ")}`;
   const read = (value: unknown, path: string): Word | undefined => {
-    const given = word.read(value, path);
+    const given = enumString.read(value, path);
     if (given === "") return undefined;
-    const found = words.find((candidate) => candidate.toLowerCase() === given?.toLowerCase());
+    const found = allowedValues.find((candidate) => candidate.toLowerCase() === given?.toLowerCase());
     if (found === undefined)
-      throw new SkeinError("BAD_REQUEST", { reason: `invalid ${path}: "${given}" is not ${what}` });
+      throw new SkeinError("BAD_REQUEST", { reason: `invalid ${path}: "${given}" is not ${expected}` });
     return found;
   };
-  return { what, whats: `words (${what})`, read };
+  return { expected, expectedPlural: `words (${expected})`, read };
 }
 
 /** A list of at most `lengthMax` items. */
 export function list<Item>(item: Field<Item>, lengthMax: number = limits.membersMax): Field<readonly Item[]> {
-  const what = `a list of ${item.whats}`;
+  const expected = `a list of ${item.expectedPlural}`;
   const read = (value: unknown, path: string): readonly Item[] => {
-    if (!Array.isArray(value)) return wrong(path, what);
-    if (value.length > lengthMax) return wrong(path, `a list of at most ${lengthMax} ${item.whats}`);
-    return value.map((member, position) => {
-      const where = `${path}[${position}]`;
-      return item.read(member, where) ?? wrong(where, item.what);
+    if (!Array.isArray(value)) return throwTypeError(path, expected);
+    if (value.length > lengthMax) return throwTypeError(path, `a list of at most ${lengthMax} ${item.expectedPlural}`);
+    return value.map((element, position) => {
+      const itemPath = `${path}[${position}]`;
+      return item.read(element, itemPath) ?? throwTypeError(itemPath, item.expected);
     });
   };
-  return { what, whats: `lists of ${item.whats}`, read, isZero: (value) => value.length === 0 };
+  return { expected, expectedPlural: `lists of ${item.expectedPlural}`, read, isZero: (value) => value.length === 0 };
 }
 
 /** Wraps a parser so that a zero value is distinct from an absent value, like a pointer field in Docker's code. */
-export function kept<Value>(field: Field<Value>): Field<Value> {
-  return { what: field.what, whats: field.whats, read: field.read };
+export function keepZero<Value>(field: Field<Value>): Field<Value> {
+  return { expected: field.expected, expectedPlural: field.expectedPlural, read: field.read };
 }
 
 /** Parses a complete JSON document. */
 export function readDocument<Value>(field: Field<Value>, json: unknown): Value {
-  return field.read(json ?? {}, "") ?? wrong("", field.what);
+  return field.read(json ?? {}, "") ?? throwTypeError("", field.expected);
 }
 
 /** Throws BAD_REQUEST because the value at `path` does not have the expected type. */
-function wrong(path: string, what: string): never {
-  throw new SkeinError("BAD_REQUEST", { reason: `invalid JSON: ${path === "" ? "the body" : path} must be ${what}` });
+function throwTypeError(path: string, expected: string): never {
+  throw new SkeinError("BAD_REQUEST", {
+    reason: `invalid JSON: ${path === "" ? "the body" : path} must be ${expected}`,
+  });
 }
 
-function membersOf(value: unknown, path: string): [string, unknown][] {
-  if (typeof value !== "object" || value === null || Array.isArray(value)) return wrong(path, "an object");
-  const members = Object.entries(value);
-  return members.length > limits.membersMax ? wrong(path, `an object of at most ${limits.membersMax} fields`) : members;
+function readEntries(value: unknown, path: string): [string, unknown][] {
+  if (typeof value !== "object" || value === null || Array.isArray(value)) return throwTypeError(path, "an object");
+  const entries = Object.entries(value);
+  return entries.length > limits.membersMax
+    ? throwTypeError(path, `an object of at most ${limits.membersMax} fields`)
+    : entries;
 }
 
-function entriesOf<Value>(fields: Fields<Value>): [string, Field<unknown>][] {
+function getFieldEntries<Value>(fields: Fields<Value>): [string, Field<unknown>][] {
   // Every property of Fields is a Field, whatever Value is.
   return Object.entries(fields) as [string, Field<unknown>][];
 }

@@ -1,7 +1,7 @@
 import { invalid } from "../../base/error.ts";
 import type { Privileges } from "../service-spec.ts";
 import { isBase64 } from "./base64.ts";
-import { unusable } from "./unusable.ts";
+import { invalidField } from "./unusable.ts";
 
 /** Throws INVALID if the profile does not match the mode, or if no engine could parse it. */
 export function validateSeccomp(seccomp: Privileges["Seccomp"]): void {
@@ -11,16 +11,16 @@ export function validateSeccomp(seccomp: Privileges["Seccomp"]): void {
   }
   if (!isBase64(Profile)) throw invalid("ContainerSpec: Seccomp.Profile must be standard base64");
   if (Profile === "") return;
-  const { defaultAction, syscalls } = profileOf(atob(Profile));
+  const { defaultAction, syscalls } = parseProfile(atob(Profile));
   const rules: readonly unknown[] = Array.isArray(syscalls) ? syscalls : [];
   for (const action of [defaultAction, ...rules.map((rule) => (isObject(rule) ? rule["action"] : undefined))]) {
     if (action !== undefined && !(typeof action === "string" && actions.has(action))) {
-      throw unusable("action in Seccomp.Profile", String(action), `one of ${[...actions].join(", ")}`);
+      throw invalidField("action in Seccomp.Profile", String(action), `one of ${[...actions].join(", ")}`);
     }
   }
 }
 
-function profileOf(text: string): Readonly<Record<string, unknown>> {
+function parseProfile(text: string): Readonly<Record<string, unknown>> {
   try {
     const profile: unknown = JSON.parse(text);
     if (isObject(profile)) return profile;

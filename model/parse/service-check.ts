@@ -1,6 +1,6 @@
 import { invalid, SkeinError } from "../../base/error.ts";
 import { asId } from "../../base/id.ts";
-import { onLostOf, validateServiceLabels } from "../service-label.ts";
+import { parseOnLost, validateServiceLabels } from "../service-label.ts";
 import type { EndpointSpec, Resources, ServiceMode, ServiceSpec, TaskSpec, UpdateConfig } from "../service-spec.ts";
 import { expandTemplates } from "../template/expand.ts";
 import { validateContainerSpec, validateExpandedSpec } from "./container-check.ts";
@@ -21,7 +21,7 @@ export function validateServiceSpec(spec: ServiceSpec): void {
   validateEndpoint(spec.EndpointSpec ?? {});
   validateMode(spec.Mode);
   const orders = [spec.UpdateConfig?.Order, spec.RollbackConfig?.Order];
-  if (onLostOf(spec.Labels).kind === "fence" && orders.includes("start-first")) {
+  if (parseOnLost(spec.Labels).kind === "fence" && orders.includes("start-first")) {
     throw invalid(
       "label skein.on-lost: fence never runs two tasks of a slot at once, so it conflicts with UpdateConfig.Order start-first",
     );
@@ -74,16 +74,16 @@ const limitsMin = { NanoCPUs: 10_000_000, MemoryBytes: 6 * mebibyte };
  */
 const reservationsMin = { NanoCPUs: 1_000_000, MemoryBytes: 4 * mebibyte };
 
-function validateAmounts(what: string, given: Amounts | undefined, least: Required<Amounts>): void {
+function validateAmounts(field: string, given: Amounts | undefined, minimum: Required<Amounts>): void {
   const cpus = given?.NanoCPUs ?? 0;
-  if (cpus !== 0 && cpus < least.NanoCPUs) {
+  if (cpus !== 0 && cpus < minimum.NanoCPUs) {
     throw invalid(
-      `invalid cpu value ${cpus / 1e9}: Must be at least ${least.NanoCPUs / 1e9} (Resources.${what}.NanoCPUs)`,
+      `invalid cpu value ${cpus / 1e9}: Must be at least ${minimum.NanoCPUs / 1e9} (Resources.${field}.NanoCPUs)`,
     );
   }
   const memory = given?.MemoryBytes ?? 0;
-  if (memory !== 0 && memory < least.MemoryBytes) {
-    const text = `Must be at least ${least.MemoryBytes / mebibyte}MiB (Resources.${what}.MemoryBytes)`;
+  if (memory !== 0 && memory < minimum.MemoryBytes) {
+    const text = `Must be at least ${minimum.MemoryBytes / mebibyte}MiB (Resources.${field}.MemoryBytes)`;
     throw invalid(`invalid memory value ${memory}: ${text}`);
   }
 }

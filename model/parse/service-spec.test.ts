@@ -9,7 +9,7 @@ interface Failure {
 }
 
 /** Returns the error that a client would receive, or undefined if the spec is accepted. */
-function refusal(json: unknown): Failure | undefined {
+function getRejection(json: unknown): Failure | undefined {
   try {
     validateServiceSpec(parseServiceSpec(json));
     return undefined;
@@ -30,7 +30,7 @@ const container = (more: Loose): Loose => task({ ContainerSpec: { Image: "busybo
 const ports = (Mode: string, ...Ports: Loose[]): Loose => service({ EndpointSpec: { Mode, Ports } });
 const file = (Name: string): Loose => ({ Name, UID: "0", GID: "0", Mode: 292 });
 
-const wrongSpecs: readonly (readonly [what: string, spec: Loose, text: string])[] = [
+const invalidSpecs: readonly (readonly [what: string, spec: Loose, text: string])[] = [
   ["no name", service({ Name: "" }), "meta: name must be provided"],
   ["a name that is no DNS label", service({ Name: "my.stack" }), "name must be valid as a DNS name component"],
   ["a name that ends badly", service({ Name: "web-" }), "name must be valid as a DNS name component"],
@@ -234,13 +234,13 @@ const wrongSpecs: readonly (readonly [what: string, spec: Loose, text: string])[
   ],
 ];
 
-test.each(wrongSpecs)("responds with 400 for %s", (_, spec, text) => {
-  const found = refusal(spec);
+test.each(invalidSpecs)("responds with 400 for %s", (_, spec, text) => {
+  const found = getRejection(spec);
   expect(found?.http).toBe(400);
   expect(found?.text).toContain(text);
 });
 
-const impossible: readonly (readonly [string, Loose])[] = [
+const unsupportedSpecs: readonly (readonly [string, Loose])[] = [
   ["PluginSpec", task({ PluginSpec: { Name: "x" } })],
   ["NetworkAttachmentSpec", task({ NetworkAttachmentSpec: { ContainerID: "x" } })],
   ["cluster volumes", container({ Mounts: [{ Type: "cluster", Source: "v", Target: "/a" }] })],
@@ -248,15 +248,15 @@ const impossible: readonly (readonly [string, Loose])[] = [
   ["credential specs", container({ Privileges: { CredentialSpec: { File: "x" } } })],
 ];
 
-test.each(impossible)("responds with 501 for %s", (_, spec) => {
-  expect(refusal(spec)?.http).toBe(501);
+test.each(unsupportedSpecs)("responds with 501 for %s", (_, spec) => {
+  expect(getRejection(spec)?.http).toBe(501);
 });
 
 test("adds swarmkit's prefix to validation errors but not to parse errors", () => {
-  expect(refusal(service({ Name: "" }))?.text).toBe(
+  expect(getRejection(service({ Name: "" }))?.text).toBe(
     "rpc error: code = InvalidArgument desc = meta: name must be provided",
   );
-  expect(refusal(service({ Name: 5 }))?.text).toBe("invalid JSON: Name must be a string");
+  expect(getRejection(service({ Name: 5 }))?.text).toBe("invalid JSON: Name must be a string");
 });
 
 test("keeps ForceUpdate incrementable when a client sends a nanosecond timestamp", () => {
@@ -282,7 +282,7 @@ describe("specs sent by real clients", () => {
       Mode: { Replicated: {} },
       EndpointSpec: { Mode: "vip" },
     };
-    expect(refusal(sent)).toBeUndefined();
+    expect(getRejection(sent)).toBeUndefined();
     expect(parseServiceSpec(sent)).toEqual({
       ...sent,
       TaskTemplate: { ...sent.TaskTemplate, Runtime: "container" },

@@ -16,19 +16,19 @@ import type {
 } from "../service-spec.ts";
 import { containerSpec } from "./container-spec.ts";
 import {
+  boundedString,
   choice,
   count,
   decimal,
   type Field,
-  kept,
+  integer,
+  keepZero,
   labels,
   list,
   marker,
+  objectSchema,
   readDocument,
-  shape,
   text,
-  textUpTo,
-  whole,
 } from "./schema.ts";
 
 /**
@@ -37,14 +37,14 @@ import {
  */
 export function parseServiceSpec(json: unknown): ServiceSpec {
   const spec = readDocument(serviceSpec, json);
-  return { ...spec, Mode: filledMode(spec.Mode) };
+  return { ...spec, Mode: withModeDefaults(spec.Mode) };
 }
 
 /**
  * Fills in the default mode (replicated) and Docker's default job counts, so that equivalent specs compare equal. A
  * missing replica count is left unset, because its default depends on the service's current count.
  */
-export function filledMode(mode: ServiceMode): ServiceMode {
+export function withModeDefaults(mode: ServiceMode): ServiceMode {
   const { ReplicatedJob } = mode;
   if (Object.keys(mode).length === 0) return { Replicated: {} };
   const concurrent = ReplicatedJob?.MaxConcurrent ?? 1;
@@ -56,58 +56,58 @@ export function filledMode(mode: ServiceMode): ServiceMode {
   };
 }
 
-const networkAttachment: Field<NetworkAttachmentConfig> = shape<
+const networkAttachment: Field<NetworkAttachmentConfig> = objectSchema<
   Omit<NetworkAttachmentConfig, "Address" | "IPv6Address">
 >({ Target: text, Aliases: list(text), DriverOpts: labels }, { defaults: { Target: "" } });
 
-export const genericResource: Field<GenericResource> = shape<GenericResource>(
+export const genericResource: Field<GenericResource> = objectSchema<GenericResource>(
   {
-    NamedResourceSpec: shape<{ readonly Kind: string; readonly Value: string }>(
+    NamedResourceSpec: objectSchema<{ readonly Kind: string; readonly Value: string }>(
       { Kind: text, Value: text },
       { defaults: { Kind: "", Value: "" } },
     ),
-    DiscreteResourceSpec: shape<{ readonly Kind: string; readonly Value: number }>(
-      { Kind: text, Value: whole },
+    DiscreteResourceSpec: objectSchema<{ readonly Kind: string; readonly Value: number }>(
+      { Kind: text, Value: integer },
       { defaults: { Kind: "", Value: 0 } },
     ),
   },
   { defaults: {} },
 );
 
-const resources: Field<Resources> = shape<Resources>(
+const resources: Field<Resources> = objectSchema<Resources>(
   {
-    Limits: shape<ResourceLimits>({ NanoCPUs: whole, MemoryBytes: whole, Pids: whole }, { defaults: {} }),
-    Reservations: shape<ResourceReservations>(
-      { NanoCPUs: whole, MemoryBytes: whole, GenericResources: list(genericResource, limits.placementRulesMax) },
+    Limits: objectSchema<ResourceLimits>({ NanoCPUs: integer, MemoryBytes: integer, Pids: integer }, { defaults: {} }),
+    Reservations: objectSchema<ResourceReservations>(
+      { NanoCPUs: integer, MemoryBytes: integer, GenericResources: list(genericResource, limits.placementRulesMax) },
       { defaults: {} },
     ),
-    SwapBytes: kept(whole),
-    MemorySwappiness: kept(whole),
+    SwapBytes: keepZero(integer),
+    MemorySwappiness: keepZero(integer),
   },
   { defaults: {} },
 );
 
 /** Docker always returns a condition when a restart policy is set, so the default is filled in. */
 const restartPolicy: Field<RestartPolicy> = withDefaults(
-  shape<RestartPolicy>(
+  objectSchema<RestartPolicy>(
     {
       Condition: choice("none", "on-failure", "any"),
-      Delay: kept(whole),
-      MaxAttempts: kept(count),
-      Window: kept(whole),
+      Delay: keepZero(integer),
+      MaxAttempts: keepZero(count),
+      Window: keepZero(integer),
     },
     { defaults: {} },
   ),
   { Condition: "any" },
 );
 
-const placement: Field<Placement> = shape<Placement>(
+const placement: Field<Placement> = objectSchema<Placement>(
   {
-    Constraints: list(textUpTo(limits.constraintLengthMax), limits.placementRulesMax),
+    Constraints: list(boundedString(limits.constraintLengthMax), limits.placementRulesMax),
     Preferences: list(
-      shape<{ readonly Spread?: { readonly SpreadDescriptor: string } }>(
+      objectSchema<{ readonly Spread?: { readonly SpreadDescriptor: string } }>(
         {
-          Spread: shape<{ readonly SpreadDescriptor: string }>(
+          Spread: objectSchema<{ readonly SpreadDescriptor: string }>(
             { SpreadDescriptor: text },
             { defaults: { SpreadDescriptor: "" } },
           ),
@@ -118,7 +118,7 @@ const placement: Field<Placement> = shape<Placement>(
     ),
     MaxReplicas: count,
     Platforms: list(
-      shape<{ readonly Architecture?: string; readonly OS?: string }>(
+      objectSchema<{ readonly Architecture?: string; readonly OS?: string }>(
         { Architecture: text, OS: text },
         { defaults: {} },
       ),
@@ -139,20 +139,20 @@ const counter: Field<number> = {
   read: (value, path) => (count.read(value, path) ?? 0) % Number.MAX_SAFE_INTEGER,
 };
 
-const taskSpec: Field<TaskSpec> = shape<TaskSpec>(
+const taskSpec: Field<TaskSpec> = objectSchema<TaskSpec>(
   {
     ContainerSpec: containerSpec,
     Resources: resources,
     RestartPolicy: restartPolicy,
     Placement: placement,
     Networks: list(networkAttachment, limits.networksMax),
-    LogDriver: shape<NonNullable<TaskSpec["LogDriver"]>>({ Name: text, Options: labels }, { defaults: {} }),
+    LogDriver: objectSchema<NonNullable<TaskSpec["LogDriver"]>>({ Name: text, Options: labels }, { defaults: {} }),
     ForceUpdate: counter,
     Runtime: choice("container"),
   },
   {
     defaults: { ContainerSpec: { Image: "" }, ForceUpdate: 0, Runtime: "container" },
-    refused: {
+    unsupported: {
       PluginSpec: `${unsupportedRuntime}TaskTemplate.PluginSpec cannot be used`,
       NetworkAttachmentSpec: `${unsupportedRuntime}TaskTemplate.NetworkAttachmentSpec cannot be used`,
     },
@@ -161,12 +161,12 @@ const taskSpec: Field<TaskSpec> = shape<TaskSpec>(
 
 /** As in Docker, a missing parallelism in an update config means 0 (all at once), and the enum fields get defaults. */
 const updateConfig: Field<UpdateConfig> = withDefaults(
-  shape<UpdateConfig>(
+  objectSchema<UpdateConfig>(
     {
-      Parallelism: kept(count),
-      Delay: whole,
+      Parallelism: keepZero(count),
+      Delay: integer,
       FailureAction: choice("pause", "continue", "rollback"),
-      Monitor: whole,
+      Monitor: integer,
       MaxFailureRatio: decimal,
       Order: choice("stop-first", "start-first"),
     },
@@ -175,7 +175,7 @@ const updateConfig: Field<UpdateConfig> = withDefaults(
   { Parallelism: 0, FailureAction: "pause", MaxFailureRatio: 0, Order: "stop-first" },
 );
 
-export const port: Field<PortConfig> = shape<Omit<PortConfig, "HostIps">>(
+export const port: Field<PortConfig> = objectSchema<Omit<PortConfig, "HostIps">>(
   {
     Name: text,
     Protocol: choice("tcp", "udp", "sctp"),
@@ -187,16 +187,16 @@ export const port: Field<PortConfig> = shape<Omit<PortConfig, "HostIps">>(
 );
 
 const endpoint: Field<EndpointSpec> = withDefaults(
-  shape<EndpointSpec>({ Mode: choice("vip", "dnsrr"), Ports: list(port, limits.portsMax) }, { defaults: {} }),
+  objectSchema<EndpointSpec>({ Mode: choice("vip", "dnsrr"), Ports: list(port, limits.portsMax) }, { defaults: {} }),
   { Mode: "vip" },
 );
 
-const mode: Field<ServiceMode> = shape<ServiceMode>(
+const mode: Field<ServiceMode> = objectSchema<ServiceMode>(
   {
-    Replicated: shape<NonNullable<ServiceMode["Replicated"]>>({ Replicas: kept(count) }, { defaults: {} }),
+    Replicated: objectSchema<NonNullable<ServiceMode["Replicated"]>>({ Replicas: keepZero(count) }, { defaults: {} }),
     Global: marker,
-    ReplicatedJob: shape<NonNullable<ServiceMode["ReplicatedJob"]>>(
-      { MaxConcurrent: kept(whole), TotalCompletions: kept(whole) },
+    ReplicatedJob: objectSchema<NonNullable<ServiceMode["ReplicatedJob"]>>(
+      { MaxConcurrent: keepZero(integer), TotalCompletions: keepZero(integer) },
       { defaults: {} },
     ),
     GlobalJob: marker,
@@ -205,10 +205,10 @@ const mode: Field<ServiceMode> = shape<ServiceMode>(
 );
 
 const serviceSpec: Field<ServiceSpec> = withDefaults(
-  shape<ServiceSpec>(
+  objectSchema<ServiceSpec>(
     {
       Name: text,
-      Labels: kept(labels),
+      Labels: keepZero(labels),
       TaskTemplate: taskSpec,
       Mode: mode,
       UpdateConfig: updateConfig,

@@ -2,12 +2,12 @@ import { nanosPerMs } from "../../base/clock.ts";
 import { invalid, SkeinError } from "../../base/error.ts";
 import { times } from "../../base/limit.ts";
 import type { SwarmSpec } from "../cluster.ts";
-import { caConfigOver, defaultCaConfig, validateCaConfig } from "./ca-config.ts";
-import { count, type Field, flag, kept, labels, readDocument, shape, text, whole } from "./schema.ts";
+import { createCaConfigSchema, defaultCaConfig, validateCaConfig } from "./ca-config.ts";
+import { count, type Field, flag, integer, keepZero, labels, objectSchema, readDocument, text } from "./schema.ts";
 
 /** Parses a swarm spec. Zero values are replaced with the values from `defaults`. */
 export function parseSwarmSpec(json: unknown, defaults: SwarmSpec = defaultSwarmSpec): SwarmSpec {
-  return readDocument(swarmSpecOver(defaults), json);
+  return readDocument(createSwarmSpecSchema(defaults), json);
 }
 
 /** Raft settings that cannot be changed, because managers with different timeouts would keep triggering elections. */
@@ -52,37 +52,40 @@ export const defaultSwarmSpec: SwarmSpec = {
   EncryptionConfig: { AutoLockManagers: false },
 };
 
-const swarmSpecOver = (defaults: SwarmSpec): Field<SwarmSpec> =>
-  shape<SwarmSpec>(
+const createSwarmSpecSchema = (defaults: SwarmSpec): Field<SwarmSpec> =>
+  objectSchema<SwarmSpec>(
     {
       Name: text,
-      Labels: kept(labels),
-      Orchestration: shape<SwarmSpec["Orchestration"]>(
-        { TaskHistoryRetentionLimit: kept(whole) },
+      Labels: keepZero(labels),
+      Orchestration: objectSchema<SwarmSpec["Orchestration"]>(
+        { TaskHistoryRetentionLimit: keepZero(integer) },
         { defaults: defaults.Orchestration },
       ),
-      Raft: shape<SwarmSpec["Raft"]>(
+      Raft: objectSchema<SwarmSpec["Raft"]>(
         {
           SnapshotInterval: count,
-          KeepOldSnapshots: kept(count),
+          KeepOldSnapshots: keepZero(count),
           LogEntriesForSlowFollowers: count,
           ElectionTick: count,
           HeartbeatTick: count,
         },
         { defaults: defaults.Raft },
       ),
-      Dispatcher: shape<SwarmSpec["Dispatcher"]>({ HeartbeatPeriod: whole }, { defaults: defaults.Dispatcher }),
-      CAConfig: caConfigOver(defaults.CAConfig),
-      TaskDefaults: shape<SwarmSpec["TaskDefaults"]>(
+      Dispatcher: objectSchema<SwarmSpec["Dispatcher"]>(
+        { HeartbeatPeriod: integer },
+        { defaults: defaults.Dispatcher },
+      ),
+      CAConfig: createCaConfigSchema(defaults.CAConfig),
+      TaskDefaults: objectSchema<SwarmSpec["TaskDefaults"]>(
         {
-          LogDriver: shape<NonNullable<SwarmSpec["TaskDefaults"]["LogDriver"]>>(
+          LogDriver: objectSchema<NonNullable<SwarmSpec["TaskDefaults"]["LogDriver"]>>(
             { Name: text, Options: labels },
             { defaults: {} },
           ),
         },
         { defaults: defaults.TaskDefaults },
       ),
-      EncryptionConfig: shape<SwarmSpec["EncryptionConfig"]>(
+      EncryptionConfig: objectSchema<SwarmSpec["EncryptionConfig"]>(
         { AutoLockManagers: flag },
         { defaults: defaults.EncryptionConfig },
       ),

@@ -2,16 +2,16 @@ import { SkeinError } from "../../base/error.ts";
 import type {
   Counters,
   CurrentUsage,
+  HistoricalUsage,
   MachineUsage,
   PackedSeries,
   PackedTrack,
-  PastUsage,
   TaskUsage,
   Usage,
 } from "../usage.ts";
 import { seriesMax } from "../usage-history.ts";
-import { usageBy } from "../usage-track.ts";
-import { count, decimal, type Field, list, readDocument, shape, text, textUpTo } from "./schema.ts";
+import { buildUsage } from "../usage-track.ts";
+import { boundedString, count, decimal, type Field, list, objectSchema, readDocument, text } from "./schema.ts";
 
 /* Parses node reports of CPU, memory, disk and network usage. Each function throws BAD_REQUEST. */
 
@@ -19,7 +19,7 @@ export function parseCurrentUsage(json: unknown): CurrentUsage {
   return readDocument(current, json);
 }
 
-export function parsePastUsage(json: unknown): PastUsage {
+export function parsePastUsage(json: unknown): HistoricalUsage {
   return readDocument(past, json);
 }
 
@@ -38,32 +38,32 @@ const instant: Field<number> = {
   read: (value, path) => Math.min(amount.read(value, path) ?? 0, Number.MAX_SAFE_INTEGER),
 };
 
-const id = textUpTo(64);
-const none = usageBy(() => 0);
-const counted = { cpu: amount, read: amount, written: amount, received: amount, sent: amount };
-const measured = {
-  usage: shape<Usage>({ ...counted, memory: amount, disk: amount }, { defaults: none }),
-  counters: shape<Counters>(counted, { defaults: none }),
+const id = boundedString(64);
+const none = buildUsage(() => 0);
+const counterFields = { cpu: amount, read: amount, written: amount, received: amount, sent: amount };
+const measurementFields = {
+  usage: objectSchema<Usage>({ ...counterFields, memory: amount, disk: amount }, { defaults: none }),
+  counters: objectSchema<Counters>(counterFields, { defaults: none }),
 };
 
 const noMachine = { usage: none, counters: none, diskSize: 0 };
-const machine = shape<MachineUsage>({ ...measured, diskSize: amount }, { defaults: noMachine });
-const task = shape<TaskUsage>(
-  { id, ...measured, oomKills: count },
+const machine = objectSchema<MachineUsage>({ ...measurementFields, diskSize: amount }, { defaults: noMachine });
+const task = objectSchema<TaskUsage>(
+  { id, ...measurementFields, oomKills: count },
   { defaults: { id: "", usage: none, counters: none, oomKills: 0 } },
 );
-const current = shape<CurrentUsage>(
+const current = objectSchema<CurrentUsage>(
   { machine, tasks: list(task, seriesMax) },
   { defaults: { machine: noMachine, tasks: [] } },
 );
 
 const noTrack = { first: 0, samples: "" };
-const track = shape<PackedTrack>({ first: count, samples: text }, { defaults: noTrack });
-const series = shape<PackedSeries>(
+const track = objectSchema<PackedTrack>({ first: count, samples: text }, { defaults: noTrack });
+const series = objectSchema<PackedSeries>(
   { task: id, service: id, hour: track, day: track },
   { defaults: { task: "", service: "", hour: noTrack, day: noTrack } },
 );
-const past = shape<PastUsage>(
+const past = objectSchema<HistoricalUsage>(
   { now: instant, machine, series: list(series, seriesMax) },
   { defaults: { now: 0, machine: noMachine, series: [] } },
 );

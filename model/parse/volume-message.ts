@@ -1,6 +1,6 @@
 import { toPrintable } from "../../base/printable.ts";
 import { type ReportedVolume, type VolumeInventory, type VolumeUsage, volumesPerNodeMax } from "../volume.ts";
-import { choice, count, type Field, flag, kept, list, readDocument, shape, text } from "./schema.ts";
+import { choice, count, type Field, flag, keepZero, list, objectSchema, readDocument, text } from "./schema.ts";
 
 /* Parses node reports about volumes, following the same rules as node-message.ts. */
 
@@ -25,24 +25,27 @@ const name: Field<string> = {
   read: (value, path) => toPrintable((text.read(value, path) ?? "").slice(0, 255)),
 };
 
-const volume = shape<ReportedVolume>(
+const volume = objectSchema<ReportedVolume>(
   { name, content: choice("data", "mounted", "empty", "remote"), stack: name },
   { defaults: { name: "", content: "data" } },
 );
 
 const noInventory = { storeId: "", volumes: [] };
-const inventory = shape<VolumeInventory>(
+const inventory = objectSchema<VolumeInventory>(
   { storeId: name, volumes: list(volume, volumesPerNodeMax), isPartial: flag },
   { defaults: noInventory },
 );
 
-const inventoryReply = shape<InventoryReply>(
+const inventoryReply = objectSchema<InventoryReply>(
   { version: count, inventory },
   { defaults: { version: 0, inventory: noInventory } },
 );
 
-const usage = shape<VolumeUsage>({ name, bytes: kept(count), containers: list(name) }, { defaults: { name: "" } });
-const usageReply = shape<{ readonly volumes: readonly VolumeUsage[] }>(
+const usage = objectSchema<VolumeUsage>(
+  { name, bytes: keepZero(count), containers: list(name) },
+  { defaults: { name: "" } },
+);
+const usageReply = objectSchema<{ readonly volumes: readonly VolumeUsage[] }>(
   { volumes: list(usage) },
   { defaults: { volumes: [] } },
 );

@@ -1,6 +1,6 @@
 import type { NodeId } from "../../base/id.ts";
 import type { TaskItem } from "../assignment.ts";
-import { taskName } from "../service.ts";
+import { formatTaskName } from "../service.ts";
 import type { Struct } from "./value.ts";
 
 /** The node fields available to templates. */
@@ -22,7 +22,7 @@ export function templateContext(task: TemplateTask, node: TemplateNode): Struct 
     Node: { ID: node.id, Hostname: node.hostname, Platform: { Architecture: node.architecture, OS: node.os } },
     Task: {
       ID: task.id,
-      Name: taskName(task.serviceName, task.slot, node.id, task.id),
+      Name: formatTaskName(task.serviceName, task.slot, node.id, task.id),
       // A global service's task has no slot, so its node's id is used.
       Slot: task.slot === 0 ? node.id : `${task.slot}`,
     },

@@ -9,7 +9,7 @@ import { json } from "node:stream/consumers";
 import { decode, encode } from "dns-packet";
 import { afterAll, expect, onTestFinished, test, vi } from "vitest";
 import { asId } from "../../base/id.ts";
-import { type AssignmentItem, keyOf, type SelfItem } from "../../model/assignment.ts";
+import { type AssignmentItem, getItemKey, type SelfItem } from "../../model/assignment.ts";
 import { AttachmentStore } from "./attachment-store.ts";
 import { createDataplane } from "./dataplane.ts";
 import { Sandboxes } from "./sandboxes.ts";
@@ -65,7 +65,7 @@ test.runIf(isRoot)("after a restart names are answered before the kernel has bee
   const dataplane = createDataplane({ stateDir: folder, pluginDir: join(folder, "plugins"), log: () => {} });
   await dataplane.start();
   try {
-    await expect(dataplane.apply(new Map(items.map((item) => [keyOf(item), item])))).rejects.toThrow("ENOTDIR");
+    await expect(dataplane.apply(new Map(items.map((item) => [getItemKey(item), item])))).rejects.toThrow("ENOTDIR");
     const resolver = new Resolver({ timeout: 10_000, tries: 1 });
     resolver.setServers(["127.200.1.1:61053"]);
     expect(await resolver.resolve4("web")).toEqual(["10.0.1.100"]);
@@ -90,7 +90,9 @@ test.runIf(isRoot)("out of an internal network asks who is on a network of the e
     const dataplane = createDataplane({ ...options, log: () => {} });
     await dataplane.start();
     try {
-      await expect(dataplane.apply(new Map(internal.map((item) => [keyOf(item), item])))).rejects.toThrow("ENOTDIR");
+      await expect(dataplane.apply(new Map(internal.map((item) => [getItemKey(item), item])))).rejects.toThrow(
+        "ENOTDIR",
+      );
       const resolver = new Resolver({ timeout: 10_000, tries: 1 });
       resolver.setServers(["127.200.1.1:61053"]);
       return await resolver.resolve4("x.example").catch(({ code }: { code: string }) => code);
@@ -113,7 +115,7 @@ test("what cannot be applied is logged once, not at every change", async () => {
   const dataplane = createDataplane({ stateDir, pluginDir: join(folder, "plugins"), log });
   const peer = { kind: "peer", nodeId: asId<"node">("n2"), slice: 2, dataPathAddress: "here" } as const;
   for (const more of [[], [peer], [peer], [], [peer]]) {
-    const assignments = new Map([...items, ...more].map((item) => [keyOf(item), item]));
+    const assignments = new Map([...items, ...more].map((item) => [getItemKey(item), item]));
     await expect(dataplane.apply(assignments)).rejects.toThrow("ENOTDIR");
   }
   await dataplane.stop();
@@ -131,7 +133,7 @@ test("delays a DNS response until the rules of the starting container are writte
   const dataplane = createDataplane({ stateDir, pluginDir: join(stateDir, "plugins"), log: () => {} });
   await dataplane.start();
   onTestFinished(() => dataplane.stop());
-  await expect(dataplane.apply(new Map(items.map((item) => [keyOf(item), item])))).rejects.toThrow("ENOTDIR");
+  await expect(dataplane.apply(new Map(items.map((item) => [getItemKey(item), item])))).rejects.toThrow("ENOTDIR");
   const resolver = new Resolver({ timeout: 10_000, tries: 1 });
   resolver.setServers(["127.200.1.1:61053"]);
   expect(await resolver.resolve4("web")).toEqual(["10.0.1.100"]);

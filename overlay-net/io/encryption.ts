@@ -1,6 +1,6 @@
 import { rmSync } from "node:fs";
 import { getErrorMessage } from "../../base/error.ts";
-import { encryptionOf, type NodeEncryption } from "../../model/encryption.ts";
+import { getEncryption, type NodeEncryption } from "../../model/encryption.ts";
 import type { Desired } from "../desired.ts";
 import { isTurnToRotate } from "../wireguard.ts";
 import { wireguardPeers } from "../wireguard-config.ts";
@@ -100,7 +100,7 @@ export class Encryption {
 
   #isNeeded({ self, networks }: Desired): boolean {
     const isAssigned = [...networks.values()].some(({ isEncrypted }) => isEncrypted);
-    return encryptionOf(self) !== undefined || isAssigned || this.#options.isAttached();
+    return getEncryption(self) !== undefined || isAssigned || this.#options.isAttached();
   }
 
   #isLeftOver(desired: Desired): boolean {

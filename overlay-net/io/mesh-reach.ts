@@ -1,5 +1,5 @@
 import type { PeerItem } from "../../model/assignment.ts";
-import type { MeshReach } from "../../model/node-reach.ts";
+import type { MeshReachability } from "../../model/node-reach.ts";
 import type { Desired } from "../desired.ts";
 
 export interface MeshReachOptions {
@@ -18,24 +18,24 @@ const workersPerRound = 16;
 /** Measures whether the data plane connects this node to the cluster, so that the leader places no task where its network does not reach. */
 export class MeshReachMonitor {
   readonly #options: MeshReachOptions;
-  #reach: MeshReach = "probing";
+  #reach: MeshReachability = "probing";
   #failedRounds = 0;
   #hasWorkerResponded = false;
   #nextWorker = 0;
   #dueAt = 0;
   #managers = "";
   #round: Promise<void> | undefined;
-  #listener: (reach: MeshReach) => void = () => {};
+  #listener: (reach: MeshReachability) => void = () => {};
 
   constructor(options: MeshReachOptions) {
     this.#options = options;
   }
 
-  get reach(): MeshReach {
+  get reach(): MeshReachability {
     return this.#reach;
   }
 
-  onChange(listener: (reach: MeshReach) => void): void {
+  onChange(listener: (reach: MeshReachability) => void): void {
     this.#listener = listener;
   }
 
@@ -75,7 +75,7 @@ export class MeshReachMonitor {
     return workers.slice(from, this.#nextWorker);
   }
 
-  #report(reach: MeshReach): void {
+  #report(reach: MeshReachability): void {
     if (reach === this.#reach) return;
     if (reach !== "managers")
       this.#options.log(`no ${reach === "none" ? "node" : "manager"} responds on the routing mesh: run skein doctor`);

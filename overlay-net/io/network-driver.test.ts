@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
-import { type AssignmentItem, type Assignments, keyOf } from "../../model/assignment.ts";
+import { type AssignmentItem, type Assignments, getItemKey } from "../../model/assignment.ts";
 import { engineNetworkAt } from "../container-networking.ts";
 import { AttachmentStore } from "./attachment-store.ts";
 import { networkDriver, networkRecord } from "./network-driver.ts";
@@ -34,7 +34,7 @@ const items: readonly AssignmentItem[] = [
     options: { "com.docker.network.driver.mtu": "1300" },
   },
 ];
-const assignments: Assignments = new Map(items.map((item) => [keyOf(item), item]));
+const assignments: Assignments = new Map(items.map((item) => [getItemKey(item), item]));
 
 const store = new AttachmentStore(folder);
 const nothing = async (): Promise<void> => {};

@@ -5,7 +5,7 @@ import { bareAddress, contains, formatSubnet, macOf, parseAddress, parseInterfac
 import type { Pool } from "../../model/addressing.ts";
 import { connectedOption, defaultRouteOption, reconnectedOption } from "../../model/attachment-label.ts";
 import type { EngineNetwork } from "../../model/dataplane.ts";
-import { asksEncryption } from "../../model/encryption.ts";
+import { requestsEncryption } from "../../model/encryption.ts";
 import { endpointOption, mtuOption, networkOption } from "../container-networking.ts";
 import { linkNames } from "../link-name.ts";
 import { isMtu, word } from "../script.ts";
@@ -111,7 +111,7 @@ export function networkRecord({ options, subnet, gateway, morePools = [], ipv6 }
     kind: "overlay",
     network: asId(network),
     vni,
-    ...(asksEncryption(options) && { isEncrypted: true }),
+    ...(requestsEncryption(options) && { isEncrypted: true }),
     ...(isMtu(mtu) && { mtu }),
     ...(hop !== "" && { gateway: hop }),
     ...(morePools.length > 0 && { moreGateways: morePools.map(gatewayWithPrefix) }),

@@ -2,7 +2,7 @@ import { setImmediate } from "node:timers/promises";
 import { asId } from "../../base/id.ts";
 import { UsageCollector } from "../../manager/io/usage-collector.ts";
 import { minuteMs, UsageHistory } from "../../model/usage-history.ts";
-import { usageBy } from "../../model/usage-track.ts";
+import { buildUsage } from "../../model/usage-track.ts";
 
 /* What a day of 5,000 tasks on 100 nodes costs the leader, without the network: node --expose-gc test/bench/usage.ts */
 
@@ -11,7 +11,7 @@ const history = new UsageHistory();
 const used = Array.from({ length: 50 }, (_, at) => ({
   task: `${at}`.padStart(25, "t"),
   service: `${at}`.padStart(25, "s"),
-  usage: usageBy(() => at),
+  usage: buildUsage(() => at),
 }));
 const passMinute = (): void => {
   now += minuteMs;

@@ -26,7 +26,7 @@ import { validateName } from "../../model/parse/name.ts";
 import { parseNetworkSpec, validateNetworkSpec } from "../../model/parse/network-spec.ts";
 import { parseDescription, parseReport } from "../../model/parse/node-message.ts";
 import { parseNodeSpec } from "../../model/parse/node-spec.ts";
-import { parsePayloadSpec, validatePayloadSpec } from "../../model/parse/payload-spec.ts";
+import { parseSecretOrConfigSpec, validateSecretOrConfigSpec } from "../../model/parse/payload-spec.ts";
 import { validateServiceSpec } from "../../model/parse/service-check.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
 import { parseSwarmSpec, validateSwarmSpec } from "../../model/parse/swarm-spec.ts";
@@ -120,7 +120,7 @@ export const hardCases: readonly HardCase[] = [
   {
     name: "secret",
     length: limits.textLengthMax,
-    parse: (text) => validatePayloadSpec("secret", parsePayloadSpec({ Name: text, Data: text })),
+    parse: (text) => validateSecretOrConfigSpec("secret", parseSecretOrConfigSpec({ Name: text, Data: text })),
   },
   ...[parseDescription, parseReport].map((parse) => ({
     name: `node's ${parse.name}`,

@@ -7,7 +7,7 @@ import { assertPresent } from "../../base/assert.ts";
 import { openDashboard } from "../../dashboard/dashboard.ts";
 import { findPages } from "../../dashboard/pages.ts";
 import { createEngine } from "../../manager/api/engine/engine.ts";
-import type { TaskUse, UsageChart } from "../../model/usage.ts";
+import type { TaskUsageSummary, UsageChart } from "../../model/usage.ts";
 import { startBrowser } from "../../web/test/browser.ts";
 import { converged, docker, emptied, eventually, healthy, lab, leader, linesOf, managerNames } from "./world.ts";
 
@@ -56,7 +56,7 @@ async function get<Answer>(path: string): Promise<Answer | undefined> {
 
 test("a task is measured at its limit of processor, with the memory that it holds", async () => {
   await eventually("a tenth of a core and 20 MiB", async () => {
-    const [use] = (await get<TaskUse[]>("usage/tasks")) ?? [];
+    const [use] = (await get<TaskUsageSummary[]>("usage/tasks")) ?? [];
     return use !== undefined && Math.abs(use.cpu - 0.1) < 0.03 && Math.abs(use.memory / 2 ** 20 - 30) < 10;
   });
 });

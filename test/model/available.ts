@@ -1,6 +1,6 @@
 import type { AppliedChange, State } from "../../manager/store/state.ts";
-import { minAvailableOf } from "../../model/min-available.ts";
-import { isDrainedAtOnce } from "../../model/node.ts";
+import { getMinAvailable } from "../../model/min-available.ts";
+import { isImmediateDrain } from "../../model/node.ts";
 import type { Service } from "../../model/service.ts";
 import { isStopped } from "../../model/service-stop.ts";
 import { isAvailable, isTerminal, type Task } from "../../model/task.ts";
@@ -17,7 +17,7 @@ export function checkAvailable(state: State, changes: readonly AppliedChange[]):
     const service = state.service(task.serviceId);
     if (service === undefined || !isAvailable(old) || !isStoppedOnPurpose(state, service, task)) continue;
     const running = state.tasksOfService(service.id).filter(isAvailable).length;
-    const needed = minAvailableOf(service.spec);
+    const needed = getMinAvailable(service.spec);
     holds(running >= needed, `${task.id} of ${service.spec.Name} was stopped, ${running} run of ${needed} at least`);
   }
 }
@@ -25,7 +25,7 @@ export function checkAvailable(state: State, changes: readonly AppliedChange[]):
 /** False if the user removed the slot or the service, or if the task ended or was lost with its node. */
 function isStoppedOnPurpose(state: State, service: Service, task: Task): boolean {
   const node = task.nodeId === undefined ? undefined : state.node(task.nodeId);
-  if (node === undefined || node.status.state === "down" || isDrainedAtOnce(node)) return false;
+  if (node === undefined || node.status.state === "down" || isImmediateDrain(node)) return false;
   if (service.removedAt !== undefined || isStopped(service.spec)) return false;
   return task.desiredState === "shutdown" && !isTerminal(task);
 }

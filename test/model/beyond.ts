@@ -2,10 +2,10 @@ import type { NodeId, ServiceId, TaskId } from "../../base/id.ts";
 import { times } from "../../base/limit.ts";
 import type { World } from "../../manager/plan/scenario/world.ts";
 import type { AppliedChange, State } from "../../manager/store/state.ts";
-import { affinityOf, type Term } from "../../model/affinity.ts";
+import { type AffinityTerm, parseAffinity } from "../../model/affinity.ts";
 import type { JobRuns } from "../../model/job-run.ts";
-import { nextRun, type Schedule, scheduleOf } from "../../model/schedule.ts";
-import { modeOf, type Service } from "../../model/service.ts";
+import { getNextRun, parseSchedule, type Schedule } from "../../model/schedule.ts";
+import { getMode, type Service } from "../../model/service.ts";
 import { isStopped } from "../../model/service-stop.ts";
 import { compareStates, isLive, type Task } from "../../model/task.ts";
 import { keepsVolumes } from "../../model/volume-affinity.ts";
@@ -74,7 +74,7 @@ export class Beyond {
       begun.set(due, iteration);
     }
     this.#runs.set(service.id, begun);
-    const schedule = scheduleOf(service.spec.Labels);
+    const schedule = parseSchedule(service.spec.Labels);
     if (schedule === undefined || old?.runs === undefined) return;
     if (JSON.stringify(old.spec) !== JSON.stringify(service.spec)) return; // A new spec may have other due times.
     isAnswered(service, { before: old.runs, after: service.runs, schedule, now });
@@ -92,7 +92,7 @@ function isPlaced(task: Task): boolean {
 }
 
 function isNumbered({ spec }: Service): boolean {
-  const { kind } = modeOf(spec.Mode);
+  const { kind } = getMode(spec.Mode);
   return kind === "replicated" || kind === "replicated-job";
 }
 
@@ -120,16 +120,16 @@ function besideRight(state: State, service: Service, task: Task, node: NodeId): 
   }
 }
 
-function needsOf({ spec }: Service): readonly Term[] {
-  return affinityOf(spec.Labels)?.needs ?? [];
+function needsOf({ spec }: Service): readonly AffinityTerm[] {
+  return parseAffinity(spec.Labels)?.needs ?? [];
 }
 
-function meant(state: State, { names }: Term): Service | undefined {
+function meant(state: State, { names }: AffinityTerm): Service | undefined {
   return names.flatMap((name) => state.serviceByName(name) ?? [])[0];
 }
 
 function nothingIsDue({ spec, runs, removedAt }: Service, now: number): void {
-  const schedule = scheduleOf(spec.Labels);
+  const schedule = parseSchedule(spec.Labels);
   if (removedAt !== undefined || schedule === undefined || schedule.suspend || isStopped(spec)) return;
   holds((runs?.due ?? now + 1) > now, `${spec.Name} is due since ${runs?.due} and nothing happens`);
 }
@@ -146,7 +146,7 @@ function isAnswered(
   if (queued !== undefined && after.queued !== queued) holds(hasRun(queued), `${name} forgot the run of ${queued}`);
   if (first === undefined || first === after.due) return;
   holds(has(first), `${name} says nothing of ${first}`);
-  holds(after.due === nextRun(schedule, now), `${name} is due at ${after.due}, not at the next time after ${now}`);
+  holds(after.due === getNextRun(schedule, now), `${name} is due at ${after.due}, not at the next time after ${now}`);
   const last = lastOf(schedule, first, now);
   const isLate = now - last > (schedule.misfire === "skip" ? times.misfireMs : times.misfireMaxMs);
   const isMissed = after.history.some((run) => run.due === last && run.outcome === "missed");
@@ -156,7 +156,7 @@ function isAnswered(
 /** The last due time from `first` on that has come. */
 function lastOf(schedule: Schedule, first: number, now: number): number {
   let last = first;
-  for (let next = nextRun(schedule, last); next !== undefined && next <= now; next = nextRun(schedule, last))
+  for (let next = getNextRun(schedule, last); next !== undefined && next <= now; next = getNextRun(schedule, last))
     last = next;
   return last;
 }

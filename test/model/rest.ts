@@ -2,11 +2,11 @@ import type { ServiceId } from "../../base/id.ts";
 import { isFenced } from "../../manager/plan/reconcile/away.ts";
 import { shouldRestart } from "../../manager/plan/reconcile/restart.ts";
 import type { State } from "../../manager/store/state.ts";
-import { openRun } from "../../model/job-run.ts";
-import { minAvailableOf } from "../../model/min-available.ts";
-import { modeOf, type Service } from "../../model/service.ts";
+import { findActiveRun } from "../../model/job-run.ts";
+import { getMinAvailable } from "../../model/min-available.ts";
+import { getMode, type Service } from "../../model/service.ts";
 import { isStopped } from "../../model/service-stop.ts";
-import { isAvailable, isLive, isSuccessor, isTerminal, isWanted, type Task } from "../../model/task.ts";
+import { isAvailable, isDesiredAlive, isLive, isSuccessor, isTerminal, type Task } from "../../model/task.ts";
 import { meets, parseConstraints } from "../../scheduler/constraint.ts";
 import { suitsPlatform } from "../../scheduler/filter.ts";
 import { holds } from "./broken.ts";
@@ -61,14 +61,14 @@ function isHeldBack(state: State, task: Task): boolean {
   if (isShort(state, task.serviceId)) return true;
   const others = state
     .tasksOfService(task.serviceId)
-    .filter((one) => one.slot === task.slot && one.id !== task.id && isWanted(one));
+    .filter((one) => one.slot === task.slot && one.id !== task.id && isDesiredAlive(one));
   return others.some((one) => isTerminal(one) || !isAtWork(state, one));
 }
 
 /** Whether so few tasks of a service run that none of them may be stopped. */
 function isShort(state: State, serviceId: ServiceId): boolean {
   const service = state.service(serviceId);
-  const needed = service === undefined ? 0 : minAvailableOf(service.spec);
+  const needed = service === undefined ? 0 : getMinAvailable(service.spec);
   return needed > 0 && state.tasksOfService(serviceId).filter(isAvailable).length <= needed;
 }
 
@@ -88,8 +88,8 @@ function isOutOfReach(state: State, task: Task): boolean {
 /** Checks that every slot of a service has a task, or that its last task ended and must not be restarted. */
 function isFilled(state: State, service: Service, tasks: readonly Task[]): void {
   // Between its runs a scheduled job wants no tasks.
-  if (isStopped(service.spec) || (service.runs !== undefined && openRun(service.runs) === undefined)) return;
-  const mode = modeOf(service.spec.Mode);
+  if (isStopped(service.spec) || (service.runs !== undefined && findActiveRun(service.runs) === undefined)) return;
+  const mode = getMode(service.spec.Mode);
   const isJob = mode.kind === "replicated-job" || mode.kind === "global-job";
   const current = tasks.filter((task) => !isJob || task.jobIteration === service.jobIteration);
   const slots = Map.groupBy(current, (task) => slotName(service, task));
@@ -110,7 +110,7 @@ function isFilled(state: State, service: Service, tasks: readonly Task[]): void 
 }
 
 function isSettled(members: readonly Task[]): boolean {
-  if (members.some(isWanted)) return true;
+  if (members.some(isDesiredAlive)) return true;
   if (members.some((task) => task.jobIteration !== undefined && task.status.state === "complete")) return true;
   const remaining = members.filter((task) => task.desiredState !== "remove").sort(byAge);
   const newest = remaining.at(-1);
@@ -165,7 +165,7 @@ function hasShortHistory(state: State, service: Service, tasks: readonly Task[])
     const isOfThisRun = (task: Task): boolean => jobIteration !== undefined && task.jobIteration === jobIteration;
     const isDone = history.some((task) => isOfThisRun(task) && task.status.state === "complete");
     const witness = Number(isUpdating || isDone);
-    const isEmpty = !tasks.some((task) => isWanted(task) && slotName(service, task) === slot);
+    const isEmpty = !tasks.some((task) => isDesiredAlive(task) && slotName(service, task) === slot);
     holds(
       history.length <= Math.max(limit, Number(isEmpty)) + witness,
       `${service.spec.Name} slot ${slot} remembers ${history.length} dead tasks`,

@@ -4,7 +4,7 @@ import type { Wanted } from "../../manager/assign/assigner.ts";
 import { SharedPart } from "../../manager/assign/shared-part.ts";
 import { type AssignmentPart, AssignmentStream } from "../../manager/io/assignment-stream.ts";
 import { flat } from "../../manager/plan/scenario/items.ts";
-import { type AssignmentItem, type Assignments, keyOf } from "../../model/assignment.ts";
+import { type AssignmentItem, type Assignments, getItemKey } from "../../model/assignment.ts";
 import { Random } from "../../raft/test/random.ts";
 import { AssignmentReader } from "../../worker/assignment-set.ts";
 import { partOf } from "../../worker/io/assignment-part.ts";
@@ -90,7 +90,7 @@ class Story {
     const items = random.pick([peersIn, portsIn, () => endpointsIn("n1"), () => endpointsIn("n2"), ownIn])?.() ?? [];
     const item = random.pick(items);
     if (item === undefined) return;
-    const [key, name] = [keyOf(item), partNameOf(item)];
+    const [key, name] = [getItemKey(item), partNameOf(item)];
     const rows = name === undefined ? this.#own : this.#rows.get(name);
     const before = rows?.get(key);
     const set = (now: AssignmentItem | undefined): void => {

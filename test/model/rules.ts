@@ -5,12 +5,20 @@ import { isFenced } from "../../manager/plan/reconcile/away.ts";
 import { isOutdated } from "../../manager/plan/reconcile/outdated.ts";
 import type { World } from "../../manager/plan/scenario/world.ts";
 import type { AppliedChange, State } from "../../manager/store/state.ts";
-import { minAvailableOf } from "../../model/min-available.ts";
-import { movesFirst, orderOf } from "../../model/move-first.ts";
-import { isDrainedAtOnce } from "../../model/node.ts";
-import { modeOf, type Service } from "../../model/service.ts";
+import { getMinAvailable } from "../../model/min-available.ts";
+import { getUpdateOrder, startsReplacementFirst } from "../../model/move-first.ts";
+import { isImmediateDrain } from "../../model/node.ts";
+import { getMode, type Service } from "../../model/service.ts";
 import { isStopped } from "../../model/service-stop.ts";
-import { compareStates, isAvailable, isLive, isSuccessor, isTerminal, isWanted, type Task } from "../../model/task.ts";
+import {
+  compareStates,
+  isAvailable,
+  isDesiredAlive,
+  isLive,
+  isSuccessor,
+  isTerminal,
+  type Task,
+} from "../../model/task.ts";
 import { meets, parseConstraints } from "../../scheduler/constraint.ts";
 import { suitsPlatform } from "../../scheduler/filter.ts";
 import { countGeneric, nameOf } from "../../scheduler/generic.ts";
@@ -24,7 +32,8 @@ export function checkEntry(world: World, changes: readonly AppliedChange[]): voi
     const old = before as Task | undefined; // The row before a task's change is a task.
     if (old !== undefined) movesForward(old, change.row);
     if (old === undefined || old.desiredState === "ready") promotedInTime(world, change.row);
-    if (old !== undefined && isWanted(old) && !isWanted(change.row)) stoppedForOneThatIsPrepared(world, change.row);
+    if (old !== undefined && isDesiredAlive(old) && !isDesiredAlive(change.row))
+      stoppedForOneThatIsPrepared(world, change.row);
     if (isPlaced(change.row) && (old === undefined || !isPlaced(old))) placedWell(world.state, change.row);
   }
   nothingTwice(world.state);
@@ -50,8 +59,8 @@ function promotedInTime({ state, now }: World, task: Task): void {
   if (before.neverStarted === true && service !== undefined && isFenced(service)) return;
   const node = state.node(before.nodeId);
   const isLost = node === undefined || node.status.state === "down";
-  const isUnkillable = !isWanted(before) && before.status.error !== undefined;
-  const isForgotten = !isWanted(before) && (before.stoppingSince ?? now) + times.orphanMs < now;
+  const isUnkillable = !isDesiredAlive(before) && before.status.error !== undefined;
+  const isForgotten = !isDesiredAlive(before) && (before.stoppingSince ?? now) + times.orphanMs < now;
   holds(isLost || isUnkillable || isForgotten, `${task.id} did not wait for ${before.id}`);
 }
 
@@ -157,7 +166,7 @@ function namesOf(task: Task | undefined): readonly string[] {
 function notTooMany(state: State, service: Service): void {
   const tasks = [...state.tasksOfService(service.id)];
   holds(!isStopped(service.spec) || !tasks.some(isLive), `${service.spec.Name} is stopped and has live tasks`);
-  const mode = modeOf(service.spec.Mode);
+  const mode = getMode(service.spec.Mode);
   if (mode.kind === "replicated-job" || mode.kind === "global-job") {
     jobWithinBounds(service, tasks);
     return;
@@ -167,7 +176,7 @@ function notTooMany(state: State, service: Service): void {
     holds(slots.size <= mode.replicas, `${service.spec.Name} has ${slots.size} of ${mode.replicas} slots`);
   }
   // As long as too few tasks run, surplus ones are not stopped either.
-  const needed = minAvailableOf(service.spec);
+  const needed = getMinAvailable(service.spec);
   const isShort = needed > 0 && tasks.filter(isAvailable).length <= needed;
   for (const [slot, all] of slots) {
     const live = all.filter((task) => task.away === undefined);
@@ -202,7 +211,7 @@ function moreIn(live: readonly Task[]): number {
 }
 
 function jobWithinBounds(service: Service, tasks: readonly Task[]): void {
-  const mode = modeOf(service.spec.Mode);
+  const mode = getMode(service.spec.Mode);
   const name = service.spec.Name;
   const current = tasks.filter((task) => task.jobIteration === service.jobIteration);
   const atWork = current.filter(isLive);
@@ -222,12 +231,12 @@ function jobWithinBounds(service: Service, tasks: readonly Task[]): void {
 
 function updateOrder({ spec, updateStatus }: Service): string {
   const isBack = updateStatus?.state === "rollback_started" || updateStatus?.state === "rollback_paused";
-  return orderOf(spec, isBack ? spec.RollbackConfig : spec.UpdateConfig);
+  return getUpdateOrder(spec, isBack ? spec.RollbackConfig : spec.UpdateConfig);
 }
 
 /** The name of a task's slot: its number, or the node for global services. */
 export function slotName(service: Service, task: Task): string {
-  const { kind } = modeOf(service.spec.Mode);
+  const { kind } = getMode(service.spec.Mode);
   return kind === "global" || kind === "global-job" ? `${task.nodeId}` : `${task.slot}`;
 }
 
@@ -243,11 +252,11 @@ function wherePermitted(state: State, task: Task): void {
   // A task that waits for the node of its volume is not placed there yet.
   const isWaiting = task.homeId !== undefined && compareStates(task.status.state, "assigned") < 0;
   const isDrained = node?.spec.Availability === "drain";
-  const mayLinger = service !== undefined && node !== undefined && lingers(service, task) && !isDrainedAtOnce(node);
+  const mayLinger = service !== undefined && node !== undefined && lingers(service, task) && !isImmediateDrain(node);
   holds(isDown || isWaiting || !isDrained || mayLinger, `${task.id} is wanted on ${task.nodeId}, which is drained`);
 }
 
 /** Whether a task on a drained node may go on, because it runs until its successor does, or until enough others do. */
 function lingers({ spec }: Service, task: Task): boolean {
-  return (movesFirst(spec) || minAvailableOf(spec) > 0) && task.status.state === "running";
+  return (startsReplacementFirst(spec) || getMinAvailable(spec) > 0) && task.status.state === "running";
 }

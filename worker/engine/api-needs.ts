@@ -1,4 +1,4 @@
-import { tooNew } from "../../model/engine-api.ts";
+import { checkEngineSupport } from "../../model/engine-api.ts";
 import type { TaskSpec } from "../../model/service-spec.ts";
 
 /**
@@ -13,7 +13,7 @@ export function unsupportedReason(spec: TaskSpec, minor: number): string | undef
   }
   const foreign = container.Mounts?.find(({ Type }) => !["bind", "volume", "tmpfs"].includes(Type));
   if (foreign !== undefined) return `mounts of type ${foreign.Type} are not supported`;
-  return tooNew(container, minor);
+  return checkEngineSupport(container, minor);
 }
 
 /**

@@ -1,4 +1,11 @@
-import { devicesOf, gpusOf, ipcLabel, isPrivileged, pidLabel, shmBytesOf } from "../../model/container-label.ts";
+import {
+  ipcLabel,
+  isPrivileged,
+  parseDevices,
+  parseGpuCount,
+  parseShmSize,
+  pidLabel,
+} from "../../model/container-label.ts";
 import type { EngineAttachment } from "../../model/dataplane.ts";
 import type { Labels } from "../../model/meta.ts";
 import type { Mount, Privileges, TaskSpec } from "../../model/service-spec.ts";
@@ -92,10 +99,10 @@ function hostConfig({ spec: task, networking, files }: ContainerPlan): Readonly<
 
 /** Fields that Docker's API has for containers but not for services, which set them by labels. */
 function ofLabels(labels: Labels): Readonly<Record<string, unknown>> {
-  const devices = devicesOf(labels).map(({ pathOnHost, pathInContainer, permissions }) => {
+  const devices = parseDevices(labels).map(({ pathOnHost, pathInContainer, permissions }) => {
     return { PathOnHost: pathOnHost, PathInContainer: pathInContainer, CgroupPermissions: permissions };
   });
-  const gpus = gpusOf(labels);
+  const gpus = parseGpuCount(labels);
   return {
     Privileged: isPrivileged(labels) || undefined,
     Devices: nonEmpty(devices),
@@ -103,7 +110,7 @@ function ofLabels(labels: Labels): Readonly<Record<string, unknown>> {
     DeviceRequests: gpus === undefined ? undefined : [{ Driver: "", Count: gpus, Capabilities: [["gpu"]] }],
     PidMode: labels[pidLabel],
     IpcMode: labels[ipcLabel],
-    ShmSize: shmBytesOf(labels),
+    ShmSize: parseShmSize(labels),
   };
 }
 

@@ -1,6 +1,6 @@
 import { EngineError } from "../../base/docker/error.ts";
 import type { DockerHttp } from "../../base/io/docker-client.ts";
-import { repositoryOf } from "../../model/registry-auth.ts";
+import { getRepository } from "../../model/registry-auth.ts";
 import type { PullRequest } from "./engine.ts";
 import { pullQuery } from "./image-reference.ts";
 import { jsonLines } from "./json-lines.ts";
@@ -43,6 +43,6 @@ export interface ImageInspection {
 export function findRegistryDigest(image: string, { RepoDigests, Descriptor }: ImageInspection): string | undefined {
   // containerd's store lists a digest for every image, but annotates only built and loaded images with their name.
   if (Descriptor?.annotations?.["io.containerd.image.name"] !== undefined) return undefined;
-  const repository = repositoryOf(image);
+  const repository = getRepository(image);
   return RepoDigests?.find((reference) => reference.startsWith(`${repository}@`))?.split("@")[1];
 }

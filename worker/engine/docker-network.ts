@@ -1,7 +1,7 @@
 import { EngineError, isEngineError } from "../../base/docker/error.ts";
 import { getErrorMessage } from "../../base/error.ts";
 import type { DockerHttp } from "../../base/io/docker-client.ts";
-import { poolsOf } from "../../model/addressing.ts";
+import { getPools } from "../../model/addressing.ts";
 import type { EngineNetwork } from "../../model/dataplane.ts";
 import { localDrivers } from "../../model/local-network.ts";
 import type { NetworkAnswer } from "./docker-shapes.ts";
@@ -107,14 +107,14 @@ function isSame(found: NetworkAnswer, wanted: EngineNetwork): boolean {
   return (
     found.Driver === wanted.driver &&
     found.Internal === wanted.internal &&
-    poolsOf(wanted).every(({ subnet }) => subnets.includes(subnet)) &&
+    getPools(wanted).every(({ subnet }) => subnets.includes(subnet)) &&
     Object.entries(wanted.options).every(([key, value]) => found.Options?.[key] === value)
   );
 }
 
 function createBody(network: EngineNetwork, ownerLabel: string): Readonly<Record<string, unknown>> {
   const { name, driver, ipamDriver, internal, options, labels } = network;
-  const pools = poolsOf(network).map(({ subnet, gateway }) => ({
+  const pools = getPools(network).map(({ subnet, gateway }) => ({
     Subnet: subnet,
     ...(gateway !== "" && { Gateway: gateway }),
   }));

@@ -7,7 +7,7 @@ import { defaultRouteOption, reconnectedOption } from "../../model/attachment-la
 import type { ContainerNetworking, EngineAttachment } from "../../model/dataplane.ts";
 import type { NodeDescription } from "../../model/node.ts";
 import { expandTemplates } from "../../model/template/expand.ts";
-import { discardedFields } from "../../model/unsupported-limits.ts";
+import { findIgnoredFields } from "../../model/unsupported-limits.ts";
 import type { ContainerStatus } from "../container.ts";
 import type { Dataplane } from "../dataplane.ts";
 import { withDockerSocket } from "../docker-socket.ts";
@@ -69,7 +69,7 @@ export class Actions {
   async create(task: TaskItem, patience: AbortSignal): Promise<ContainerStatus> {
     const { engine, log } = this.#options;
     const { remappedRoot, hasSelinux = false, unsupportedLimits = [] } = await engine.info();
-    for (const field of discardedFields(task.spec, unsupportedLimits))
+    for (const field of findIgnoredFields(task.spec, unsupportedLimits))
       log("warn", "the task runs without a resource setting", {
         task: task.id,
         reason: `the kernel cannot enforce Resources.${field}`,

@@ -1,7 +1,7 @@
 import { wait } from "../../base/io/wait.ts";
 import type { Assignments, TaskItem } from "../../model/assignment.ts";
-import type { HandContainer } from "../../model/attached-task.ts";
-import { connectedContainer } from "../../model/attachment-label.ts";
+import type { StandaloneContainer } from "../../model/attached-task.ts";
+import { getConnectedContainerId } from "../../model/attachment-label.ts";
 import type { Engine } from "../engine/engine.ts";
 import type { TaskRecord } from "./task-record.ts";
 
@@ -25,7 +25,7 @@ export class ConnectedContainers {
 
   /** Does nothing for the task of any other container. */
   watch(record: TaskRecord): void {
-    const id = connectedContainer(record.item().spec);
+    const id = getConnectedContainerId(record.item().spec);
     if (id === undefined || this.#watches.has(record)) return;
     const watch = new AbortController();
     this.#watches.set(record, watch);
@@ -59,9 +59,9 @@ export class ConnectedContainers {
 }
 
 /** Whether the task stands for that standalone container and is not being removed. */
-export function isTaskOf({ id, spec, desiredState }: TaskItem, container: HandContainer): boolean {
+export function isTaskOf({ id, spec, desiredState }: TaskItem, container: StandaloneContainer): boolean {
   if (spec.Runtime !== "attachment" || desiredState !== "running") return false;
-  return id === container.taskId || connectedContainer(spec) === container.id;
+  return id === container.taskId || getConnectedContainerId(spec) === container.id;
 }
 
 /** A change of a standalone container's task that the leader has committed. */

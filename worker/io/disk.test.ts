@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
-import { type AssignmentItem, keyOf, type TaskReport } from "../../model/assignment.ts";
+import { type AssignmentItem, getItemKey, type TaskReport } from "../../model/assignment.ts";
 import { aTask } from "../sample.ts";
 import { Disk, type Remembered } from "./disk.ts";
 
@@ -27,7 +27,7 @@ const config = (id: string, bytes: number): AssignmentItem => ({
 
 function stateOf(items: readonly AssignmentItem[], message = "started"): Remembered {
   const report: TaskReport = { taskId: asId("t1"), state: "running", timestamp: 1, message };
-  const assignments = new Map(items.map((item) => [keyOf(item), item]));
+  const assignments = new Map(items.map((item) => [getItemKey(item), item]));
   return { assignments, reports: [report], managers, images: [["sha256:a", 1]] };
 }
 

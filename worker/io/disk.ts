@@ -4,7 +4,7 @@ import type { Instant } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
 import { CoalescedJob } from "../../base/io/coalesced-job.ts";
 import { replaceFile } from "../../base/io/replace-file.ts";
-import { type AssignmentItem, type Assignments, keyOf, type TaskReport } from "../../model/assignment.ts";
+import { type AssignmentItem, type Assignments, getItemKey, type TaskReport } from "../../model/assignment.ts";
 import { withoutSecret } from "../../model/encryption.ts";
 import { Journal, unlessMissing } from "./journal.ts";
 
@@ -64,7 +64,7 @@ export class Disk {
     const file = parsed(text);
     if (file?.version !== 1 || file.nodeId !== this.#nodeId) return nothing;
     const { assignments, reports, images = [] } = file.hasJournal ? stateOf(await this.#journal.load()) : file;
-    const byKey = new Map(assignments.map((item) => [keyOf(item), item]));
+    const byKey = new Map(assignments.map((item) => [getItemKey(item), item]));
     return { assignments: byKey, reports, images, managers: file.managers };
   }
 
@@ -123,7 +123,7 @@ function configBytes(items: readonly AssignmentItem[]): number {
 
 function entriesOf({ assignments, reports, images }: JournalState): ReadonlyMap<string, unknown> {
   const entries = new Map<string, unknown>();
-  for (const item of assignments) entries.set(`item:${keyOf(item)}`, item);
+  for (const item of assignments) entries.set(`item:${getItemKey(item)}`, item);
   for (const report of reports) entries.set(`report:${report.taskId}`, report);
   for (const image of images) entries.set(`image:${image[0]}`, image);
   return entries;

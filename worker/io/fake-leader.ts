@@ -1,7 +1,7 @@
 import * as grpc from "@grpc/grpc-js";
 import { assertPresent } from "../../base/assert.ts";
-import { type AssignmentItem, keyOf, type TaskReport } from "../../model/assignment.ts";
-import { shelfOf } from "../../model/shelf.ts";
+import { type AssignmentItem, getItemKey, type TaskReport } from "../../model/assignment.ts";
+import { getSharedBucket } from "../../model/shelf.ts";
 import type { TaskState } from "../../model/task.ts";
 import type { skein } from "../../proto/gen/skein.js";
 import { dispatcher } from "../../proto/rpc.ts";
@@ -85,7 +85,7 @@ export class FakeLeader {
 
   /** Changes the assignments, and sends only the changes. */
   change(put: readonly AssignmentItem[], drop: readonly string[] = []): void {
-    const changed = new Map([...this.#items, ...put].map((item) => [keyOf(item), item]));
+    const changed = new Map([...this.#items, ...put].map((item) => [getItemKey(item), item]));
     for (const key of drop) changed.delete(key);
     this.#items = [...changed.values()];
     this.send({ assignments: { complete: false, last: true, put: put.map(assignment), drop: [...drop] } });
@@ -139,10 +139,10 @@ export class FakeLeader {
   }
 
   #sendAll(call: Call, held: readonly skein.v1.Shelf.$Properties[] = []): void {
-    const wanted = shelvesOf(new Map(this.#items.map((item) => [keyOf(item), item])));
+    const wanted = shelvesOf(new Map(this.#items.map((item) => [getItemKey(item), item])));
     const kept = wanted.flatMap(({ name, digest }) => (held.some((one) => one.digest === digest) ? [name] : []));
     this.kept.push(...kept);
-    const left = this.#items.filter((item) => !kept.includes(shelfOf(item) ?? ""));
+    const left = this.#items.filter((item) => !kept.includes(getSharedBucket(item) ?? ""));
     // In two parts, as a large set would be sent.
     const half = Math.ceil(left.length / 2);
     const parts = [left.slice(0, half), left.slice(half)];
@@ -154,7 +154,7 @@ export class FakeLeader {
 }
 
 function assignment(item: AssignmentItem): skein.v1.Assignment.$Properties {
-  return { key: keyOf(item), item: Buffer.from(JSON.stringify(item)) };
+  return { key: getItemKey(item), item: Buffer.from(JSON.stringify(item)) };
 }
 
 /** In the order in which Server.register takes them. */

@@ -6,7 +6,7 @@ import { getErrorMessage } from "../../base/error.ts";
 import type { ServiceId } from "../../base/id.ts";
 import { wait } from "../../base/io/wait.ts";
 import type { TaskItem } from "../../model/assignment.ts";
-import { credentialsHint, registryOf } from "../../model/registry-auth.ts";
+import { getCredentialsHint, getRegistry } from "../../model/registry-auth.ts";
 import { isSame } from "../../model/same.ts";
 import { pullLabel } from "../../model/service-label.ts";
 import type { TaskSpec } from "../../model/service-spec.ts";
@@ -122,7 +122,7 @@ export class Images {
     const image = task.spec.ContainerSpec.Image;
     const digest = await this.#engine.registryDigest(image);
     // Any plain name is a Docker Hub name, so a failed pull is normal for an image that was built or loaded on the node.
-    const isLocalBuild = digest === undefined && registryOf(image) === "docker.io";
+    const isLocalBuild = digest === undefined && getRegistry(image) === "docker.io";
     const isShort = isLocalBuild || this.#lastCheck(task) === "failed";
     try {
       const backoff = this.#puller.backoffFor(task);
@@ -173,6 +173,6 @@ function describeFallback(task: TaskItem, cached: string, error: unknown): strin
 }
 
 function hintFor({ registryAuth }: TaskItem, error: unknown): string {
-  const hint = credentialsHint(getErrorMessage(error));
+  const hint = getCredentialsHint(getErrorMessage(error));
   return registryAuth === undefined && hint !== undefined ? ` - ${hint}` : "";
 }

@@ -5,7 +5,7 @@ import { enableWindowScaling } from "../../base/io/http2-window.ts";
 import { limits } from "../../base/limit.ts";
 import type { TaskReport } from "../../model/assignment.ts";
 import type { NodeDescription } from "../../model/node.ts";
-import type { Shelf } from "../../model/shelf.ts";
+import type { AssignmentBucket } from "../../model/shelf.ts";
 import { FragmentReceiver, FragmentSender, fragmentBytes, type Lane } from "../../proto/fragments.ts";
 import type { skein } from "../../proto/gen/skein.js";
 import { dispatcher } from "../../proto/rpc.ts";
@@ -67,7 +67,7 @@ export class LeaderStream {
   /** Undefined before the welcome, and with a leader of an older version. */
   #sender: FragmentSender | undefined;
   /** The digests that were too many for the hello. */
-  #inventory: readonly Shelf[] | undefined;
+  #inventory: readonly AssignmentBucket[] | undefined;
   #welcomed = false;
   #periodMs: number | undefined;
   #missed = 0;
@@ -106,7 +106,7 @@ export class LeaderStream {
   }
 
   /** `shelves` describes the assignments that this node already has, so that the leader need not send them. */
-  hello(description: NodeDescription, dataPathAddress: string, shelves: readonly Shelf[]): void {
+  hello(description: NodeDescription, dataPathAddress: string, shelves: readonly AssignmentBucket[]): void {
     const topics = Object.keys(this.#listener.topics);
     const bytes = shelves.reduce((sum, { name, digest }) => sum + name.length + digest.length, 0);
     const inventoryFollows = bytes > fragmentBytes;

@@ -6,7 +6,7 @@ import { SkeinError } from "../../base/error.ts";
 import type { TaskId } from "../../base/id.ts";
 import { isInMemory } from "../../base/io/is-in-memory.ts";
 import type { Assignments, TaskItem } from "../../model/assignment.ts";
-import { pathInContainer } from "../../model/container-file.ts";
+import { getContainerPath } from "../../model/container-file.ts";
 import type { FileTarget } from "../../model/service-spec.ts";
 import type { TemplateNode } from "../../model/template/context.ts";
 import type { FileOwner } from "../engine/engine.ts";
@@ -64,7 +64,7 @@ export class Payloads {
       await writeFile(source, one.bytes, { mode: 0o600 });
       await chown(source, root.uid + Number(one.file.UID), root.gid + Number(one.file.GID));
       await chmod(source, one.file.Mode);
-      files.push({ source, target: pathInContainer(one.kind, one.file) });
+      files.push({ source, target: getContainerPath(one.kind, one.file) });
     }
     return files;
   }

@@ -9,7 +9,7 @@ import { wait } from "../../base/io/wait.ts";
 import { limits } from "../../base/limit.ts";
 import type { Assignments, TaskReport } from "../../model/assignment.ts";
 import type { NodeDescription } from "../../model/node.ts";
-import type { Shelf } from "../../model/shelf.ts";
+import type { AssignmentBucket } from "../../model/shelf.ts";
 import { taskStates } from "../../model/task.ts";
 import { AssignmentReader } from "../assignment-set.ts";
 import { Candidates, type Dial } from "../candidates.ts";
@@ -31,7 +31,7 @@ export interface SessionOptions {
   /** The current assignments, to which deltas apply. */
   assignments(): Assignments;
   /** The digests of these assignments. */
-  shelves(assignments: Assignments): readonly Shelf[];
+  shelves(assignments: Assignments): readonly AssignmentBucket[];
   /** The newest report of every task. */
   currentReports(): readonly TaskReport[];
   /** `payloadsFollow`: the leader has yet to send secrets or configs of these tasks. */

@@ -5,7 +5,7 @@ import { getErrorMessage } from "../../base/error.ts";
 import type { TaskId } from "../../base/id.ts";
 import { CoalescedJob } from "../../base/io/coalesced-job.ts";
 import type { TaskItem } from "../../model/assignment.ts";
-import { connectedContainer } from "../../model/attachment-label.ts";
+import { getConnectedContainerId } from "../../model/attachment-label.ts";
 import type { ContainerStatus } from "../container.ts";
 import type { ContainerEvent, ContainerListing, Engine } from "../engine/engine.ts";
 import { label } from "../naming.ts";
@@ -132,7 +132,7 @@ export class TaskRecord {
       // Throws again if the engine itself is away.
       const listed = (await engine.list(label.managed)).find((one) => one.id === id);
       // A container that was connected later is not in that list, and must not lose its addresses for that.
-      if (this.facts.item !== undefined && connectedContainer(this.facts.item.spec) === id)
+      if (this.facts.item !== undefined && getConnectedContainerId(this.facts.item.spec) === id)
         return this.facts.container ?? statusOf({ id, labels: {}, state: "created", health: "none" });
       if (listed === undefined) return undefined;
       const reason = getErrorMessage(error);

@@ -1,7 +1,7 @@
 import { EngineError } from "../../base/docker/error.ts";
 import { SkeinError } from "../../base/error.ts";
 import type { Assignments, TaskItem } from "../../model/assignment.ts";
-import { nodeVolumeSources } from "../../model/volume-affinity.ts";
+import { getNodeVolumeSources } from "../../model/volume-affinity.ts";
 import type { Engine, EngineVolume, VolumeUser } from "../engine/engine.ts";
 import type { ContainerPlan } from "../engine/plan.ts";
 import { label } from "../naming.ts";
@@ -72,7 +72,7 @@ export class Volumes {
       label.managed in labels &&
       label.taskId in labels &&
       labels[label.nodeId] !== plan.labels[label.nodeId];
-    for (const name of nodeVolumeSources(plan.spec)) {
+    for (const name of getNodeVolumeSources(plan.spec)) {
       const user = (await this.#engine.volume(name))?.users.find(isLeftOver);
       if (user === undefined) continue;
       const cause = `volume ${name} on node ${hostname} is still used by a task of the host's previous node id`;

@@ -6,7 +6,7 @@ import { getErrorMessage, SkeinError } from "../../base/error.ts";
 import type { NodeId, TaskId } from "../../base/id.ts";
 import { abortable } from "../../base/io/abortable.ts";
 import type { AssignmentItem, Assignments, TaskItem, TaskReport } from "../../model/assignment.ts";
-import type { AttachedTask, HandContainer } from "../../model/attached-task.ts";
+import type { AttachedTask, StandaloneContainer } from "../../model/attached-task.ts";
 import type { NodeDescription } from "../../model/node.ts";
 import type { PortConfig } from "../../model/service-spec.ts";
 import { isTerminal } from "../../model/task.ts";
@@ -85,9 +85,9 @@ export interface Worker {
    */
   attachedTask(id: TaskId, awaited: AwaitedChange | undefined, signal: AbortSignal): Promise<AttachedTask>;
   /** The same for the task that stands for a container, if there is one. */
-  attachmentOf(container: HandContainer, signal: AbortSignal): Promise<AttachedTask | undefined>;
+  attachmentOf(container: StandaloneContainer, signal: AbortSignal): Promise<AttachedTask | undefined>;
   /** Reports the current state of a standalone container, and waits briefly for the leader's commit. Never rejects. */
-  reportContainer(container: HandContainer): Promise<void>;
+  reportContainer(container: StandaloneContainer): Promise<void>;
   /** The host-mode ports of running containers, by container id. */
   hostPorts(): ReadonlyMap<string, readonly PortConfig[]>;
   /** Moves the session to `leader` at once, for callers that know who leads. */
@@ -295,14 +295,14 @@ class Running implements Worker {
     this.#session.reconsider(leader);
   }
 
-  async attachmentOf(container: HandContainer, signal: AbortSignal): Promise<AttachedTask | undefined> {
+  async attachmentOf(container: StandaloneContainer, signal: AbortSignal): Promise<AttachedTask | undefined> {
     for (const item of this.#living().values()) {
       if (item.kind === "task" && isTaskOf(item, container)) return await this.attachedTask(item.id, undefined, signal);
     }
     return undefined;
   }
 
-  async reportContainer(container: HandContainer): Promise<void> {
+  async reportContainer(container: StandaloneContainer): Promise<void> {
     const item = [...this.#items()].find((candidate) => isTaskOf(candidate, container));
     const record = item && this.#executor.records.get(item.id);
     if (record === undefined) return;

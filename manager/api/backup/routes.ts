@@ -4,7 +4,7 @@ import { withTimeout } from "../../../base/io/with-timeout.ts";
 import { times } from "../../../base/limit.ts";
 import { version } from "../../../base/version.ts";
 import { parseAvailability } from "../../../model/parse/node-spec.ts";
-import { readDocument, shape, text } from "../../../model/parse/schema.ts";
+import { objectSchema, readDocument, text } from "../../../model/parse/schema.ts";
 import { type Answer, type Call, type ClusterRoute, empty, type Here, json, type LocalRoute } from "../call.ts";
 import { readJson } from "../http/body.ts";
 import { backupContentType } from "../http/upload.ts";
@@ -58,7 +58,10 @@ async function resume(manager: ManagerPort, { signal }: Call): Promise<Answer> {
   return json(200, { Warnings: warnings });
 }
 
-const reconnectBody = shape<{ readonly RemoteAddr: string }>({ RemoteAddr: text }, { defaults: { RemoteAddr: "" } });
+const reconnectBody = objectSchema<{ readonly RemoteAddr: string }>(
+  { RemoteAddr: text },
+  { defaults: { RemoteAddr: "" } },
+);
 
 async function reconnect({ node }: Here, call: Call): Promise<Answer> {
   const address = readDocument(reconnectBody, readJson(call)).RemoteAddr.trim();

@@ -11,11 +11,11 @@ import {
   type ProbeStep,
   probeKinds,
 } from "../../../model/doctor.ts";
-import { fullDiskMessageOf } from "../../../model/full-disk.ts";
+import { formatFullDiskMessage } from "../../../model/full-disk.ts";
 import { splitHostPort } from "../../../model/host-port.ts";
 import type { Node } from "../../../model/node.ts";
-import { choice, list, readDocument, shape, textUpTo, whole } from "../../../model/parse/schema.ts";
-import { disabledControllersOf } from "../../../model/unsupported-limits.ts";
+import { boundedString, choice, integer, list, objectSchema, readDocument } from "../../../model/parse/schema.ts";
+import { getDisabledControllers } from "../../../model/unsupported-limits.ts";
 import type { ManagerPort } from "../port.ts";
 import { type ClockReading, judgeClocks } from "./clocks.ts";
 import { judgeProbes } from "./judge.ts";
@@ -32,14 +32,17 @@ export interface ExamineOptions {
 const groupsAtOnce = 16;
 const answerMs = { clock: 5_000, prepare: 15_000, probe: 30_000, finish: 15_000 } as const;
 
-const words = textUpTo(1_000);
+const words = boundedString(1_000);
 const kind = choice(...(Object.keys(probeKinds) as ProbeKind[])); // Object.keys forgets which they are.
-const result = shape<ProbeResult>(
+const result = objectSchema<ProbeResult>(
   { kind, peer: words, subject: words, failure: words },
   { defaults: { kind: "mesh", subject: "" } },
 );
-const reply = shape<{ results: readonly ProbeResult[] }>({ results: list(result, 500) }, { defaults: { results: [] } });
-const time = shape<{ now: number }>({ now: whole }, { defaults: { now: 0 } });
+const reply = objectSchema<{ results: readonly ProbeResult[] }>(
+  { results: list(result, 500) },
+  { defaults: { results: [] } },
+);
+const time = objectSchema<{ now: number }>({ now: integer }, { defaults: { now: 0 } });
 
 /** Has these nodes test each other. */
 export async function examine(nodes: readonly Node[], options: ExamineOptions): Promise<DoctorReport> {
@@ -93,13 +96,13 @@ class Run {
       this.report.add("node", [node], { cause, remedy: this.#howToConnect() });
       return false;
     }
-    const fullDisk = fullDiskMessageOf(node);
+    const fullDisk = formatFullDiskMessage(node);
     if (fullDisk !== undefined) {
       const remedy = "free disk space there (see `docker system df`); recovery is automatic";
       this.report.add("node", [node], { cause: `was not tested: ${fullDisk}`, remedy });
       return false;
     }
-    for (const { cause, fix } of disabledControllersOf(node))
+    for (const { cause, fix } of getDisabledControllers(node))
       this.report.add("node", [node], { cause, remedy: fix, isWarning: true });
     if (questions.knows("doctor")) return true;
     const cause = "runs a former version of Skein, and was not tested";

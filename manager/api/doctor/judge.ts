@@ -1,6 +1,6 @@
 import { asId } from "../../../base/id.ts";
 import { type ProbeKind, type ProbeResult, probeKinds } from "../../../model/doctor.ts";
-import { encryptionOf, isEncrypted, isMeshEncrypted, whyCannotEncrypt } from "../../../model/encryption.ts";
+import { getEncryption, getEncryptionProblem, isEncrypted, isMeshEncrypted } from "../../../model/encryption.ts";
 import type { Node } from "../../../model/node.ts";
 import type { View } from "../../../model/view.ts";
 import { problemOf } from "./problems.ts";
@@ -18,7 +18,7 @@ export function judgeProbes(results: Results, view: View, report: Report): void 
       const manager = view.node(asId(result.peer ?? ""));
       report.add(probeKinds[result.kind], [node, manager], problemOf(result, manager && nameOf(manager)));
     }
-    const remedy = encryptionOf(view.cluster()) && whyCannotEncrypt(node);
+    const remedy = getEncryption(view.cluster()) && getEncryptionProblem(node);
     if (remedy !== undefined)
       report.add("encryption-port", [node], { cause: "cannot encrypt", remedy, isWarning: isMeshPlain });
     for (const other of results.keys()) {

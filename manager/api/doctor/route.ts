@@ -4,14 +4,14 @@ import { isIpAddress } from "../../../base/ip/address.ts";
 import type { Destination } from "../../../model/doctor.ts";
 import { splitHostPort } from "../../../model/host-port.ts";
 import type { Node } from "../../../model/node.ts";
-import { list, readDocument, shape, text } from "../../../model/parse/schema.ts";
+import { list, objectSchema, readDocument, text } from "../../../model/parse/schema.ts";
 import type { View } from "../../../model/view.ts";
 import { type Answer, type Call, type ClusterRoute, json } from "../call.ts";
 import { readJson } from "../http/body.ts";
 import type { ManagerPort } from "../port.ts";
 import { findNode } from "../rows.ts";
 
-const body = shape<{ Nodes?: readonly string[]; Egress?: string }>(
+const body = objectSchema<{ Nodes?: readonly string[]; Egress?: string }>(
   { Nodes: list(text), Egress: text },
   { defaults: {} },
 );

@@ -1,5 +1,5 @@
 import { SkeinError } from "../../../base/error.ts";
-import { engineTooOld, tooNew } from "../../../model/engine-api.ts";
+import { checkEngineSupport, formatEngineTooOld } from "../../../model/engine-api.ts";
 import type { Mount } from "../../../model/service-spec.ts";
 import { splitUrl } from "../http/api-version.ts";
 import { listOf, memberOf, objectOf, textOf } from "../json.ts";
@@ -43,14 +43,14 @@ const parameters: readonly Parameter[] = [
 export function inOlderWords(url: string, spoken: number): string {
   const { path, query } = splitUrl(url);
   if (spoken < 55 && /^\/images\/.+\/attestations$/.test(path))
-    throw refuse(engineTooOld("GET /images/{name}/attestations", { minor: 55, spoken }));
+    throw refuse(formatEngineTooOld("GET /images/{name}/attestations", { minor: 55, spoken }));
   if (query === "") return url;
   const asked = new URLSearchParams(query);
   const unknown = parameters.find(
     (one) =>
       spoken < one.minor && one.path.test(path) && asked.has(one.name) && (one.isNew?.(asked.getAll(one.name)) ?? true),
   );
-  if (unknown !== undefined) throw refuse(engineTooOld(unknown.name, { minor: unknown.minor, spoken }));
+  if (unknown !== undefined) throw refuse(formatEngineTooOld(unknown.name, { minor: unknown.minor, spoken }));
   const isRenamed = path === "/build/prune" && spoken < 48;
   return isRenamed ? `${path}?${query.replace(/(^|&)reserved-space=/, "$1keep-storage=")}` : url;
 }
@@ -77,10 +77,10 @@ export function withOldMac(body: Document, spoken: number): Document {
 export function refuseUnknownFields(body: Document, spoken: number): void {
   const host = objectOf(body["HostConfig"]);
   const Mounts = listOf(host["Mounts"]).map(objectOf) as unknown as readonly Mount[]; // The API's shape.
-  const reason = tooNew({ Healthcheck: objectOf(body["Healthcheck"]), Mounts }, spoken);
+  const reason = checkEngineSupport({ Healthcheck: objectOf(body["Healthcheck"]), Mounts }, spoken);
   if (reason !== undefined) throw refuse(reason);
   const field = fields.find(({ minor, isSet }) => spoken < minor && isSet(host, legsOf(body)));
-  if (field !== undefined) throw refuse(engineTooOld(field.name, { minor: field.minor, spoken }));
+  if (field !== undefined) throw refuse(formatEngineTooOld(field.name, { minor: field.minor, spoken }));
 }
 
 const deviceLimits = [
@@ -95,13 +95,13 @@ const deviceLimits = [
 export function refuseUnknownUpdateFields(body: Document, spoken: number): void {
   // Many clients send empty lists for limits that the user did not mention.
   const field = deviceLimits.find((name) => spoken < 55 && listOf(body[name]).length > 0);
-  if (field !== undefined) throw refuse(engineTooOld(field, { minor: 55, spoken }));
+  if (field !== undefined) throw refuse(formatEngineTooOld(field, { minor: 55, spoken }));
 }
 
 /** Throws BAD_REQUEST for a `network connect` with a MAC address, which engines before API 1.54 ignore. */
 export function refuseUnknownConnectFields(body: Document, spoken: number): void {
   if (spoken < 54 && textOf(memberOf(body["EndpointConfig"], "MacAddress")) !== "")
-    throw refuse(engineTooOld("EndpointConfig.MacAddress", { minor: 54, spoken }));
+    throw refuse(formatEngineTooOld("EndpointConfig.MacAddress", { minor: 54, spoken }));
 }
 
 interface Field {

@@ -1,6 +1,6 @@
 import { asId, type TaskId } from "../../../base/id.ts";
 import type { LogPosition, StreamPosition } from "../../../base/log-position.ts";
-import { count, flag, list, readDocument, shape, text } from "../../../model/parse/schema.ts";
+import { count, flag, list, objectSchema, readDocument, text } from "../../../model/parse/schema.ts";
 import type { Call } from "../call.ts";
 import { readJson } from "../http/body.ts";
 import type { LogRecord, LogResume } from "../port.ts";
@@ -28,15 +28,15 @@ interface ResumeBody {
 }
 
 const tasksMax = 1_000_000;
-const streamPosition = shape<StreamPosition>(
+const streamPosition = objectSchema<StreamPosition>(
   { timestamp: text, bytes: count },
   { defaults: { timestamp: "", bytes: 0 } },
 );
-const position = shape<ResumeBody["positions"][number]>(
+const position = objectSchema<ResumeBody["positions"][number]>(
   { taskId: text, first: text, stdout: streamPosition, stderr: streamPosition },
   { defaults: { taskId: "", first: "" } },
 );
-const resumeBody = shape<ResumeBody>(
+const resumeBody = objectSchema<ResumeBody>(
   { startedAt: count, isReconnect: flag, finished: list(text, tasksMax), positions: list(position, tasksMax) },
   { defaults: { startedAt: 0, isReconnect: false, finished: [], positions: [] } },
 );

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { formatFor } from "../../../model/alert.ts";
+import { detectAlertFormat } from "../../../model/alert.ts";
 import type { Problem } from "../../../model/live.ts";
 import { requestFor } from "./alert-message.ts";
 
@@ -26,13 +26,13 @@ test.each([
   ],
   ["https://ntfy.sh/cluster", "ntfy", "web does not run\n<!everyone> & @everyone\nskein service logs web"],
 ])("%s is spoken to as %s, and names mention nobody", (url, format, body) => {
-  expect(formatFor(url)).toBe(format);
-  expect(requestFor({ url, format: formatFor(url) }, { kind: "begins", problem }).body).toBe(body);
+  expect(detectAlertFormat(url)).toBe(format);
+  expect(requestFor({ url, format: detectAlertFormat(url) }, { kind: "begins", problem }).body).toBe(body);
 });
 
 test("other webhooks get the whole problem as JSON", () => {
   const url = "https://example.com/hook";
-  const { body } = requestFor({ url, format: formatFor(url) }, { kind: "begins", problem });
+  const { body } = requestFor({ url, format: detectAlertFormat(url) }, { kind: "begins", problem });
   expect(JSON.parse(body)).toMatchObject({
     kind: "begins",
     problem,

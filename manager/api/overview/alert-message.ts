@@ -1,10 +1,10 @@
-import type { Alert, ToldProblem } from "../../../model/alert.ts";
+import type { Alert, NotifiedProblem } from "../../../model/alert.ts";
 import type { Problem } from "../../../model/live.ts";
 
 export type AlertMessage =
   | { readonly kind: "greeting" }
   | { readonly kind: "begins"; readonly problem: Problem }
-  | { readonly kind: "ends"; readonly problem: ToldProblem; readonly now: number };
+  | { readonly kind: "ends"; readonly problem: NotifiedProblem; readonly now: number };
 
 export interface WebhookRequest {
   readonly url: string;

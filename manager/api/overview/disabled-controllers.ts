@@ -1,12 +1,12 @@
-import { hostnameOf } from "../../../model/description.ts";
+import { getHostname } from "../../../model/description.ts";
 import type { Problem } from "../../../model/live.ts";
 import type { Node } from "../../../model/node.ts";
-import { disabledControllersOf } from "../../../model/unsupported-limits.ts";
+import { getDisabledControllers } from "../../../model/unsupported-limits.ts";
 
 /** One problem for each cgroup controller that the node lacks. */
 export function controllerProblemsOf(node: Node): readonly Problem[] {
-  const name = hostnameOf(node);
-  return disabledControllersOf(node).map((controller) => ({
+  const name = getHostname(node);
+  return getDisabledControllers(node).map((controller) => ({
     id: `cgroup-${controller.name}/${node.id}`,
     level: "warning",
     about: { kind: "node", id: node.id, name },

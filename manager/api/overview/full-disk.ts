@@ -1,13 +1,13 @@
-import { hostnameOf } from "../../../model/description.ts";
-import { fullDiskMessageOf } from "../../../model/full-disk.ts";
+import { getHostname } from "../../../model/description.ts";
+import { formatFullDiskMessage } from "../../../model/full-disk.ts";
 import type { Problem } from "../../../model/live.ts";
 import type { Node } from "../../../model/node.ts";
 
 /** The problems of a node whose disk is full or nearly full. They are separate, so that each sends its own alert. */
 export function fullDiskOf(node: Node): readonly Problem[] {
-  const message = fullDiskMessageOf(node);
+  const message = formatFullDiskMessage(node);
   const nearlyFull = node.description?.fullDisks ?? [];
-  const name = hostnameOf(node);
+  const name = getHostname(node);
   const problem = (kind: string, state: string, cause: string): Problem => ({
     id: `${kind}/${node.id}`,
     level: "error",

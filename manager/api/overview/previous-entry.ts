@@ -1,4 +1,4 @@
-import { hostnameOf } from "../../../model/description.ts";
+import { getHostname } from "../../../model/description.ts";
 import type { Problem } from "../../../model/live.ts";
 import type { Node } from "../../../model/node.ts";
 
@@ -6,7 +6,7 @@ import type { Node } from "../../../model/node.ts";
 export function problemsOfPreviousEntry(node: Node): readonly Problem[] {
   const { id, status, spec, meta } = node;
   if (status.state !== "down") return [];
-  const name = hostnameOf(node);
+  const name = getHostname(node);
   const removal = `skein node rm ${id}`;
   return [
     {

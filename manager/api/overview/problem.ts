@@ -1,11 +1,11 @@
 import type { Instant } from "../../../base/clock.ts";
 import { stackLabel } from "../../../model/affinity.ts";
-import { hostnameOf } from "../../../model/description.ts";
-import { lastRun } from "../../../model/job-run.ts";
+import { getHostname } from "../../../model/description.ts";
+import { findLastRun } from "../../../model/job-run.ts";
 import type { Problem } from "../../../model/live.ts";
 import { isDownOrLocked, type Node, versionLabel } from "../../../model/node.ts";
 import { findPreviousEntries } from "../../../model/node-entries.ts";
-import { modeOf, type Service } from "../../../model/service.ts";
+import { getMode, type Service } from "../../../model/service.ts";
 import { isStopped } from "../../../model/service-stop.ts";
 import type { View } from "../../../model/view.ts";
 import { problemsOfCertificates } from "./certificate-problem.ts";
@@ -52,7 +52,7 @@ function ofNode(node: Node): readonly Problem[] {
   const { status, meta } = node;
   if (status.state === "ready" || status.state === "unknown")
     return [...fullDiskOf(node), ...controllerProblemsOf(node)];
-  const name = hostnameOf(node);
+  const name = getHostname(node);
   const about = { kind: "node", id: node.id, name } as const;
   const cause = status.message === "" ? "it gives no sign of life" : status.message;
   const since = status.downSince ?? meta.updatedAt;
@@ -98,7 +98,7 @@ function ofVersions(nodes: readonly Node[]): readonly Problem[] {
   const [[newest, there] = ["", []], ...older] = [...versions].sort(([left], [right]) =>
     right.localeCompare(left, "en", { numeric: true }),
   );
-  const names = older.flatMap(([, behind]) => behind.map(hostnameOf)).sort();
+  const names = older.flatMap(([, behind]) => behind.map(getHostname)).sort();
   return [
     {
       id: "versions",
@@ -126,7 +126,7 @@ export function problemsOfService(view: View, service: Service, now: Instant): r
     const command = `skein service ${update === "paused" ? "rollback" : "ps --no-trunc"} ${name}`;
     return [{ id: `update/${id}`, level: "error", about, title, cause, since, command }];
   }
-  const last = runs && lastRun(runs);
+  const last = runs && findLastRun(runs);
   if (last?.outcome === "failed") {
     const since = last.endedAt ?? last.due;
     const cause = last.error ?? "its tasks failed";
@@ -142,7 +142,7 @@ export function problemsOfService(view: View, service: Service, now: Instant): r
       },
     ];
   }
-  if (modeOf(spec.Mode).kind.endsWith("job")) return problemsOfJob(service, [...view.tasksOfService(id)]);
+  if (getMode(spec.Mode).kind.endsWith("job")) return problemsOfJob(service, [...view.tasksOfService(id)]);
   return problemsOfTasks(view, service, now);
 }
 

@@ -8,17 +8,17 @@ import {
   type ServiceId,
   type TaskId,
 } from "../../../base/id.ts";
-import { hostnameOf } from "../../../model/description.ts";
-import { exhaustedDirectoriesOf, statusMessageOf } from "../../../model/full-disk.ts";
-import type { LiveNetwork, LiveNode, LivePayload, LiveRow, LiveService, LiveTask } from "../../../model/live.ts";
+import { getHostname } from "../../../model/description.ts";
+import { formatStatusMessage, getExhaustedDirectories } from "../../../model/full-disk.ts";
+import type { LiveNetwork, LiveNode, LiveRow, LiveSecretOrConfig, LiveService, LiveTask } from "../../../model/live.ts";
 import type { Network } from "../../../model/network.ts";
 import { type Node, versionLabel } from "../../../model/node.ts";
-import { revisionOf } from "../../../model/revision.ts";
-import { scheduleOf } from "../../../model/schedule.ts";
+import { getCurrentRevision } from "../../../model/revision.ts";
+import { parseSchedule } from "../../../model/schedule.ts";
 import type { Config, Secret } from "../../../model/secret.ts";
-import { modeOf, type Service } from "../../../model/service.ts";
+import { getMode, type Service } from "../../../model/service.ts";
 import { isStopped } from "../../../model/service-stop.ts";
-import { isTerminal, isWanted, type Task } from "../../../model/task.ts";
+import { isDesiredAlive, isTerminal, type Task } from "../../../model/task.ts";
 import type { TableName, View } from "../../../model/view.ts";
 import { stackOf } from "./problem.ts";
 
@@ -91,13 +91,13 @@ function summarizeNode(node: Node): LiveNode {
   const { id, spec, status, description, manager } = node;
   return {
     id,
-    name: hostnameOf(node),
+    name: getHostname(node),
     role: spec.Role,
     isManager: manager !== undefined,
     availability: spec.Availability,
     state: status.state,
-    message: statusMessageOf(node),
-    ...(exhaustedDirectoriesOf(node).length > 0 && { isDiskFull: true }),
+    message: formatStatusMessage(node),
+    ...(getExhaustedDirectories(node).length > 0 && { isDiskFull: true }),
     address: status.address,
     downSince: status.downSince,
     cpus: (description?.nanoCpus ?? 0) / 1e9,
@@ -120,7 +120,7 @@ function summarizeNetwork({ id, spec, kind, subnet, removedAt }: Network): LiveN
   };
 }
 
-function summarizePayload({ id, meta, spec }: Secret | Config): LivePayload {
+function summarizePayload({ id, meta, spec }: Secret | Config): LiveSecretOrConfig {
   return { id, name: spec.Name, stack: stackOf(spec.Labels), createdAt: meta.createdAt };
 }
 
@@ -129,7 +129,7 @@ function summarizeService(service: Service): LiveService | undefined {
   const { id, meta, spec, endpoint, updateStatus, removedAt, attachedTo, runs } = service;
   if (removedAt !== undefined || attachedTo !== undefined) return undefined;
   const { ContainerSpec } = spec.TaskTemplate;
-  const mode = modeOf(spec.Mode);
+  const mode = getMode(spec.Mode);
   return {
     id,
     name: spec.Name,
@@ -140,7 +140,7 @@ function summarizeService(service: Service): LiveService | undefined {
     isStopped: isStopped(spec),
     isScheduled: runs !== undefined,
     schedule: spec.Labels["skein.schedule"],
-    nextRun: scheduleOf(spec.Labels)?.suspend === false ? runs?.due : undefined,
+    nextRun: parseSchedule(spec.Labels)?.suspend === false ? runs?.due : undefined,
     update: updateStatus && { state: updateStatus.state, message: updateStatus.message, at: updateStatus.startedAt },
     ports: endpoint.ports.map(
       ({ PublishedPort, TargetPort, Protocol }) => `${PublishedPort}→${TargetPort}/${Protocol}`,
@@ -149,14 +149,14 @@ function summarizeService(service: Service): LiveService | undefined {
     secrets: (ContainerSpec.Secrets ?? []).map(({ SecretID }) => SecretID),
     configs: (ContainerSpec.Configs ?? []).map(({ ConfigID }) => ConfigID),
     volumes: (ContainerSpec.Mounts ?? []).flatMap(({ Type, Source }) => (Type === "volume" && Source ? [Source] : [])),
-    revision: revisionOf(service).number,
+    revision: getCurrentRevision(service).number,
     updatedAt: meta.updatedAt,
   };
 }
 
 /** Undefined for tasks that have ended and been replaced: a service's page asks for them itself. */
 function summarizeTask(task: Task): LiveTask | undefined {
-  if (!isWanted(task) && isTerminal(task)) return undefined;
+  if (!isDesiredAlive(task) && isTerminal(task)) return undefined;
   const { id, serviceId, slot, nodeId, status, desiredState, away, restart } = task;
   return {
     id,

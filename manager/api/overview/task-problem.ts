@@ -3,7 +3,7 @@ import { times } from "../../../base/limit.ts";
 import type { Problem } from "../../../model/live.ts";
 import { isSame } from "../../../model/same.ts";
 import type { Service } from "../../../model/service.ts";
-import { isAvailable, isTerminal, isWanted, type Task } from "../../../model/task.ts";
+import { isAvailable, isDesiredAlive, isTerminal, type Task } from "../../../model/task.ts";
 import type { View } from "../../../model/view.ts";
 import { countTasks } from "../convert-service.ts";
 
@@ -33,7 +33,7 @@ export function countRunning(
   const { RunningTasks: running, DesiredTasks: desired } = countTasks(service, tasks);
   if (service.spec.Mode.Global === undefined) return { running, desired };
   const meant = [
-    ...tasks.filter((task) => isWanted(task) && task.away === undefined),
+    ...tasks.filter((task) => isDesiredAlive(task) && task.away === undefined),
     ...givenUp(view, service, tasks),
   ];
   return { running, desired: new Set(meant.map(placeOf)).size };
@@ -50,7 +50,7 @@ function ofMissing(view: View, service: Service, tasks: readonly Task[], now: In
     level: running === 0 ? "error" : "warning",
     title: running === 0 ? `${name} does not run` : `${name}: ${running} of ${desired} tasks run`,
     cause,
-    since: task.away ?? (isWanted(task) ? failingSince(task, tasks) : task.status.timestamp),
+    since: task.away ?? (isDesiredAlive(task) ? failingSince(task, tasks) : task.status.timestamp),
     command: `skein service ${commandFor(task)} ${name}`,
   };
 }
@@ -61,7 +61,7 @@ function blameOf(
   tasks: readonly Task[],
   now: Instant,
 ): { readonly task: Task; readonly cause: string } | undefined {
-  const wanted = tasks.filter(isWanted);
+  const wanted = tasks.filter(isDesiredAlive);
   const here = wanted.filter(({ away }) => away === undefined);
   // A task that has failed before its time to start stays wanted until the next try.
   const waiting = here.filter((task) =>
@@ -101,7 +101,7 @@ function givenUp(view: View, { spec }: Service, tasks: readonly Task[]): readonl
     return isOpen && hasFailed(task) && isSame(task.spec.Placement, spec.TaskTemplate.Placement);
   };
   return [...Map.groupBy(tasks, placeOf).values()]
-    .filter((ofSlot) => !ofSlot.some(isWanted))
+    .filter((ofSlot) => !ofSlot.some(isDesiredAlive))
     .map((ofSlot) => ofSlot.reduce((last, task) => (task.meta.createdAt >= last.meta.createdAt ? task : last)))
     .filter((task) => task.desiredState !== "remove" && isMeant(task));
 }
@@ -109,7 +109,7 @@ function givenUp(view: View, { spec }: Service, tasks: readonly Task[]): readonl
 /** All tasks run, but an update or a move does not go on, because the next task finds no node. */
 function ofSuccessors(name: string, tasks: readonly Task[], now: Instant): Finding | undefined {
   const stuck = tasks.find(
-    (task) => task.status.state === "pending" && isWanted(task) && now - task.meta.createdAt > startMs,
+    (task) => task.status.state === "pending" && isDesiredAlive(task) && now - task.meta.createdAt > startMs,
   );
   if (stuck?.status.error === undefined) return undefined;
   return {

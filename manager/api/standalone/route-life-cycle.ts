@@ -1,7 +1,7 @@
 import { SkeinError } from "../../../base/error.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
 import { times } from "../../../base/limit.ts";
-import type { AttachedTask, HandContainer } from "../../../model/attached-task.ts";
+import type { AttachedTask, StandaloneContainer } from "../../../model/attached-task.ts";
 import { attachmentLabel } from "../../../model/attachment-label.ts";
 import type { NetworkAttachmentConfig } from "../../../model/service-spec.ts";
 import type { PortBinding } from "../../../model/standalone.ts";
@@ -50,7 +50,7 @@ function isStandalone(container: Container): boolean {
   return container.connections.some(({ isSkeins }) => isSkeins);
 }
 
-function keyOf({ id, labels }: Container): HandContainer {
+function keyOf({ id, labels }: Container): StandaloneContainer {
   return { id, taskId: textOf(labels[attachmentLabel]) };
 }
 

@@ -94,7 +94,7 @@ export class FakeManager implements ManagerPort {
       servicesMounting: () => [],
       grants: () => grant.values(),
       alerts: () => alert.values(),
-      auditedTurns: () => audit.values(),
+      auditBatches: () => audit.values(),
       keyedChange: (id) => keyedChange.get(id),
     };
   }

@@ -1,6 +1,6 @@
 import type { Instant } from "../../../base/clock.ts";
 import type { NodeId } from "../../../base/id.ts";
-import type { CurrentUsage, PastUsage, Usage } from "../../../model/usage.ts";
+import type { CurrentUsage, HistoricalUsage, Usage } from "../../../model/usage.ts";
 import { minuteMs, UsageHistory } from "../../../model/usage-history.ts";
 import type { View } from "../../../model/view.ts";
 import { UsageCollector } from "../../io/usage-collector.ts";
@@ -15,7 +15,7 @@ export function fakeUsage(rows: { view(): View; now(): Instant }): UsageCollecto
     counters: usage,
     diskSize: 40_960 * mib,
   };
-  const reply = (node: NodeId, topic: string): CurrentUsage | PastUsage => {
+  const reply = (node: NodeId, topic: string): CurrentUsage | HistoricalUsage => {
     const tasks = [...rows.view().tasksOfNode(node)].filter(({ status }) => status.state === "running");
     if (topic === "usage")
       return { machine, tasks: tasks.map(({ id }) => ({ id, usage, counters: usage, oomKills: 0 })) };

@@ -2,7 +2,7 @@ import { createPrivateKey, X509Certificate } from "node:crypto";
 import { getErrorMessage, invalid, SkeinError } from "../../../base/error.ts";
 import { asId } from "../../../base/id.ts";
 import type { CaConfig, Cluster, NextRoot, RootCa } from "../../../model/cluster.ts";
-import { externalCasOf, isSamePem, type PreparedCa } from "../../../model/root.ts";
+import { findExternalCas, isSamePem, type PreparedCa } from "../../../model/root.ts";
 import { dayMs, nodeValidity } from "../renewal.ts";
 import { createRoot, Issuer } from "./certificate.ts";
 import { ExternalSigner } from "./external-signer.ts";
@@ -110,7 +110,7 @@ function read<Result>(attempt: () => Result, failure: (why: string, cause: unkno
 
 /** Throws INVALID unless somebody can sign with this root. */
 async function requireSigner(root: RootCa, { ExternalCAs }: CaConfig, options: SignerOptions): Promise<void> {
-  const services = externalCasOf(ExternalCAs, root.certificate);
+  const services = findExternalCas(ExternalCAs, root.certificate);
   if (services.length === 0 && root.key !== "") return;
   if (services.length === 0) {
     const remedy = "give its key with --ca-key, or an external CA that signs for it with --external-ca";
@@ -131,7 +131,7 @@ async function crossSign(current: RootCa, next: RootCa, config: CaConfig, option
     const remedy = "change to a root of the managers first, with `docker swarm ca --rotate`, and then to the other CA";
     throw invalid(`one external CA cannot follow another directly, because neither shows its key: ${remedy}`);
   }
-  const services = externalCasOf(config.ExternalCAs, current.certificate);
+  const services = findExternalCas(config.ExternalCAs, current.certificate);
   if (services.length === 0) {
     throw invalid("the current root certificate must sign the next one: name its external CA along with --external-ca");
   }

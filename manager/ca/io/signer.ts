@@ -1,7 +1,7 @@
 import type { Clock, Random } from "../../../base/clock.ts";
 import { SkeinError } from "../../../base/error.ts";
 import type { Cluster } from "../../../model/cluster.ts";
-import { externalCasOf, signingRoot } from "../../../model/root.ts";
+import { findExternalCas, getSigningRoot } from "../../../model/root.ts";
 import type { WorkerIdentity } from "../identity.ts";
 import type { Validity } from "../renewal.ts";
 import { Issuer, type ServerSubject } from "./certificate.ts";
@@ -33,8 +33,8 @@ export interface SignerOptions {
 
 /** The signer for the root that signs now. Throws UNAVAILABLE if nobody has its key. */
 export function signerOf(cluster: Pick<Cluster, "rootCa" | "nextRoot" | "spec">, options: SignerOptions): Signer {
-  const root = signingRoot(cluster);
-  const services = externalCasOf(cluster.spec.CAConfig.ExternalCAs, root.certificate);
+  const root = getSigningRoot(cluster);
+  const services = findExternalCas(cluster.spec.CAConfig.ExternalCAs, root.certificate);
   if (services.length > 0) return new ExternalSigner(services, root.certificate, options);
   if (root.key !== "") return new LocalSigner(new Issuer(root), options.random);
   const remedy =

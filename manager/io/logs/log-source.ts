@@ -1,7 +1,7 @@
 import type { Instant } from "../../../base/clock.ts";
 import type { NodeId } from "../../../base/id.ts";
 import type { TimedLine } from "../../../base/log-position.ts";
-import { hostnameOf } from "../../../model/description.ts";
+import { getHostname } from "../../../model/description.ts";
 import { compareStates, type Task } from "../../../model/task.ts";
 import type { View } from "../../../model/view.ts";
 import type { CommittedChange, LogRecord, LogsRequest } from "../../api/port.ts";
@@ -60,7 +60,7 @@ export function tasksOfTarget(view: View, { target }: LogsRequest): readonly Tas
 /** The node's hostname, or its id if it has none. */
 export function nodeName(view: View, id: NodeId): string {
   const node = view.node(id);
-  return (node === undefined ? "" : hostnameOf(node)) || id;
+  return (node === undefined ? "" : getHostname(node)) || id;
 }
 
 /** The buffer of one client, and the requests to workers that fill the buffer. */

@@ -3,7 +3,7 @@ import { type Instant, never } from "../../../base/clock.ts";
 import { getErrorMessage } from "../../../base/error.ts";
 import { minOf } from "../../../base/extremes.ts";
 import { toPrintable } from "../../../base/printable.ts";
-import { hostnameOf } from "../../../model/description.ts";
+import { getHostname } from "../../../model/description.ts";
 import type { Node } from "../../../model/node.ts";
 import { isLive, type Task } from "../../../model/task.ts";
 import type { Change, Rows, TableName } from "../../../model/view.ts";
@@ -173,6 +173,6 @@ function isNews(text: string | undefined, why: string | undefined): boolean {
 
 function nameOf(view: IndexedView, table: Culprit["table"], id: string): string {
   const node = table === "node" ? view.get("node", id) : undefined;
-  const name: unknown = node === undefined ? view.get("service", id)?.spec?.Name : hostnameOf(node);
+  const name: unknown = node === undefined ? view.get("service", id)?.spec?.Name : getHostname(node);
   return `${table} ${typeof name === "string" && name !== "" ? name : id}`;
 }

@@ -1,4 +1,4 @@
-import { misfitOf } from "../../../model/misfit.ts";
+import { findSchemaViolation } from "../../../model/misfit.ts";
 import { whyAside } from "../../../scheduler/stand-in.ts";
 import type { Draft } from "../../store/draft.ts";
 import { type Culprit, UnplannableError } from "./unplannable.ts";
@@ -10,13 +10,13 @@ import { type Culprit, UnplannableError } from "./unplannable.ts";
 export function blame(error: unknown, draft: Draft): UnplannableError {
   const nodes = [...draft.nodes()].filter((node) => whyAside(node) === undefined);
   const misfits = nodes.flatMap((node): readonly Culprit[] => {
-    const misfit = misfitOf(node);
+    const misfit = findSchemaViolation(node);
     return misfit === undefined ? [] : [{ table: "node", id: node.id, cause: misfit, isLasting: true }];
   });
   if (misfits.length > 0) {
     const isOld = misfits.some(({ id }) => {
       const before = draft.before("node", id);
-      return before !== undefined && misfitOf(before) !== undefined;
+      return before !== undefined && findSchemaViolation(before) !== undefined;
     });
     return new UnplannableError(misfits, { cause: error, isOld });
   }

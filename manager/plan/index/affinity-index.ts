@@ -1,7 +1,7 @@
 import type { ServiceId } from "../../../base/id.ts";
-import { namesApart } from "../../../model/affinity.ts";
+import { getAntiAffinityNames } from "../../../model/affinity.ts";
 import type { Service } from "../../../model/service.ts";
-import { settingsOf } from "../../../model/service-settings.ts";
+import { getServiceSettings } from "../../../model/service-settings.ts";
 
 /** Which services have affinity rules, so that all others can be placed without a look at their neighbours. */
 export class AffinityIndex {
@@ -39,10 +39,10 @@ export class AffinityIndex {
   }
 
   #note(service: Service | undefined): void {
-    const affinity = service === undefined || !isThere(service) ? undefined : settingsOf(service.spec).affinity;
+    const affinity = service === undefined || !isThere(service) ? undefined : getServiceSettings(service.spec).affinity;
     if (service === undefined || affinity === undefined) return;
     this.#asking.add(service.id);
-    for (const name of namesApart(affinity)) {
+    for (const name of getAntiAffinityNames(affinity)) {
       const others = this.#apart.get(name) ?? new Set();
       this.#apart.set(name, others.add(service.id));
     }
@@ -50,8 +50,8 @@ export class AffinityIndex {
 
   #forget(service: Service | undefined): void {
     if (service === undefined || !this.#asking.delete(service.id)) return;
-    const { affinity } = settingsOf(service.spec);
-    for (const name of affinity === undefined ? [] : namesApart(affinity)) {
+    const { affinity } = getServiceSettings(service.spec);
+    for (const name of affinity === undefined ? [] : getAntiAffinityNames(affinity)) {
       const others = this.#apart.get(name);
       others?.delete(service.id);
       if (others?.size === 0) this.#apart.delete(name);
@@ -65,5 +65,5 @@ function isThere(service: Service | undefined): boolean {
 
 function asksOtherwise({ spec: before }: Service, { spec: after }: Service): boolean {
   if (before.Labels === after.Labels) return false;
-  return JSON.stringify(settingsOf(before).affinity) !== JSON.stringify(settingsOf(after).affinity);
+  return JSON.stringify(getServiceSettings(before).affinity) !== JSON.stringify(getServiceSettings(after).affinity);
 }

@@ -1,8 +1,8 @@
 import type { NodeId } from "../../../base/id.ts";
 import { omit } from "../../../base/omit.ts";
 import type { Node } from "../../../model/node.ts";
-import { modeOf, type Service } from "../../../model/service.ts";
-import { isWanted, type Task } from "../../../model/task.ts";
+import { getMode, type Service } from "../../../model/service.ts";
+import { isDesiredAlive, type Task } from "../../../model/task.ts";
 import type { Draft } from "../../store/draft.ts";
 import type { ClusterIndex } from "./cluster-index.ts";
 import type { SlotKey } from "./slot-index.ts";
@@ -27,7 +27,7 @@ const noOthers: OtherSlots = { count: 0, has: () => false };
 export function dirtySlotsOf(draft: Draft, clusterIndex: ClusterIndex, service: Service): DirtySlots {
   const part = partOf(draft, clusterIndex, service);
   if (part !== undefined) return part;
-  const nodes = modeOf(service.spec.Mode).kind === "global" ? draft.nodes() : [];
+  const nodes = getMode(service.spec.Mode).kind === "global" ? draft.nodes() : [];
   return { tasks: draft.tasksOfService(service.id), nodes, others: noOthers };
 }
 
@@ -38,7 +38,7 @@ export function noteOrder(
   service: Service,
   { tasks, others }: DirtySlots,
 ): void {
-  const { kind } = modeOf(service.spec.Mode);
+  const { kind } = getMode(service.spec.Mode);
   if (kind !== "replicated" && kind !== "global") return;
   if (tasks.length > clusterIndex.wholeMax || others !== noOthers)
     clusterIndex.slotIndex(draft, service.id).orderedBy = shapeOf(service);
@@ -53,10 +53,10 @@ function partOf(draft: Draft, clusterIndex: ClusterIndex, service: Service): Dir
   }
   const slots = slotIndex.toLookAt();
   const tasks = slotIndex.tasksIn(slots).flatMap((id) => draft.task(id) ?? []);
-  if (tasks.some((task) => task.specVersion !== service.specVersion && isWanted(task))) return undefined;
+  if (tasks.some((task) => task.specVersion !== service.specVersion && isDesiredAlive(task))) return undefined;
   const looked = [...slots].filter((slot) => slotIndex.has(slot)).length;
   const others = { count: slotIndex.size - looked, has: (slot: number) => slotIndex.has(slot) && !slots.has(slot) };
-  const mode = modeOf(service.spec.Mode);
+  const mode = getMode(service.spec.Mode);
   // There are more slots than replicas: which of them are removed depends on all of them.
   if (mode.kind === "replicated" && slotIndex.size > mode.replicas) return undefined;
   return { tasks, nodes: mode.kind === "global" ? nodesOf(draft, slots) : [], others };
@@ -77,7 +77,7 @@ const irrelevant = [
 function shapeOf(service: Service): string {
   const { spec } = service;
   const rest = omit(service, irrelevant);
-  return JSON.stringify([{ ...spec, Mode: undefined }, modeOf(spec.Mode).kind, rest]);
+  return JSON.stringify([{ ...spec, Mode: undefined }, getMode(spec.Mode).kind, rest]);
 }
 
 function isInMotion({ updateStatus, removedAt }: Service): boolean {

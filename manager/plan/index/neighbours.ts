@@ -1,7 +1,7 @@
 import type { ServiceId } from "../../../base/id.ts";
-import type { Affinity, Term } from "../../../model/affinity.ts";
+import type { Affinity, AffinityTerm } from "../../../model/affinity.ts";
 import type { Service } from "../../../model/service.ts";
-import { settingsOf } from "../../../model/service-settings.ts";
+import { getServiceSettings } from "../../../model/service-settings.ts";
 import type { View } from "../../../model/view.ts";
 import type { Neighbour, Neighbours } from "../../../scheduler/neighbours.ts";
 
@@ -16,12 +16,12 @@ export interface Neighbourhood {
 /** The affinity rules of a service, and those of other services against it; undefined if there are none. */
 export function neighboursOf(service: Service, around: Neighbourhood): Neighbours | undefined {
   const { view } = around;
-  const { affinity } = settingsOf(service.spec);
+  const { affinity } = getServiceSettings(service.spec);
   const others = [...around.against(service.spec.Name)].flatMap((id) => view.service(id) ?? []);
   const repelling = others.filter((other) => other.id !== service.id && repels(view, other, service));
   if (affinity === undefined && repelling.length === 0) return undefined;
   const { needs, prefers, byReserved } = affinity ?? asksNothing;
-  const neighbour = (term: Term): Neighbour => {
+  const neighbour = (term: AffinityTerm): Neighbour => {
     const found = meant(view, term);
     return found === undefined ? nowhere : around.serviceLoad(found.id);
   };
@@ -40,10 +40,10 @@ const asksNothing: Affinity = { needs: [], prefers: [], byReserved: false };
 const nowhere: Neighbour = { placedOn: () => 0 };
 
 function repels(view: View, other: Service, service: Service): boolean {
-  const needs = settingsOf(other.spec).affinity?.needs ?? [];
+  const needs = getServiceSettings(other.spec).affinity?.needs ?? [];
   return needs.some((term) => !term.isTogether && meant(view, term)?.id === service.id);
 }
 
-function meant(view: View, { names }: Term): Service | undefined {
+function meant(view: View, { names }: AffinityTerm): Service | undefined {
   return names.flatMap((name) => view.serviceByName(name) ?? [])[0];
 }

@@ -1,7 +1,7 @@
 import type { NodeId } from "../../../base/id.ts";
 import { limits } from "../../../base/limit.ts";
 import type { Service } from "../../../model/service.ts";
-import { isWanted, type Task } from "../../../model/task.ts";
+import { isDesiredAlive, type Task } from "../../../model/task.ts";
 
 /** The place that one task of a service fills: a number, or for global services a node. */
 export interface Slot {
@@ -25,7 +25,7 @@ export function placeOf({ spec }: Pick<Service, "spec">, task: Task): number | N
 export function slotsByNumber(tasks: readonly Task[]): readonly Slot[] {
   return [...Map.groupBy(remaining(tasks), (task) => task.slot)].map(([number, members]) => {
     const ordered = members.length > 1 ? members.sort(byAge) : members;
-    return { number, tasks: ordered, wanted: ordered.every(isWanted) ? ordered : ordered.filter(isWanted) };
+    return { number, tasks: ordered, wanted: ordered.every(isDesiredAlive) ? ordered : ordered.filter(isDesiredAlive) };
   });
 }
 
@@ -45,7 +45,7 @@ export function slotsByNode(tasks: readonly Task[]): readonly Slot[] {
   const placed = remaining(tasks).flatMap((task) => (task.nodeId === undefined ? [] : [{ task, nodeId: task.nodeId }]));
   return [...Map.groupBy(placed, ({ nodeId }) => nodeId)].map(([nodeId, entries]) => {
     const members = entries.map(({ task }) => task).sort(byAge);
-    return { number: 0, nodeId, tasks: members, wanted: members.filter(isWanted) };
+    return { number: 0, nodeId, tasks: members, wanted: members.filter(isDesiredAlive) };
   });
 }
 

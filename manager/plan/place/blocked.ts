@@ -1,12 +1,12 @@
 import type { Network } from "../../../model/network.ts";
 import { isSame } from "../../../model/same.ts";
-import type { Blocked, Task } from "../../../model/task.ts";
+import type { BlockedReason, Task } from "../../../model/task.ts";
 
 /**
  * The task with the reason why it waits. The row stays as it is if it says so already, even if a former version wrote
  * it.
  */
-export function withBlocked(task: Task, blocked: Blocked): Task {
+export function withBlocked(task: Task, blocked: BlockedReason): Task {
   const { status } = task;
   const isSaid = status.error === blocked.error && (status.blocked === undefined || isSame(status.blocked, blocked));
   return isSaid ? task : { ...task, status: { ...status, error: blocked.error, blocked } };

@@ -1,9 +1,9 @@
 import type { NodeId } from "../../../base/id.ts";
 import { omit } from "../../../base/omit.ts";
-import { hostnameOf } from "../../../model/description.ts";
+import { getHostname } from "../../../model/description.ts";
 import type { Node } from "../../../model/node.ts";
 import type { Service } from "../../../model/service.ts";
-import { settingsOf } from "../../../model/service-settings.ts";
+import { getServiceSettings } from "../../../model/service-settings.ts";
 import { isAssigned, isLive, type Task } from "../../../model/task.ts";
 import type { View } from "../../../model/view.ts";
 import { hasNodeVolumes } from "../../../model/volume-affinity.ts";
@@ -38,7 +38,7 @@ export class Homes {
   /** The node on which a new task of the slot has to run. If there is none, the scheduler calls `locate` later. */
   of(slot: number): NodeId | undefined {
     const { spec, specVersion } = this.#service;
-    if (!settingsOf(spec).keepsVolumes) return undefined;
+    if (!getServiceSettings(spec).keepsVolumes) return undefined;
     const location = this.locate({ slot, spec: spec.TaskTemplate, specVersion });
     return location.kind === "node" ? location.nodeId : undefined;
   }
@@ -78,7 +78,7 @@ export function relocateWaiting(
   tasks: readonly Task[],
   { budget, clusterIndex }: PlanTurn,
 ): number | undefined {
-  if (service.removedAt !== undefined || !settingsOf(service.spec).keepsVolumes) return 0;
+  if (service.removedAt !== undefined || !getServiceSettings(service.spec).keepsVolumes) return 0;
   const homes = new Homes(draft, service, new PlaceTasks(draft, service, clusterIndex));
   let changed = 0;
   for (const task of tasks) {
@@ -122,7 +122,7 @@ export function isWaitingAtHome(task: Task, service: Service, view: View): boole
 
 /** Whether the task's successor has to run on the same node. */
 export function isAtHome({ spec }: Task, service: Service): boolean {
-  return settingsOf(service.spec).keepsVolumes && hasNodeVolumes(spec);
+  return getServiceSettings(service.spec).keepsVolumes && hasNodeVolumes(spec);
 }
 
 /** Why a task waits for its home, for users. */
@@ -130,7 +130,7 @@ export function whyAtHome(task: Task, { node }: Host, why: string): string {
   const { status, spec } = node;
   const blame = status.state === "ready" ? availabilities[spec.Availability] : `, which is ${status.state}`;
   const names = volumeNamesOf(task, templateNodeOf(node.id, node));
-  return `${keepingText([task.slot], node)}${blame ?? `: ${why}`}; ${abandonHint(names, hostnameOf(node) || node.id)}`;
+  return `${keepingText([task.slot], node)}${blame ?? `: ${why}`}; ${abandonHint(names, getHostname(node) || node.id)}`;
 }
 
 /** Why the service's tasks wait for a decision about their volumes. Empty if any other task waits for a node as well. */

@@ -1,9 +1,9 @@
 import { overlaps, parseSubnet } from "../../../base/ip/ipv4.ts";
-import { ipv4PoolsOf } from "../../../model/addressing.ts";
-import { vniOf } from "../../../model/encryption.ts";
+import { getIpv4Pools } from "../../../model/addressing.ts";
+import { getVni } from "../../../model/encryption.ts";
 import type { Network } from "../../../model/network.ts";
 import type { Service } from "../../../model/service.ts";
-import { isAssigned, isTerminal, isWanted, type Task } from "../../../model/task.ts";
+import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../../../model/task.ts";
 import type { Draft } from "../../store/draft.ts";
 import { networksOf } from "../../store/index.ts";
 
@@ -30,10 +30,10 @@ export function findNetworkReuseWait(draft: Draft, service: Service): string | u
 }
 
 function findSharedResource(network: Network, removed: Network, service: Service): string | undefined {
-  if (network.vni !== 0 && vniOf(network) === vniOf(removed)) return "VXLAN ID";
+  if (network.vni !== 0 && getVni(network) === getVni(removed)) return "VXLAN ID";
   // `docker run` cannot wait, and need not wait on overlays, which are isolated from each other.
   if (service.attachedTo !== undefined && network.kind !== "local") return undefined;
-  const subnetsOf = (row: Network) => ipv4PoolsOf(row).map(({ subnet }) => parseSubnet(subnet));
+  const subnetsOf = (row: Network) => getIpv4Pools(row).map(({ subnet }) => parseSubnet(subnet));
   const isShared = subnetsOf(network).some((subnet) => subnetsOf(removed).some((other) => overlaps(subnet, other)));
   return isShared ? "subnet" : undefined;
 }
@@ -41,6 +41,6 @@ function findSharedResource(network: Network, removed: Network, service: Service
 /** A task on a down node, or a task that its node failed to kill, may never stop, so nothing waits for it. */
 function isStopping(draft: Draft, task: Task): boolean {
   if (task.nodeId === undefined || !isAssigned(task) || isTerminal(task)) return false;
-  const isUnkillable = !isWanted(task) && task.status.error !== undefined;
+  const isUnkillable = !isDesiredAlive(task) && task.status.error !== undefined;
   return !isUnkillable && (draft.node(task.nodeId)?.status.state ?? "down") !== "down";
 }

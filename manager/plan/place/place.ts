@@ -1,6 +1,6 @@
 import { assertPresent } from "../../../base/assert.ts";
 import type { ServiceId, TaskId } from "../../../base/id.ts";
-import { networkNeedsOf } from "../../../model/network-needs.ts";
+import { getNetworkRequirements } from "../../../model/network-needs.ts";
 import type { GenericResource, PortConfig } from "../../../model/service-spec.ts";
 import type { Task } from "../../../model/task.ts";
 import { hasNodeVolumes } from "../../../model/volume-affinity.ts";
@@ -258,7 +258,7 @@ class Placer {
 
   /** What all tasks of the group ask of a node. */
   #like(task: Task): Group {
-    const networkNeeds = networkNeedsOf(task.spec, this.#draft, task.ports, () =>
+    const networkNeeds = getNetworkRequirements(task.spec, this.#draft, task.ports, () =>
       this.#turn.clusterIndex.fleet.nodes(),
     );
     const first = networkNeeds.length > 0 ? { ...task, networkNeeds } : task;

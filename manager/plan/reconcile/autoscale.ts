@@ -1,7 +1,7 @@
 import type { Instant } from "../../../base/clock.ts";
 import { clamp } from "../../../model/autoscale.ts";
-import { modeOf, type Service } from "../../../model/service.ts";
-import { settingsOf } from "../../../model/service-settings.ts";
+import { getMode, type Service } from "../../../model/service.ts";
+import { getServiceSettings } from "../../../model/service-settings.ts";
 import type { ServiceSpec } from "../../../model/service-spec.ts";
 
 /** The running tasks of a service and how much they use. */
@@ -33,8 +33,8 @@ export class Autoscaler {
 
   /** Undefined if the number of replicas stays as it is. */
   look({ spec }: Pick<Service, "spec">, load: Load, now: Instant): Rescale | undefined {
-    const wish = settingsOf(spec).autoscale;
-    const mode = modeOf(spec.Mode);
+    const wish = getServiceSettings(spec).autoscale;
+    const mode = getMode(spec.Mode);
     if (wish === undefined || mode.kind !== "replicated" || load.cores.length === 0) return undefined;
     const { replicas } = mode;
     if (replicas === 0) return undefined; // The user wants none: the load is from before its last tasks ended.

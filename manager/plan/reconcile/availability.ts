@@ -1,5 +1,5 @@
 import type { Service } from "../../../model/service.ts";
-import { settingsOf } from "../../../model/service-settings.ts";
+import { getServiceSettings } from "../../../model/service-settings.ts";
 import { isAvailable, type Task } from "../../../model/task.ts";
 import { type SlotKey, slotOf } from "../index/slot-index.ts";
 
@@ -45,6 +45,6 @@ export class Allowance {
  * are to go on.
  */
 export function allowanceOf({ spec }: Service, count: () => number): Allowance {
-  const { minAvailable } = settingsOf(spec);
+  const { minAvailable } = getServiceSettings(spec);
   return minAvailable === 0 ? new Allowance() : new Allowance(count() - minAvailable);
 }

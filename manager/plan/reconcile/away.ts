@@ -1,14 +1,14 @@
 import type { Instant } from "../../../base/clock.ts";
 import type { Node } from "../../../model/node.ts";
 import type { Service } from "../../../model/service.ts";
-import { settingsOf } from "../../../model/service-settings.ts";
-import { isAssigned, isTerminal, isWanted, type Task } from "../../../model/task.ts";
+import { getServiceSettings } from "../../../model/service-settings.ts";
+import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../../../model/task.ts";
 import { placeOf } from "../index/slot.ts";
 import type { Action } from "./action.ts";
 
 /** When tasks of a node that is down are replaced; Infinity for never. */
 export function givenUpAt(service: Service, node: Node): Instant {
-  const { onLost } = settingsOf(service.spec);
+  const { onLost } = getServiceSettings(service.spec);
   return onLost.kind === "replace" ? (node.status.downSince ?? 0) + onLost.afterMs : Number.POSITIVE_INFINITY;
 }
 
@@ -55,7 +55,7 @@ export function writersOf(service: Service, tasks: readonly Task[]): ReadonlyMap
 }
 
 export function isFenced({ spec }: Pick<Service, "spec">): boolean {
-  return settingsOf(spec).onLost.kind === "fence";
+  return getServiceSettings(spec).onLost.kind === "fence";
 }
 
 /**
@@ -64,8 +64,8 @@ export function isFenced({ spec }: Pick<Service, "spec">): boolean {
  */
 export function isGivenUpInTime(task: Task, service: Service | undefined): boolean {
   if (service === undefined) return true;
-  const { kind } = settingsOf(service.spec).onLost;
-  return kind !== "fence" && !(kind === "keep" && isWanted(task));
+  const { kind } = getServiceSettings(service.spec).onLost;
+  return kind !== "fence" && !(kind === "keep" && isDesiredAlive(task));
 }
 
 /** Whether the task may be running: its node was told to start it, and nobody has reported its end. */

@@ -2,8 +2,8 @@ import { backoffDelay } from "../../../base/backoff.ts";
 import { type Instant, nanosPerMs } from "../../../base/clock.ts";
 import { times } from "../../../base/limit.ts";
 import type { Service } from "../../../model/service.ts";
-import { type BackOff, backOffOf } from "../../../model/service-label.ts";
-import { settingsOf } from "../../../model/service-settings.ts";
+import { type BackOff, parseBackOff } from "../../../model/service-label.ts";
+import { getServiceSettings } from "../../../model/service-settings.ts";
 import type { Task, TaskRestart } from "../../../model/task.ts";
 
 export interface NextRestart {
@@ -22,7 +22,7 @@ export function nextRestart(ended: Task, service: Service | undefined): NextRest
   const delayMs = restartDelayMs(ended);
   const { state, error, message } = ended.status;
   if (state !== "failed" && state !== "rejected") return { delayMs };
-  const backOff = service === undefined ? backOffOf({}) : settingsOf(service.spec).backOff;
+  const backOff = service === undefined ? parseBackOff({}) : getServiceSettings(service.spec).backOff;
   const isFresh = wasStable(ended, backOff) || ended.specVersion !== service?.specVersion;
   const attempt = (isFresh ? 0 : (ended.restart?.attempt ?? 0)) + 1;
   const restart = { attempt, error: (error ?? message).slice(0, errorLengthMax) };

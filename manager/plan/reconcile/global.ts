@@ -1,8 +1,8 @@
 import { minOf } from "../../../base/extremes.ts";
-import { exhaustedDirectoriesOf } from "../../../model/full-disk.ts";
+import { getExhaustedDirectories } from "../../../model/full-disk.ts";
 import { isDownOrLocked, type Node } from "../../../model/node.ts";
 import type { Service } from "../../../model/service.ts";
-import { endedByItself, isAssigned, isSuccessor, type Task } from "../../../model/task.ts";
+import { exitedOnItsOwn, isAssigned, isSuccessor, type Task } from "../../../model/task.ts";
 import type { View } from "../../../model/view.ts";
 import { constraintsOf, meets } from "../../../scheduler/constraint.ts";
 import { suitsPlatform } from "../../../scheduler/filter.ts";
@@ -50,7 +50,7 @@ export function reconcileGlobal(
 /** Whether an update skips the slot because its node takes no new tasks. A successor that is already there goes on. */
 function isPaused({ wanted }: Slot, node: Node | undefined): boolean {
   const isPrepared = node?.status.state === "ready" && wanted.some((task) => isSuccessor(task) && isAssigned(task));
-  const isDiskFull = node !== undefined && exhaustedDirectoriesOf(node).length > 0;
+  const isDiskFull = node !== undefined && getExhaustedDirectories(node).length > 0;
   return (!isOpen(node) || isDiskFull) && !isPrepared;
 }
 
@@ -89,5 +89,5 @@ function leave(slot: Slot, view: View): readonly Action[] {
 function isSettled(slot: Slot): boolean {
   const newest = slot.tasks.at(-1);
   if (newest === undefined || newest.away !== undefined || shouldRestart(newest, slot.tasks)) return false;
-  return endedByItself(newest);
+  return exitedOnItsOwn(newest);
 }

@@ -1,6 +1,6 @@
 import { never } from "../../../base/clock.ts";
 import { maxOf, minOf } from "../../../base/extremes.ts";
-import type { RunEnd } from "../../../model/job-run.ts";
+import type { RunResult } from "../../../model/job-run.ts";
 import type { Node } from "../../../model/node.ts";
 import { isLive, type Task } from "../../../model/task.ts";
 import { lowestUnused, type Slot, slotsByNode, slotsByNumber } from "../index/slot.ts";
@@ -16,7 +16,7 @@ interface JobInput extends Moment {
 
 /** What to do for a job and, once nothing is left to do, how it ended. */
 export interface JobVerdict extends Verdict {
-  readonly ended?: RunEnd;
+  readonly ended?: RunResult;
 }
 
 /** Desired: `completions` slots, from 0, whose task ended well; never more than `concurrent` of them at work. */

@@ -1,6 +1,6 @@
 import { type Instant, never } from "../../../base/clock.ts";
-import { isOnEncryptedNetwork, whyCannotEncrypt } from "../../../model/encryption.ts";
-import { isDrainedAtOnce, type Node } from "../../../model/node.ts";
+import { getEncryptionProblem, isOnEncryptedNetwork } from "../../../model/encryption.ts";
+import { isImmediateDrain, type Node } from "../../../model/node.ts";
 import type { Service } from "../../../model/service.ts";
 import { isAssigned, isTerminal, type Task } from "../../../model/task.ts";
 import type { View } from "../../../model/view.ts";
@@ -58,7 +58,7 @@ function lossOf(task: Task, node: Node | undefined, slot: Slot, { service, view,
   }
   // If the policy restarts nothing, no other task would take the place of this one.
   if (task.spec.RestartPolicy?.Condition !== "none" && isBarred(task, view)) return "down";
-  if (node.spec.Availability === "drain") return isDrainedAtOnce(node) ? "evicted" : "drained";
+  if (node.spec.Availability === "drain") return isImmediateDrain(node) ? "evicted" : "drained";
   if (task.crowded === true) return "crowded";
   if (lacksEncryption(task, node, view)) return "unfit";
   const constraints = constraintsOf(task.spec);
@@ -70,7 +70,7 @@ function lossOf(task: Task, node: Node | undefined, slot: Slot, { service, view,
 
 /** Whether the task reaches nobody on one of its networks, because its node cannot encrypt any more. */
 function lacksEncryption(task: Task, node: Node, view: View): boolean {
-  if (whyCannotEncrypt(node) === undefined || !isAssigned(task)) return false;
+  if (getEncryptionProblem(node) === undefined || !isAssigned(task)) return false;
   return node.status.state === "ready" && isOnEncryptedNetwork(task.spec, view);
 }
 

@@ -1,6 +1,6 @@
 import { type Instant, never } from "../../../base/clock.ts";
-import { movesFirst } from "../../../model/move-first.ts";
-import { endedByItself, isAvailable, isLive, isRunning, type Task } from "../../../model/task.ts";
+import { startsReplacementFirst } from "../../../model/move-first.ts";
+import { exitedOnItsOwn, isAvailable, isLive, isRunning, type Task } from "../../../model/task.ts";
 import type { Slot } from "../index/slot.ts";
 import { type Action, nothing, type Verdict, wantAll } from "./action.ts";
 import { isDisplaced, isLostAnyway, type Judged, type Moment } from "./loss.ts";
@@ -23,7 +23,7 @@ export function move(slot: Slot, judged: readonly Judged[], moment: Moment): Mov
   const displaced = judged.filter(({ task, loss }) => isRunning(task) && isDisplaced(loss)).map(({ task }) => task);
   const leaving = displaced.at(-1);
   if (leaving === undefined) return withdraw(judged);
-  const isFirst = movesFirst(moment.service.spec) && isToFollow(leaving, slot);
+  const isFirst = startsReplacementFirst(moment.service.spec) && isToFollow(leaving, slot);
   if (!isFirst && moment.allowance.take(displaced)) return undefined;
   const others = judged.filter(({ task }) => !displaced.includes(task));
   if (others.some((one) => isAvailable(one.task) && !isLostAnyway(one))) {
@@ -39,7 +39,7 @@ function bringSuccessor(slot: Slot, leaving: Task, judged: readonly Judged[], mo
   const others = judged.map(({ task }) => task);
   const last = others.at(-1);
   const successor = { replaces: leaving.id, evacuates: true } as const;
-  if (last !== undefined && endedByItself(last) && !others.some(isLive) && !shouldRestart(last, slot.tasks)) {
+  if (last !== undefined && exitedOnItsOwn(last) && !others.some(isLive) && !shouldRestart(last, slot.tasks)) {
     // The restart policy allows no further attempt, and the last task's row stays to tell why. But an update has to
     // reach every slot.
     if (!isUpdating(service) || !isOutdated(leaving, service, view)) return { ...nothing, isMoving: false };

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { openRun } from "../../../model/job-run.ts";
+import { findActiveRun } from "../../../model/job-run.ts";
 import type { Service } from "../../../model/service.ts";
 import type { Task } from "../../../model/task.ts";
 import type { AppliedChange } from "../../store/state.ts";
@@ -72,7 +72,7 @@ class Answers {
       else if (iteration !== undefined) this.iterations.push(iteration);
       this.byDue.set(due, iteration);
     }
-    const open = runs && openRun(runs);
+    const open = runs && findActiveRun(runs);
     if (open !== undefined) expect(open.iteration).toBe(jobIteration);
     expect((runs?.history ?? []).filter(({ outcome }) => outcome === "running").length).toBeLessThanOrEqual(1);
   }

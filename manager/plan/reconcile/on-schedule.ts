@@ -1,9 +1,9 @@
 import { type Instant, never } from "../../../base/clock.ts";
 import { times } from "../../../base/limit.ts";
-import { type JobRuns, openRun, withEnd, withRun } from "../../../model/job-run.ts";
-import { passedRuns, type Schedule } from "../../../model/schedule.ts";
+import { appendRun, endActiveRun, findActiveRun, type JobRuns } from "../../../model/job-run.ts";
+import { type Schedule, scanDueTimes } from "../../../model/schedule.ts";
 import type { Service } from "../../../model/service.ts";
-import { settingsOf } from "../../../model/service-settings.ts";
+import { getServiceSettings } from "../../../model/service-settings.ts";
 import type { View } from "../../../model/view.ts";
 import { merge, nothing, type Verdict } from "./action.ts";
 import type { JobVerdict } from "./job.ts";
@@ -20,14 +20,14 @@ interface ScheduleInput {
  */
 export function onSchedule({ service, view, now }: ScheduleInput, job: () => JobVerdict): Verdict {
   const { runs } = service;
-  const { schedule } = settingsOf(service.spec);
+  const { schedule } = getServiceSettings(service.spec);
   if (runs === undefined || schedule === undefined) return job();
-  const open = openRun(runs);
+  const open = findActiveRun(runs);
   const verdict: JobVerdict = open === undefined ? nothing : job();
   if (verdict.ended !== undefined) {
     if (verdict.actions.length > 0) return verdict; // The run's last tasks are put in order first.
     const endedAt = Math.max(verdict.ended.endedAt, open?.startedAt ?? 0);
-    return become({ ...runs, history: withEnd(runs.history, { ...verdict.ended, endedAt }) });
+    return become({ ...runs, history: endActiveRun(runs.history, { ...verdict.ended, endedAt }) });
   }
   if (schedule.suspend || view.cluster()?.schedulesSuspendedAt !== undefined) return verdict;
   const { queued, ...others } = runs;
@@ -44,23 +44,28 @@ function decide(
   { due: _, ...runs }: JobRuns,
   { first, now }: { readonly first: Instant; readonly now: Instant },
 ): Verdict {
-  const { last, next } = passedRuns(schedule, { first, since: now - times.misfireMaxMs, now });
+  const { last, next } = scanDueTimes(schedule, { first, since: now - times.misfireMaxMs, now });
   const isTooLate = last === undefined || (schedule.misfire === "skip" && now - last > times.misfireMs);
   const isMissed = isTooLate || first !== last;
-  const history = isMissed ? withRun(runs.history, { due: first, outcome: "missed" }) : runs.history;
+  const history = isMissed ? appendRun(runs.history, { due: first, outcome: "missed" }) : runs.history;
   const decided: JobRuns = { ...runs, ...(next === undefined ? {} : { due: next }), history };
   if (isTooLate) return become(decided);
-  if (openRun(runs) === undefined) return begin(service, decided, last, now);
+  if (findActiveRun(runs) === undefined) return begin(service, decided, last, now);
   if (schedule.overlap === "replace") {
-    return begin(service, { ...decided, history: withEnd(history, { outcome: "replaced", endedAt: now }) }, last, now);
+    return begin(
+      service,
+      { ...decided, history: endActiveRun(history, { outcome: "replaced", endedAt: now }) },
+      last,
+      now,
+    );
   }
   if (schedule.overlap === "queue" && runs.queued === undefined) return become({ ...decided, queued: last });
-  return become({ ...decided, history: withRun(history, { due: last, outcome: "skipped" }) });
+  return become({ ...decided, history: appendRun(history, { due: last, outcome: "skipped" }) });
 }
 
 function begin(service: Service, runs: JobRuns, due: Instant, now: Instant): Verdict {
   const iteration = (service.jobIteration ?? 0) + 1;
-  const history = withRun(runs.history, { due, iteration, startedAt: now, outcome: "running" });
+  const history = appendRun(runs.history, { due, iteration, startedAt: now, outcome: "running" });
   return { actions: [{ kind: "runs", runs: { ...runs, history }, iteration }], wakeAt: never };
 }
 

@@ -2,11 +2,11 @@ import { type Instant, nanosPerMs, never } from "../../../base/clock.ts";
 import { minOf } from "../../../base/extremes.ts";
 import type { ServiceId, TaskId } from "../../../base/id.ts";
 import { times } from "../../../base/limit.ts";
-import { networkNeedsOf } from "../../../model/network-needs.ts";
-import { type Move, type RebalanceStatus, reasonAgainstMoving } from "../../../model/rebalance.ts";
+import { getNetworkRequirements } from "../../../model/network-needs.ts";
+import { getRebalanceBlocker, type Move, type RebalanceStatus } from "../../../model/rebalance.ts";
 import type { Service } from "../../../model/service.ts";
-import { settingsOf } from "../../../model/service-settings.ts";
-import { endedByItself, isAssigned, isLive, type Task } from "../../../model/task.ts";
+import { getServiceSettings } from "../../../model/service-settings.ts";
+import { exitedOnItsOwn, isAssigned, isLive, type Task } from "../../../model/task.ts";
 import type { View } from "../../../model/view.ts";
 import { vetoOf } from "../../../scheduler/filter.ts";
 import { activeFilters, askOf, type Group } from "../../../scheduler/place.ts";
@@ -32,7 +32,7 @@ export function reconcileRebalance(service: Service, scene: Scene): Verdict {
   const { rebalance: status, spec } = service;
   if (service.removedAt !== undefined) return nothing;
   if (status?.state === "running") return proceed(service, status, scene);
-  if (!settingsOf(spec).isRebalancedAlone || reasonAgainstMoving(service) !== undefined) return nothing;
+  if (!getServiceSettings(spec).isRebalancedAlone || getRebalanceBlocker(service) !== undefined) return nothing;
   if (!isUneven(service, scene)) return nothing;
   const restsUntil = (status?.endedAt ?? 0) + times.rebalanceRestMs;
   if (restsUntil > scene.now) return { actions: [], wakeAt: restsUntil };
@@ -47,19 +47,19 @@ export function reconcileRebalance(service: Service, scene: Scene): Verdict {
 
 /** The moves that would be made if the service were rebalanced now. */
 export function movesNow(view: View, service: Service, now: Instant): readonly Move[] {
-  if (reasonAgainstMoving(service) !== undefined) return [];
+  if (getRebalanceBlocker(service) !== undefined) return [];
   const tasks = placed(view, service.id);
   return movesOf(service, heirs(tasks), { view, clusterIndex: new ClusterIndex(view), now });
 }
 
 function proceed(service: Service, status: RebalanceStatus, scene: Scene): Verdict {
   const { view, now } = scene;
-  const reason = reasonAgainstMoving(service);
+  const reason = getRebalanceBlocker(service);
   const stopped = (why: string, actions?: readonly Action[]): Verdict =>
     ended({ ...status, state: "stopped", endedAt: now, message: `stopped: ${why}` }, actions);
   if (reason !== undefined) return stopped(`the service ${reason}`);
   const made = [...view.tasksOfService(service.id)].filter((task) => isMadeBy(task, status));
-  const failed = made.find(endedByItself);
+  const failed = made.find(exitedOnItsOwn);
   if (failed !== undefined) return stopped(`task ${failed.id} failed on node ${failed.nodeId}`);
   const stranded = made.filter((task) => isUnplaced(task) && task.status.error !== undefined);
   const [first] = stranded;
@@ -153,7 +153,7 @@ function groupOf(service: Service, { view, clusterIndex }: Scene): Group {
     spec: taskSpecOf(service),
     specVersion: service.specVersion,
     ports: service.endpoint.ports,
-    networkNeeds: networkNeedsOf(taskSpecOf(service), view, service.endpoint.ports),
+    networkNeeds: getNetworkRequirements(taskSpecOf(service), view, service.endpoint.ports),
   };
   const neighbours = neighboursOf(service, clusterIndex.around(view));
   return neighbours === undefined ? group : { ...group, neighbours };

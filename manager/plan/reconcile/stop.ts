@@ -1,7 +1,7 @@
 import { never } from "../../../base/clock.ts";
 import type { Service } from "../../../model/service.ts";
-import { settingsOf } from "../../../model/service-settings.ts";
-import { isWanted, type Task } from "../../../model/task.ts";
+import { getServiceSettings } from "../../../model/service-settings.ts";
+import { isDesiredAlive, type Task } from "../../../model/task.ts";
 import { type Verdict, wantAll } from "./action.ts";
 
 /**
@@ -10,10 +10,10 @@ import { type Verdict, wantAll } from "./action.ts";
  * start. Undefined if there is nothing to do.
  */
 export function reconcileHalt(service: Service, tasks: readonly Task[]): Verdict | undefined {
-  if (settingsOf(service.spec).isStopped)
+  if (getServiceSettings(service.spec).isStopped)
     return { actions: wantAll(tasks.filter(isToStop), "shutdown"), wakeAt: never };
   const startedAt = service.startedAt ?? 0;
-  const past = tasks.filter((task) => task.meta.createdAt < startedAt && !isWanted(task));
+  const past = tasks.filter((task) => task.meta.createdAt < startedAt && !isDesiredAlive(task));
   const actions = wantAll(past, "remove");
   return actions.length === 0 ? undefined : { actions, wakeAt: never };
 }
@@ -24,5 +24,5 @@ export function reconcileHalt(service: Service, tasks: readonly Task[]): Verdict
  */
 function isToStop(task: Task): boolean {
   const isDone = task.jobIteration !== undefined && task.status.state === "complete";
-  return isWanted(task) && !isDone;
+  return isDesiredAlive(task) && !isDone;
 }

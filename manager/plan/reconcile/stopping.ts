@@ -1,9 +1,9 @@
 import { type Instant, nanosPerMs, never } from "../../../base/clock.ts";
 import type { NodeId } from "../../../base/id.ts";
 import { times } from "../../../base/limit.ts";
-import { orderOf } from "../../../model/move-first.ts";
+import { getUpdateOrder } from "../../../model/move-first.ts";
 import type { Service } from "../../../model/service.ts";
-import { isTerminal, isWanted, type Task } from "../../../model/task.ts";
+import { isDesiredAlive, isTerminal, type Task } from "../../../model/task.ts";
 import type { View } from "../../../model/view.ts";
 import { givenUpAt, mayRun } from "./away.ts";
 
@@ -21,12 +21,12 @@ interface Scene {
 /** Whether a new task of the service waits for all tasks of its slot that are still stopping. */
 export function waitsForAll({ spec, updateStatus }: Service): boolean {
   const isBack = updateStatus?.state === "rollback_started" || updateStatus?.state === "rollback_paused";
-  return orderOf(spec, isBack ? spec.RollbackConfig : spec.UpdateConfig) !== "start-first";
+  return getUpdateOrder(spec, isBack ? spec.RollbackConfig : spec.UpdateConfig) !== "start-first";
 }
 
 /** Whether the task was asked to stop and nobody has reported its end. */
 export function isStopping(task: Task): boolean {
-  return !isWanted(task) && mayRun(task);
+  return !isDesiredAlive(task) && mayRun(task);
 }
 
 /**

@@ -1,13 +1,13 @@
 import { type Instant, nanosPerMs, never } from "../../../base/clock.ts";
 import { maxOf } from "../../../base/extremes.ts";
 import { times } from "../../../base/limit.ts";
-import { orderOf } from "../../../model/move-first.ts";
+import { getUpdateOrder } from "../../../model/move-first.ts";
 import type { Service, UpdateStatus } from "../../../model/service.ts";
-import { settingsOf } from "../../../model/service-settings.ts";
+import { getServiceSettings } from "../../../model/service-settings.ts";
 import type { UpdateConfig } from "../../../model/service-spec.ts";
 import {
   compareStates,
-  endedByItself,
+  exitedOnItsOwn,
   isAssigned,
   isLive,
   isSuccessor,
@@ -104,7 +104,9 @@ function handOver(slot: Slot, { service, view, allowance }: UpdateInput): readon
   const clean = live.filter((task) => !old.includes(task));
   const heir = clean.find((task) => task.status.state === "running") ?? clean[0];
   if (heir === undefined) return wantAll(preparedInVain(old), "shutdown");
-  const obstacle = settingsOf(service.spec).isAllNeeded ? undefined : old.find((task) => isExcludedBy(task, heir));
+  const obstacle = getServiceSettings(service.spec).isAllNeeded
+    ? undefined
+    : old.find((task) => isExcludedBy(task, heir));
   if (obstacle !== undefined) {
     const { restart } = heir;
     const count = restart === undefined ? {} : { restart };
@@ -190,7 +192,7 @@ function retryOf(
   service: Service,
 ): { readonly retryAt: Instant; readonly restart?: TaskRestart } {
   const newest = slot.tasks.at(-1);
-  if (newest === undefined || newest === keep || newest.byUpdate !== true || !endedByItself(newest)) return atOnce;
+  if (newest === undefined || newest === keep || newest.byUpdate !== true || !exitedOnItsOwn(newest)) return atOnce;
   if (newest.specVersion !== service.specVersion) return atOnce; // The new spec may work.
   const { delayMs, restart } = nextRestart(newest, service);
   return { retryAt: newest.status.timestamp + delayMs, ...(restart === undefined ? {} : { restart }) };
@@ -207,7 +209,7 @@ function newestMade(slot: Slot, { service }: UpdateInput, since: Instant): reado
   const made = current.findLast((task) => task.byUpdate === true);
   if (made === undefined) return [];
   const here = counted(slot);
-  if (here.includes(made) || endedByItself(made)) return [made];
+  if (here.includes(made) || exitedOnItsOwn(made)) return [made];
   return [current.findLast((task) => here.includes(task)) ?? made];
 }
 
@@ -244,7 +246,7 @@ function failureOf(
   const isRerun = dirty.length > 0 && !dirty.some(({ wanted }) => wanted.some(isLive));
   const failures = tried.flatMap(({ made }) => {
     // After a failure, only a task that has run makes up for it.
-    const newest = made.findLast((task) => endedByItself(task) || task.status.runningAt !== undefined);
+    const newest = made.findLast((task) => exitedOnItsOwn(task) || task.status.runningAt !== undefined);
     if (isRerun && newest?.status.state === "complete") return [];
     return newest !== undefined && failedEarly(newest, config) ? [newest] : [];
   });
@@ -261,7 +263,7 @@ function madeBy(slot: Slot, service: Service, since: Instant): readonly Task[] {
 }
 
 function failedEarly(task: Task, config: UpdateConfig): boolean {
-  if (!endedByItself(task)) return false;
+  if (!exitedOnItsOwn(task)) return false;
   const { runningAt, timestamp } = task.status;
   return runningAt === undefined || timestamp - runningAt <= monitorMs(config);
 }
@@ -313,7 +315,7 @@ const rolledBack = "update rolled back";
 function configOf(service: Service, status: UpdateStatus | undefined): UpdateConfig {
   const rollback = status?.state === "rollback_started" || status?.state === "rollback_paused";
   const config = (rollback ? service.spec.RollbackConfig : service.spec.UpdateConfig) ?? {};
-  return { ...config, Order: orderOf(service.spec, config) };
+  return { ...config, Order: getUpdateOrder(service.spec, config) };
 }
 
 function monitorMs(config: UpdateConfig): number {

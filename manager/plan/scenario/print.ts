@@ -1,9 +1,9 @@
 import type { NodeId } from "../../../base/id.ts";
-import { type AssignmentItem, keyOf } from "../../../model/assignment.ts";
+import { type AssignmentItem, getItemKey } from "../../../model/assignment.ts";
 import type { JobRun } from "../../../model/job-run.ts";
 import type { Network } from "../../../model/network.ts";
 import type { Move } from "../../../model/rebalance.ts";
-import { revisionOf, revisionsOf } from "../../../model/revision.ts";
+import { getCurrentRevision, listRevisions } from "../../../model/revision.ts";
 import type { Service } from "../../../model/service.ts";
 import { isStopped } from "../../../model/service-stop.ts";
 import { compareStates, type Task } from "../../../model/task.ts";
@@ -39,8 +39,8 @@ export class Printer {
   }
 
   revisions(service: Service): readonly string[] {
-    const { number } = revisionOf(service);
-    return revisionsOf(service).map((one) => {
+    const { number } = getCurrentRevision(service);
+    return listRevisions(service).map((one) => {
       const { Replicated } = one.spec.Mode;
       const image = one.spec.TaskTemplate.ContainerSpec.Image;
       const mark = one.number === number ? " runs" : "";
@@ -70,7 +70,7 @@ export class Printer {
 
   assigned(node: NodeId): readonly string[] {
     // The item by which other nodes know this one is left out: it is always there.
-    const items = [...itemsFor(this.#state(), node).values()].filter((item) => keyOf(item) !== `peer/${node}`);
+    const items = [...itemsFor(this.#state(), node).values()].filter((item) => getItemKey(item) !== `peer/${node}`);
     return items.map((item) => this.#item(item)).sort();
   }
 

@@ -4,7 +4,14 @@ import { asId, type NodeId } from "../../../base/id.ts";
 import type { Command } from "../../../model/command.ts";
 import type { NodeDescription, NodeSpec } from "../../../model/node.ts";
 import type { ServiceSpec } from "../../../model/service-spec.ts";
-import { compareStates, isAssigned, isTerminal, isWanted, type Task, type TaskState } from "../../../model/task.ts";
+import {
+  compareStates,
+  isAssigned,
+  isDesiredAlive,
+  isTerminal,
+  type Task,
+  type TaskState,
+} from "../../../model/task.ts";
 import { explainService } from "../explain.ts";
 import { outageOf } from "../outage.ts";
 import { movesNow } from "../reconcile/rebalance.ts";
@@ -320,6 +327,6 @@ function availabilityFrom(word: string): NodeSpec["Availability"] {
 function targetOf(task: Task): TaskState | undefined {
   if (isTerminal(task)) return undefined;
   if (task.away !== undefined) return task.status.state;
-  const target = isWanted(task) ? (task.desiredState === "ready" ? "ready" : "running") : "shutdown";
+  const target = isDesiredAlive(task) ? (task.desiredState === "ready" ? "ready" : "running") : "shutdown";
   return task.status.state === target ? undefined : target;
 }

@@ -2,7 +2,7 @@ import { assertPresent } from "../../../base/assert.ts";
 import { asId } from "../../../base/id.ts";
 import type { Command } from "../../../model/command.ts";
 import type { Observation } from "../../../model/observation.ts";
-import { type VolumeContent, volumeStoreLabel, volumeStoreOf } from "../../../model/volume.ts";
+import { getVolumeStoreId, type VolumeContent, volumeStoreLabel } from "../../../model/volume.ts";
 import type { World } from "./world.ts";
 
 /** The node opens a session as a version that reports volumes. */
@@ -20,6 +20,6 @@ export function volumeReport(world: World, name: string, words: readonly string[
     const [volume = "", content = "data"] = word.split(":");
     return { name: volume, content: content as VolumeContent }; // Scenarios are trusted.
   });
-  const storeId = volumeStoreOf(world.state.node(nodeId)) ?? name;
+  const storeId = getVolumeStoreId(world.state.node(nodeId)) ?? name;
   return { kind: "reportVolumes", nodeId, inventory: { storeId, volumes } };
 }

@@ -1,6 +1,6 @@
 import type { PeerItem, SelfItem } from "../../../model/assignment.ts";
 import { type Destination, type ProbeResult, probeFailures } from "../../../model/doctor.ts";
-import { encryptionOf } from "../../../model/encryption.ts";
+import { getEncryption } from "../../../model/encryption.ts";
 import { tunnelAddress, type VxlanSender, vxlanSource } from "../../wireguard.ts";
 import { publishedEndpointOf } from "./client-path.ts";
 import { attempt, connectTo, exchange, reach } from "./probes.ts";
@@ -33,7 +33,7 @@ export function arrivalsFrom(
 }
 
 function portsOf(self: SelfItem): readonly (readonly ["Data" | "Encrypted", number])[] {
-  const port = encryptionOf(self)?.port;
+  const port = getEncryption(self)?.port;
   return [["Data", self.dataPathPort], ...(port === undefined ? [] : [["Encrypted", port] as const])];
 }
 
@@ -43,7 +43,7 @@ export async function probeWireguard(
   peer: PeerItem,
   namespace: string | undefined,
 ): Promise<readonly ProbeResult[]> {
-  const port = encryptionOf(self)?.port;
+  const port = getEncryption(self)?.port;
   if (port === undefined || namespace === undefined || peer.wireguard === undefined) return [];
   return [
     await attempt({ kind: "wireguard", peer: peer.nodeId, subject: `${port}` }, () =>

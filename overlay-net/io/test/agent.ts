@@ -1,6 +1,6 @@
 import { createInterface } from "node:readline";
 import { getErrorMessage } from "../../../base/error.ts";
-import { type AssignmentItem, keyOf } from "../../../model/assignment.ts";
+import { type AssignmentItem, getItemKey } from "../../../model/assignment.ts";
 import type { DoctorStep, ProbeResult } from "../../../model/doctor.ts";
 import { createDataplane } from "../dataplane.ts";
 
@@ -42,7 +42,7 @@ process.exit(0);
 
 async function carryOut(order: Order): Promise<readonly ProbeResult[] | undefined> {
   if (order.kind === "diagnose") return await dataplane.diagnose(order.step);
-  if (order.kind === "apply") await dataplane.apply(new Map(order.items.map((item) => [keyOf(item), item])));
+  if (order.kind === "apply") await dataplane.apply(new Map(order.items.map((item) => [getItemKey(item), item])));
   else await dataplane[order.kind]();
   return undefined;
 }

@@ -8,7 +8,7 @@ import { until } from "../../../deploy/tools/until.ts";
 import {
   type AssignmentItem,
   type Assignments,
-  keyOf,
+  getItemKey,
   type PeerItem,
   type TaskItem,
 } from "../../../model/assignment.ts";
@@ -74,7 +74,7 @@ function assignmentsOf(lab: Lab, plan: Plan, host: HostName): Assignments {
     ...plan.networks.flatMap((network) => networkItems(lab, plan, { network, host })),
     ...plan.services.flatMap((service) => portItems(plan, service, host)),
   ];
-  return new Map(items.map((item) => [keyOf(item), item]));
+  return new Map(items.map((item) => [getItemKey(item), item]));
 }
 
 function selfItem(lab: Lab, host: HostName): AssignmentItem {

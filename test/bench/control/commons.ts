@@ -1,5 +1,5 @@
-import { type AssignmentItem, keyOf } from "../../../model/assignment.ts";
-import type { Shelf } from "../../../model/shelf.ts";
+import { type AssignmentItem, getItemKey } from "../../../model/assignment.ts";
+import type { AssignmentBucket } from "../../../model/shelf.ts";
 import { shelvesOf } from "../../../worker/io/shelves.ts";
 
 /**
@@ -9,7 +9,7 @@ import { shelvesOf } from "../../../worker/io/shelves.ts";
  */
 export class Commons {
   readonly #items = new Map<string, AssignmentItem>();
-  #shelves: readonly Shelf[] | undefined;
+  #shelves: readonly AssignmentBucket[] | undefined;
 
   /**
    * Takes what one of the workers was told. With `isNews` these are changes, which replace what is known; otherwise
@@ -17,14 +17,14 @@ export class Commons {
    */
   learn(items: Iterable<AssignmentItem>, isNews: boolean): void {
     for (const item of items) {
-      const key = keyOf(item);
+      const key = getItemKey(item);
       if (!isNews && this.#items.has(key)) continue;
       this.#items.set(key, item);
       this.#shelves = undefined;
     }
   }
 
-  get shelves(): readonly Shelf[] {
+  get shelves(): readonly AssignmentBucket[] {
     this.#shelves ??= shelvesOf(new Map(this.#items));
     return this.#shelves;
   }

@@ -3,7 +3,7 @@ import { never } from "../../../base/clock.ts";
 import { realClock, realRandom } from "../../../base/io/real.ts";
 import { type EnrolRequest, enrol } from "../../../daemon/enrol.ts";
 import { Trust } from "../../../manager/io/trust.ts";
-import { type AssignmentItem, type Assignments, keyOf, type TaskItem } from "../../../model/assignment.ts";
+import { type AssignmentItem, type Assignments, getItemKey, type TaskItem } from "../../../model/assignment.ts";
 import type { NodeDescription } from "../../../model/node.ts";
 import type { ContainerStatus } from "../../../worker/container.ts";
 import { Session } from "../../../worker/io/session.ts";
@@ -69,8 +69,8 @@ export class LightWorker {
     const others: AssignmentItem[] = [];
     for (const item of assignments.values()) item.kind === "task" ? items.push(item) : others.push(item);
     this.#commons.learn(others, !complete);
-    this.#items = new Map(items.map((item) => [keyOf(item), item]));
-    for (const item of items) if (before.get(keyOf(item)) !== item) this.#learn(item.id, { item, gone: false });
+    this.#items = new Map(items.map((item) => [getItemKey(item), item]));
+    for (const item of items) if (before.get(getItemKey(item)) !== item) this.#learn(item.id, { item, gone: false });
     for (const id of this.#tasks.keys()) if (!this.#items.has(`task/${id}`)) this.#learn(id, { gone: true });
   }
 

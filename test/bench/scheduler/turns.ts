@@ -6,7 +6,7 @@ import type { Store } from "../../../manager/io/store.ts";
 import type { Input } from "../../../manager/io/turn.ts";
 import type { Observation } from "../../../model/observation.ts";
 import type { Service } from "../../../model/service.ts";
-import { isTerminal, isWanted, type Task, type TaskState } from "../../../model/task.ts";
+import { isDesiredAlive, isTerminal, type Task, type TaskState } from "../../../model/task.ts";
 import { nodeName, type Shape, storeOf } from "./cluster.ts";
 import { Leader, type Measured } from "./leader.ts";
 import { Workers } from "./workers.ts";
@@ -192,7 +192,7 @@ function at(ordered: readonly number[], share: number): number {
 
 function targetOf(task: Task): TaskState | undefined {
   if (isTerminal(task) || task.nodeId === undefined) return undefined;
-  const target = isWanted(task) ? (task.desiredState === "ready" ? "ready" : "running") : "shutdown";
+  const target = isDesiredAlive(task) ? (task.desiredState === "ready" ? "ready" : "running") : "shutdown";
   return task.status.state === target ? undefined : target;
 }
 

@@ -1,7 +1,7 @@
 import type { ReactNode } from "react";
 import { Link, useLocation } from "wouter";
 import type { Network } from "../../../model/answer.ts";
-import type { LiveNetwork, LivePayload, LiveService } from "../../../model/live.ts";
+import type { LiveNetwork, LiveSecretOrConfig, LiveService } from "../../../model/live.ts";
 import { ask } from "../data/api.ts";
 import { useAnswer } from "../data/asked.ts";
 import { compare, serviceRows } from "../data/derive.ts";
@@ -21,7 +21,7 @@ const kinds = {
 } as const;
 
 type Kind = keyof typeof kinds;
-type Resource = LiveNetwork | LivePayload;
+type Resource = LiveNetwork | LiveSecretOrConfig;
 
 const usersShownMax = 6;
 

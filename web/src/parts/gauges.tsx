@@ -1,11 +1,17 @@
 import type { ReactNode } from "react";
 import type { LiveNode } from "../../../model/live.ts";
-import type { NodeUse } from "../../../model/usage.ts";
+import type { NodeUsageSummary } from "../../../model/usage.ts";
 import { bytes, percent } from "./amount.ts";
 import "./usage.css";
 
 /** How much of a node's processor, memory and disk is in use. Without figures it takes the same room, so that nothing jumps. */
-export function Gauges({ node, use }: { readonly node: LiveNode; readonly use: NodeUse | undefined }): ReactNode {
+export function Gauges({
+  node,
+  use,
+}: {
+  readonly node: LiveNode;
+  readonly use: NodeUsageSummary | undefined;
+}): ReactNode {
   return (
     <dl className="gauges">
       <Gauge name="Processor" used={use?.cpu} all={node.cpus} text={(cores) => cores.toFixed(1)} />

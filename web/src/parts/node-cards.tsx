@@ -1,6 +1,6 @@
 import { memo, type ReactNode } from "react";
 import type { LiveNode, LiveTask } from "../../../model/live.ts";
-import type { NodeUse } from "../../../model/usage.ts";
+import type { NodeUsageSummary } from "../../../model/usage.ts";
 import { isRunning, sortedNodes, tasksBy } from "../data/derive.ts";
 import { useCluster } from "../data/live.ts";
 import { usePolled } from "../data/polled.ts";
@@ -15,7 +15,7 @@ export function NodeCards(): ReactNode {
   const leader = cluster.managers.find(
     ({ Leader, NodeID }) => Leader && cluster.tables.node.get(NodeID)?.state !== "down",
   )?.NodeID;
-  const { answer = [], error } = usePolled<readonly NodeUse[]>("/skein/v1/usage/nodes");
+  const { answer = [], error } = usePolled<readonly NodeUsageSummary[]>("/skein/v1/usage/nodes");
   const uses = new Map(error === "" ? answer.map((use) => [use.id, use]) : []);
   return (
     <ul className="cards">
@@ -29,7 +29,7 @@ export function NodeCards(): ReactNode {
 interface CardProps {
   readonly node: LiveNode;
   readonly leads: boolean;
-  readonly use: NodeUse | undefined;
+  readonly use: NodeUsageSummary | undefined;
   readonly tasks: readonly LiveTask[] | undefined;
 }
 

@@ -1,5 +1,5 @@
 import type { TaskItem } from "../../../model/assignment.ts";
-import { registryOf } from "../../../model/registry-auth.ts";
+import { getRegistry } from "../../../model/registry-auth.ts";
 import { isSame } from "../../../model/same.ts";
 import type { TaskSpec } from "../../../model/service-spec.ts";
 import type { Engine } from "../../engine/engine.ts";
@@ -65,5 +65,5 @@ export class Puller {
 }
 
 function accountOf({ spec, registryAuth = "" }: TaskItem): string {
-  return `${registryOf(spec.ContainerSpec.Image)} ${registryAuth}`;
+  return `${getRegistry(spec.ContainerSpec.Image)} ${registryAuth}`;
 }

@@ -4,8 +4,8 @@ import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { parsePastUsage } from "../../../model/parse/usage-message.ts";
 import type { Usage } from "../../../model/usage.ts";
-import { minuteMs, stepAt, UsageHistory } from "../../../model/usage-history.ts";
-import { usageBy } from "../../../model/usage-track.ts";
+import { getStepAt, minuteMs, UsageHistory } from "../../../model/usage-history.ts";
+import { buildUsage } from "../../../model/usage-track.ts";
 import { UsageRecorder } from "./recorder.ts";
 
 let root: string;
@@ -92,8 +92,8 @@ async function recorded(states: readonly Record<string, string>[], recorder = ne
 async function lastMinute(recorder: UsageRecorder, task: string): Promise<Usage | undefined> {
   const history = new UsageHistory();
   history.merge(now, parsePastUsage(await recorder.topics["usage-history"]?.(0)).series);
-  const sample = [...history.series()].find((series) => series.task === task)?.hour.get(stepAt("hour", now) - 1);
-  return sample && usageBy((measure) => Number(sample.usage[measure].toPrecision(3)));
+  const sample = [...history.series()].find((series) => series.task === task)?.hour.get(getStepAt("hour", now) - 1);
+  return sample && buildUsage((measure) => Number(sample.usage[measure].toPrecision(3)));
 }
 
 const twoMinutes = (version: 1 | 2) => [600, 660].map((at) => ({ ...machine(at), ...groups[version](at) }));

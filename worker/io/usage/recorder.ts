@@ -5,7 +5,7 @@ import { getErrorMessage } from "../../../base/error.ts";
 import { replaceFile } from "../../../base/io/replace-file.ts";
 import { wait } from "../../../base/io/wait.ts";
 import type { NodeDescription } from "../../../model/node.ts";
-import type { CurrentUsage, MachineUsage, PackedSeries, PastUsage, Usage } from "../../../model/usage.ts";
+import type { CurrentUsage, HistoricalUsage, MachineUsage, PackedSeries, Usage } from "../../../model/usage.ts";
 import { minuteMs, UsageHistory } from "../../../model/usage-history.ts";
 import type { Log } from "../log.ts";
 import type { Topics } from "../reply.ts";
@@ -88,7 +88,7 @@ export class UsageRecorder {
     return this.#fullDisks.length > 0 ? { fullDisks: this.#fullDisks } : {};
   }
 
-  async #past(since: Instant): Promise<PastUsage> {
+  async #past(since: Instant): Promise<HistoricalUsage> {
     await this.#loaded;
     const machine = this.#lastMinute ?? (await this.#current()).machine;
     const now = this.#options.clock.now();
