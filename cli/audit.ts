@@ -1,4 +1,4 @@
-import type { AuditedChange } from "../model/answer.ts";
+import type { AuditedChange } from "../model/api/responses.ts";
 import { command } from "./command.ts";
 import { text } from "./flag.ts";
 import { type Listing, printList } from "./template/list.ts";

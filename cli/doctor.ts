@@ -1,4 +1,4 @@
-import type { CheckSummary, DoctorCheck, DoctorReport, Finding } from "../model/doctor.ts";
+import type { CheckSummary, DoctorCheck, DoctorReport, Finding } from "../model/network/doctor.ts";
 import { command } from "./command.ts";
 import { text } from "./flag.ts";
 import { nodeReference } from "./node/self.ts";

@@ -1,4 +1,4 @@
-import type { Task } from "../model/answer.ts";
+import type { Task } from "../model/api/responses.ts";
 import type { Context } from "./command.ts";
 import type { Values } from "./flag.ts";
 import { namesFor, type taskListFlags, taskListing } from "./task-rows.ts";

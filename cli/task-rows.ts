@@ -1,4 +1,4 @@
-import type { Node, Service, Task } from "../model/answer.ts";
+import type { Node, Service, Task } from "../model/api/responses.ts";
 import type { Api } from "./api/client.ts";
 import { filtersOf } from "./api/filters.ts";
 import type { PortConfig } from "./api/service-spec.ts";

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
-import type { Service, Task } from "../model/answer.ts";
-import type { TaskUsageSummary } from "../model/usage.ts";
+import type { Service, Task } from "../model/api/responses.ts";
+import type { TaskUsageSummary } from "../model/usage/usage.ts";
 import { filtersOf } from "./api/filters.ts";
 import { type Context, command } from "./command.ts";
 import { CliFailure } from "./failure.ts";

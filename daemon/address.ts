@@ -1,7 +1,7 @@
 import { networkInterfaces } from "node:os";
 import { getErrorMessage, SkeinError } from "../base/error.ts";
 import { canonicalAddress, familyOf, type IpFamily, isIpAddress, isMachineAddress } from "../base/ip/address.ts";
-import { getHost, joinHostPort, splitHostPort } from "../model/host-port.ts";
+import { getHost, joinHostPort, splitHostPort } from "../model/network/host-port.ts";
 import { type InterfaceAddress, interfaceAddresses, sourceTowards } from "./address-source.ts";
 import { isAny } from "./hosts.ts";
 

@@ -10,8 +10,8 @@ import type { ServerNames, SignedServerCertificate } from "../manager/ca/io/serv
 import { renewalRetryMs, rootValidity } from "../manager/ca/renewal.ts";
 import { splitNames, unavailableReasons } from "../manager/io/api-relay.ts";
 import type { Credentials } from "../manager/io/trust.ts";
-import type { Cluster } from "../model/cluster.ts";
-import { getSigningRoot } from "../model/root.ts";
+import type { Cluster } from "../model/cluster/cluster.ts";
+import { getSigningRoot } from "../model/cluster/root-ca.ts";
 import { type ApiRelayTarget, openApiRelay } from "./api-relay-client.ts";
 import type { IssuedServerCertificate, MemoryCredentials } from "./locked/memory-credentials.ts";
 import type { Logger } from "./log.ts";

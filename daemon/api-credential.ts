@@ -2,7 +2,7 @@ import { createHash, timingSafeEqual, type X509Certificate } from "node:crypto";
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
-import type { Grant } from "../model/access.ts";
+import type { Grant } from "../model/cluster/access.ts";
 
 /** What a caller shows: the digest of a client certificate's public key, or of a bearer token. */
 export interface Credential {

@@ -3,7 +3,7 @@ import tls, { type TLSSocket } from "node:tls";
 import { commonServerName } from "../manager/ca/identity.ts";
 import { type ApiRelayRequest, apiRelayProtocol } from "../manager/io/api-relay.ts";
 import { type Credentials, requireManager, tlsVersion } from "../manager/io/trust.ts";
-import { getHost } from "../model/host-port.ts";
+import { getHost } from "../model/network/host-port.ts";
 
 /** Where a node that cannot serve the API relays its clients. */
 export interface ApiRelayTarget extends Pick<ApiRelayRequest, "nodeId" | "reason"> {

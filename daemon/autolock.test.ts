@@ -5,7 +5,7 @@ import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 import { nameOfUnlockKey } from "../manager/ca/io/seal.ts";
 import { createState } from "../manager/store/state.ts";
-import type { Cluster } from "../model/cluster.ts";
+import type { Cluster } from "../model/cluster/cluster.ts";
 import { defaultSwarmSpec } from "../model/parse/swarm-spec.ts";
 import { nameOfKey } from "../raft/io/keys.ts";
 import { Autolock } from "./autolock.ts";

@@ -4,8 +4,8 @@ import { wait } from "../base/io/wait.ts";
 import type { CommittedChange } from "../manager/api/port.ts";
 import { managerAddresses } from "../manager/io/manager-addresses.ts";
 import type { Store } from "../manager/io/store.ts";
-import type { Node } from "../model/node.ts";
-import { getActiveUnlockKeys } from "../model/unlock-keys.ts";
+import { getActiveUnlockKeys } from "../model/cluster/unlock-keys.ts";
+import type { Node } from "../model/node/node.ts";
 import type { DiskLock, Identity } from "./identity.ts";
 import type { Logger } from "./log.ts";
 

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { connect } from "node:net";
-import { splitHostPort } from "../model/host-port.ts";
+import { splitHostPort } from "../model/network/host-port.ts";
 
 const connectMs = 5_000;
 

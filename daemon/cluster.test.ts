@@ -2,7 +2,7 @@ import { X509Certificate } from "node:crypto";
 import { readdirSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import type { InitRequest } from "../manager/api/port.ts";
-import type { SwarmSpec } from "../model/cluster.ts";
+import type { SwarmSpec } from "../model/cluster/cluster.ts";
 import { defaultSwarmSpec } from "../model/parse/swarm-spec.ts";
 import { readIdentity } from "./identity.ts";
 import { inNewWorlds } from "./test/new-worlds.ts";

@@ -1,5 +1,5 @@
 import type { Server } from "node:net";
-import { getHost } from "../model/host-port.ts";
+import { getHost } from "../model/network/host-port.ts";
 import { limitSegments } from "../overlay-net/io/kernel/foreign.ts";
 import { pathMtuMin } from "../overlay-net/path-mtu.ts";
 import { isLoopback } from "./hosts.ts";

@@ -5,7 +5,7 @@ import { publicHalf } from "../manager/ca/io/key.ts";
 import { keyDigest } from "../manager/ca/io/shown-certificate.ts";
 import { joinTokenFor, secretBytes } from "../manager/ca/join-token.ts";
 import { unlockKeyBytes, unlockKeyFrom } from "../manager/ca/unlock-key.ts";
-import type { SeedCommand } from "../model/command.ts";
+import type { SeedCommand } from "../model/cluster/command.ts";
 import type { Addresses } from "./address.ts";
 import type { Identity } from "./identity.ts";
 import { Member, newRaftIdentity } from "./member.ts";

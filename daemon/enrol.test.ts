@@ -8,7 +8,7 @@ import { publicKeyOf } from "../manager/ca/io/request.ts";
 import { joinTokenFor } from "../manager/ca/join-token.ts";
 import { ManagerListener } from "../manager/io/manager-listener.ts";
 import { Trust } from "../manager/io/trust.ts";
-import type { Role } from "../model/node.ts";
+import type { Role } from "../model/node/node.ts";
 import { authority } from "../proto/rpc.ts";
 import { enrol } from "./enrol.ts";
 import { freePort } from "./test/world.ts";

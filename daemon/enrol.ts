@@ -7,7 +7,7 @@ import { parseJoinToken, rootDigest } from "../manager/ca/join-token.ts";
 import { JoinConnection } from "../manager/io/join-connection.ts";
 import { callLeader, type LeaderCallSettings } from "../manager/io/rpc.ts";
 import { anonymousChannel, type Credentials, channelToManagers, type Trust } from "../manager/io/trust.ts";
-import type { Availability, NodeDescription, Role } from "../model/node.ts";
+import type { Availability, NodeDescription, Role } from "../model/node/node.ts";
 import { parseDescription } from "../model/parse/node-message.ts";
 import { fromServiceError, getRedirect } from "../proto/grpc-error.ts";
 import { authority } from "../proto/rpc.ts";

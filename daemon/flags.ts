@@ -2,7 +2,7 @@ import { isIP } from "node:net";
 import { parseArgs } from "node:util";
 import { SkeinError } from "../base/error.ts";
 import { version } from "../base/version.ts";
-import { splitHostPort } from "../model/host-port.ts";
+import { splitHostPort } from "../model/network/host-port.ts";
 import { type LogLevel, logLevels } from "./log.ts";
 import { type RemoteFlags, type RemoteSettings, remoteSettings } from "./remote-settings.ts";
 

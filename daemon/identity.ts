@@ -6,7 +6,7 @@ import type { ClusterId, NodeId } from "../base/id.ts";
 import { createDurableDirectory, syncDirectory } from "../base/io/durable-directory.ts";
 import { getTemporaryPath, replaceFile } from "../base/io/replace-file.ts";
 import { nameOfUnlockKey, seal, unseal } from "../manager/ca/io/seal.ts";
-import type { Role } from "../model/node.ts";
+import type { Role } from "../model/node/node.ts";
 import { memoryFolder } from "./memory-folder.ts";
 
 export interface RaftIdentity {

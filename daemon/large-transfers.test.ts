@@ -12,7 +12,7 @@ import { skein } from "../cli/test/session.ts";
 import { passOn } from "../dashboard/api-proxy.ts";
 import { dial } from "../manager/api/engine/dial.ts";
 import { FakeEngine } from "../manager/api/test/fake-engine.ts";
-import type { LiveLine } from "../model/live.ts";
+import type { LiveLine } from "../model/api/live.ts";
 import { DockerEngine } from "../worker/engine/docker.ts";
 import { mixedText, recut, recutProxy } from "./test/recut.ts";
 import { type Machine, until, World } from "./test/world.ts";

@@ -7,7 +7,7 @@ import { realClock } from "../base/io/real.ts";
 import { type Api, createApi } from "../manager/api/api.ts";
 import { dockerRoutes } from "../manager/api/test/docker-routes.ts";
 import { FakeEngine } from "../manager/api/test/fake-engine.ts";
-import type { Caller } from "../model/access.ts";
+import type { Caller } from "../model/cluster/access.ts";
 import { engineAnswers, engineEvents, membersOf } from "./test/stack-containers.ts";
 import { type Machine, until, World } from "./test/world.ts";
 

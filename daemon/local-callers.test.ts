@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { asId } from "../base/id.ts";
 import { FakeManager, sample } from "../manager/api/test/fake-manager.ts";
 import { FakeNode } from "../manager/api/test/fake-node.ts";
-import type { Caller } from "../model/access.ts";
+import type { Caller } from "../model/cluster/access.ts";
 import { localCallers, peerName } from "./local-callers.ts";
 
 describe("over a real socket", () => {

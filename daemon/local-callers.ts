@@ -3,7 +3,7 @@ import type { Server, Socket } from "node:net";
 import { hostname } from "node:os";
 import type { CallerOf } from "../manager/api/http/server.ts";
 import type { NodePort } from "../manager/api/port.ts";
-import type { Caller } from "../model/access.ts";
+import type { Caller } from "../model/cluster/access.ts";
 import { peerOf } from "../overlay-net/io/kernel/foreign.ts";
 
 type Here = Pick<NodePort, "state" | "appliedRows">;

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { createServer, type Server } from "node:http";
 import { getErrorMessage, SkeinError } from "../base/error.ts";
 import type { NodePort } from "../manager/api/port.ts";
-import { splitHostPort } from "../model/host-port.ts";
+import { splitHostPort } from "../model/network/host-port.ts";
 
 /** Serves `GET /metrics` at an address such as "127.0.0.1:9324". Throws UNAVAILABLE if it cannot listen there. */
 export async function serveMetrics(address: string, node: NodePort, version: string): Promise<Server> {

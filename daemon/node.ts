@@ -17,11 +17,11 @@ import type {
   SwarmState,
 } from "../manager/api/port.ts";
 import type { Credentials } from "../manager/io/trust.ts";
-import type { AttachedTask, StandaloneContainer } from "../model/attached-task.ts";
-import type { RestoreResult } from "../model/backup.ts";
-import { getHost } from "../model/host-port.ts";
-import type { PortConfig } from "../model/service-spec.ts";
-import type { View } from "../model/view.ts";
+import type { RestoreResult } from "../model/cluster/backup.ts";
+import type { View } from "../model/cluster/view.ts";
+import { getHost } from "../model/network/host-port.ts";
+import type { PortConfig } from "../model/service/spec.ts";
+import type { AttachedTask, StandaloneContainer } from "../model/task/attached-task.ts";
 import type { RaftStatus } from "../raft/io/types.ts";
 import { type Addresses, type AddressRequest, chooseAddresses, withPort } from "./address.ts";
 import type { ApiRelayTarget } from "./api-relay-client.ts";

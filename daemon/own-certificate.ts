@@ -1,6 +1,6 @@
 import { newKey } from "../manager/ca/io/key.ts";
 import { nodeValidity, type Validity } from "../manager/ca/renewal.ts";
-import type { Cluster } from "../model/cluster.ts";
+import type { Cluster } from "../model/cluster/cluster.ts";
 import type { Identity } from "./identity.ts";
 import type { NodeOptions } from "./start-member.ts";
 
@@ -20,7 +20,7 @@ export async function ownCertificate(
     import("../manager/ca/io/signer.ts"),
     import("../manager/ca/io/request.ts"),
     import("../manager/ca/api-chain.ts"),
-    import("../model/root.ts"),
+    import("../model/cluster/root-ca.ts"),
   ]);
   const key = former?.key ?? newKey();
   const fresh = nodeValidity(clock.now(), cluster.spec.CAConfig.NodeCertExpiry);

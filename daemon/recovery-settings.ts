@@ -4,10 +4,10 @@ import type { InitRequest } from "../manager/api/port.ts";
 import { prepareCa } from "../manager/ca/io/prepare-root.ts";
 import type { SignerOptions } from "../manager/ca/io/signer.ts";
 import type { Manager } from "../manager/io/manager.ts";
-import type { Cluster, SwarmSpec } from "../model/cluster.ts";
-import type { Availability } from "../model/node.ts";
+import type { Cluster, SwarmSpec } from "../model/cluster/cluster.ts";
+import type { Availability } from "../model/node/node.ts";
 import { parseSwarmSpec, validateSwarmSpec } from "../model/parse/swarm-spec.ts";
-import { isSame } from "../model/same.ts";
+import { isSame } from "../model/service/spec-equality.ts";
 
 /** The changes that the other flags of `swarm init --force-new-cluster` make to the recovered swarm. */
 export interface RecoverySettings {

@@ -4,7 +4,7 @@ import { connect } from "node:net";
 import tls from "node:tls";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { SkeinError } from "../base/error.ts";
-import type { Grant } from "../model/access.ts";
+import type { Grant } from "../model/cluster/access.ts";
 import { type ClientFiles, openSecurely, RemoteEndpoint, sha256 } from "./test/remote-endpoint.ts";
 
 let endpoint: RemoteEndpoint;

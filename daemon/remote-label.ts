@@ -1,7 +1,7 @@
 import { familyOf } from "../base/ip/address.ts";
-import { getHost } from "../model/host-port.ts";
-import type { Labels } from "../model/meta.ts";
-import { apiLabel } from "../model/node.ts";
+import type { Labels } from "../model/cluster/meta.ts";
+import { getHost } from "../model/network/host-port.ts";
+import { apiLabel } from "../model/node/node.ts";
 import { isAny, isLoopback, urlOf } from "./hosts.ts";
 import type { Identity } from "./identity.ts";
 import type { RemoteSettings } from "./remote-settings.ts";

@@ -3,7 +3,7 @@ import { getErrorMessage } from "../base/error.ts";
 import { wait } from "../base/io/wait.ts";
 import { validityOf } from "../manager/ca/io/validity.ts";
 import { renewAt, renewalRetryMs } from "../manager/ca/renewal.ts";
-import type { TrustItem } from "../model/assignment.ts";
+import type { TrustItem } from "../model/task/assignment.ts";
 import type { Identity } from "./identity.ts";
 import type { Logger } from "./log.ts";
 

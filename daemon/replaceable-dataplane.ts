@@ -1,9 +1,9 @@
-import type { Assignments, TaskItem } from "../model/assignment.ts";
-import type { ContainerNetworking } from "../model/dataplane.ts";
-import type { DoctorStep, ProbeResult } from "../model/doctor.ts";
-import type { NodeEncryption } from "../model/encryption.ts";
-import { type NodeDescription, pathMtuMax } from "../model/node.ts";
-import type { MeshReachability } from "../model/node-reach.ts";
+import type { ContainerNetworking } from "../model/network/container-networking.ts";
+import type { DoctorStep, ProbeResult } from "../model/network/doctor.ts";
+import type { NodeEncryption } from "../model/network/encryption.ts";
+import { type NodeDescription, pathMtuMax } from "../model/node/node.ts";
+import type { MeshReachability } from "../model/node/reachability.ts";
+import type { Assignments, TaskItem } from "../model/task/assignment.ts";
 import { createDataplane, type Dataplane, type DataplaneOptions } from "../overlay-net/io/dataplane.ts";
 import { addressBehindNat } from "../overlay-net/io/host-links.ts";
 

@@ -6,10 +6,10 @@ import { isManager, predecessorOf, scheduledJobsOf } from "../manager/control/re
 import { Store } from "../manager/io/store.ts";
 import { draftOf } from "../manager/store/draft.ts";
 import { apply, type State } from "../manager/store/state.ts";
-import type { RestoreResult } from "../model/backup.ts";
-import type { JoinCommand } from "../model/command.ts";
-import { getHostname } from "../model/description.ts";
-import { getActiveUnlockKeys } from "../model/unlock-keys.ts";
+import type { RestoreResult } from "../model/cluster/backup.ts";
+import type { JoinCommand } from "../model/cluster/command.ts";
+import { getActiveUnlockKeys } from "../model/cluster/unlock-keys.ts";
+import { getHostname } from "../model/node/description.ts";
 import { importSnapshot } from "../raft/io/import-snapshot.ts";
 import type { Addresses } from "./address.ts";
 import { firstManagerOf } from "./create-swarm.ts";

@@ -1,6 +1,6 @@
 import type { Clock, Random } from "../base/clock.ts";
 import { type Id, idFromBytes } from "../base/id.ts";
-import type { NodeDescription } from "../model/node.ts";
+import type { NodeDescription } from "../model/node/node.ts";
 import type { Addresses } from "./address.ts";
 import type { Member, MemberOptions } from "./member.ts";
 

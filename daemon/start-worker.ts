@@ -3,7 +3,7 @@ import { hostname } from "node:os";
 import { join } from "node:path";
 import type { Clock, Random } from "../base/clock.ts";
 import { version } from "../base/version.ts";
-import { type NodeDescription, versionLabel } from "../model/node.ts";
+import { type NodeDescription, versionLabel } from "../model/node/node.ts";
 import { kernelHasIpv6 } from "../overlay-net/io/forward6.ts";
 import { tcpListeners } from "../overlay-net/io/kernel/listeners.ts";
 import { readSandbox } from "../overlay-net/io/sandbox-state.ts";

@@ -4,7 +4,7 @@ import { getErrorMessage, SkeinError } from "../base/error.ts";
 import { realClock, realRandom } from "../base/io/real.ts";
 import { version } from "../base/version.ts";
 import { type Api, createApi } from "../manager/api/api.ts";
-import type { NodeDescription } from "../model/node.ts";
+import type { NodeDescription } from "../model/node/node.ts";
 import { viewingContainer, viewSocketOf } from "../worker/docker-socket.ts";
 import { DockerEngine } from "../worker/engine/docker.ts";
 import type { ActivatedSocket } from "./activated-socket.ts";

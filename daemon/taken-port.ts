@@ -1,6 +1,6 @@
 import { SkeinError } from "../base/error.ts";
 import { DockerHttp } from "../base/io/docker-client.ts";
-import { joinHostPort } from "../model/host-port.ts";
+import { joinHostPort } from "../model/network/host-port.ts";
 
 /** Explains an error about a managers' port that is in use, often by the engine for a swarm of its own. Returns other errors unchanged. */
 export async function explainTakenPort(error: unknown, engineSocket: string): Promise<unknown> {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { VolumeCopy } from "../model/volume-answer.ts";
+import type { VolumeCopy } from "../model/api/volume-responses.ts";
 import { inNewWorlds } from "./test/new-worlds.ts";
 import { type Machine, until, type World } from "./test/world.ts";
 

@@ -10,7 +10,7 @@ import { publicKeyOf } from "../manager/ca/io/request.ts";
 import { nodeValidity } from "../manager/ca/renewal.ts";
 import { ManagerListener } from "../manager/io/manager-listener.ts";
 import { Trust } from "../manager/io/trust.ts";
-import type { Role } from "../model/node.ts";
+import type { Role } from "../model/node/node.ts";
 import { defaultSwarmSpec } from "../model/parse/swarm-spec.ts";
 import { authority } from "../proto/rpc.ts";
 import type { Identity } from "./identity.ts";

@@ -1,7 +1,7 @@
 import type * as grpc from "@grpc/grpc-js";
 import type { NodeId } from "../base/id.ts";
-import type { TrustItem } from "../model/assignment.ts";
-import type { Role } from "../model/node.ts";
+import type { Role } from "../model/node/node.ts";
+import type { TrustItem } from "../model/task/assignment.ts";
 import type { Worker } from "../worker/io/worker.ts";
 import type { PublicIdentity } from "./identity.ts";
 

@@ -1,11 +1,11 @@
 import { SkeinError } from "../base/error.ts";
 import { bareAddress, contains, parseAddress, parseSubnet } from "../base/ip/ipv4.ts";
-import { getExtraSubnets, getIpv4Pools } from "../model/addressing.ts";
-import type { Assignments, NetworkItem, SelfItem, TaskItem } from "../model/assignment.ts";
-import { attachmentLabel, defaultRouteOption } from "../model/attachment-label.ts";
-import type { ContainerNetworking, EngineAttachment, EngineNetwork } from "../model/dataplane.ts";
-import { getVni } from "../model/encryption.ts";
-import type { NetworkAttachment } from "../model/task.ts";
+import { attachmentLabel, defaultRouteOption } from "../model/labels/attachment.ts";
+import { getExtraSubnets, getIpv4Pools } from "../model/network/addressing.ts";
+import type { ContainerNetworking, EngineAttachment, EngineNetwork } from "../model/network/container-networking.ts";
+import { getVni } from "../model/network/encryption.ts";
+import type { Assignments, NetworkItem, SelfItem, TaskItem } from "../model/task/assignment.ts";
+import type { NetworkAttachment } from "../model/task/task.ts";
 import { ipv6In } from "./dual-stack.ts";
 import { sliceGateway, sliceSubnet } from "./slice.ts";
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { SkeinError } from "../base/error.ts";
 import { asId } from "../base/id.ts";
-import { type AssignmentItem, type Assignments, getItemKey, type TaskItem } from "../model/assignment.ts";
+import { type AssignmentItem, type Assignments, getItemKey, type TaskItem } from "../model/task/assignment.ts";
 import { containerNetworking } from "./container-networking.ts";
 import { type Desired, desiredOf } from "./desired.ts";
 import { refusalOf } from "./dns-answer.ts";

@@ -1,7 +1,8 @@
 import type { NetworkId, TaskId } from "../base/id.ts";
 import { familyOf } from "../base/ip/address.ts";
 import { bareAddress } from "../base/ip/ipv4.ts";
-import type { Addressing } from "../model/addressing.ts";
+import type { Addressing } from "../model/network/addressing.ts";
+import { getVni, isEncrypted } from "../model/network/encryption.ts";
 import type {
   AssignmentItem,
   Assignments,
@@ -12,8 +13,7 @@ import type {
   SelfItem,
   ServiceItem,
   TaskItem,
-} from "../model/assignment.ts";
-import { getVni, isEncrypted } from "../model/encryption.ts";
+} from "../model/task/assignment.ts";
 import { mtuOption } from "./container-networking.ts";
 import { ipv6In, mtuForIpv6 } from "./dual-stack.ts";
 import { type OwnRecord, ownRecordOf } from "./own-record.ts";

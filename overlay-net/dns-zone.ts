@@ -1,7 +1,7 @@
 import type { NetworkId } from "../base/id.ts";
 import type { IpFamily } from "../base/ip/address.ts";
 import { formatAddress6 } from "../base/ip/ipv6.ts";
-import type { NamedTask, ServiceItem } from "../model/assignment.ts";
+import type { NamedTask, ServiceItem } from "../model/task/assignment.ts";
 import type { Desired, DesiredNetwork } from "./desired.ts";
 import { findOwnAddress } from "./own-record.ts";
 import { servicesOverIpv6 } from "./services6.ts";

@@ -7,7 +7,7 @@ import {
   type NetworkItem,
   type PortItem,
   type SelfItem,
-} from "../model/assignment.ts";
+} from "../model/task/assignment.ts";
 import { type Desired, desiredOf } from "./desired.ts";
 import { ipv4Of, ipv6In, onMesh6 } from "./dual-stack.ts";
 import { hostRules6 } from "./host-rules6.ts";

@@ -1,6 +1,6 @@
 import { bareAddress, contains, formatAddress, parseAddress, parseSubnet, sizeOf } from "../base/ip/ipv4.ts";
 import { formatAddress6, parseAddress6 } from "../base/ip/ipv6.ts";
-import { type Addressing, getIpv4Pools, ipv6MtuMin } from "../model/addressing.ts";
+import { type Addressing, getIpv4Pools, ipv6MtuMin } from "../model/network/addressing.ts";
 
 /*
  * IPv6 addresses are not allocated: each follows from an IPv4 address. The addresses of a network's IPv4 subnets are numbered in a row, and

@@ -1,7 +1,7 @@
 import { familyOf, type IpFamily, isIpv4 } from "../base/ip/address.ts";
 import { contains, parseAddress, parseSubnet } from "../base/ip/ipv4.ts";
-import type { PeerItem, PortItem } from "../model/assignment.ts";
-import { isMeshEncrypted } from "../model/encryption.ts";
+import { isMeshEncrypted } from "../model/network/encryption.ts";
+import type { PeerItem, PortItem } from "../model/task/assignment.ts";
 import type { Desired } from "./desired.ts";
 import { anyAddress, familyWords } from "./family-words.ts";
 import { legacyHop } from "./legacy-reply-path.ts";

@@ -1,4 +1,4 @@
-import { isMeshEncrypted } from "../model/encryption.ts";
+import { isMeshEncrypted } from "../model/network/encryption.ts";
 import type { Desired } from "./desired.ts";
 import { meshSubnet6, onMesh6 } from "./dual-stack.ts";
 import { connectionChains, meshOnlyChain, nodesByMac, portChain, publishedElement } from "./host-rules.ts";

@@ -1,4 +1,4 @@
-import { isMeshEncrypted } from "../model/encryption.ts";
+import { isMeshEncrypted } from "../model/network/encryption.ts";
 import type { Desired } from "./desired.ts";
 import { linkNames, meshMac } from "./link-name.ts";
 import type { KernelChange } from "./netlink/change.ts";

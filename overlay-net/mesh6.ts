@@ -1,6 +1,6 @@
 import { familyOf } from "../base/ip/address.ts";
-import { ipv6MtuMin } from "../model/addressing.ts";
-import type { PortItem } from "../model/assignment.ts";
+import { ipv6MtuMin } from "../model/network/addressing.ts";
+import type { PortItem } from "../model/task/assignment.ts";
 import type { Desired } from "./desired.ts";
 import { isOnMesh6, meshSubnet6, nextHop6, onMesh6 } from "./dual-stack.ts";
 import { legacyMac } from "./legacy-reply-path.ts";

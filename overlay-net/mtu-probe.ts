@@ -1,4 +1,4 @@
-import type { SelfItem } from "../model/assignment.ts";
+import type { SelfItem } from "../model/task/assignment.ts";
 import { meshMac } from "./link-name.ts";
 import { addressBytes, macBytes } from "./netlink/address.ts";
 import { bigEndian16, concatenated, viewOf } from "./netlink/wire.ts";

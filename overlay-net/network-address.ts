@@ -1,7 +1,7 @@
 import { invalid } from "../base/error.ts";
 import { contains, formatAddress, parseAddress, parseSubnet, sizeOf } from "../base/ip/ipv4.ts";
-import { getIpamConfigs, getIpv4Pools, type Pool } from "../model/addressing.ts";
-import type { Network } from "../model/network.ts";
+import { getIpamConfigs, getIpv4Pools, type Pool } from "../model/network/addressing.ts";
+import type { Network } from "../model/network/network.ts";
 import { ipv4Of, ipv6In } from "./dual-stack.ts";
 import { type AllocatedAddress, allocateAddress } from "./subnet.ts";
 

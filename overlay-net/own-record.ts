@@ -1,7 +1,7 @@
 import type { NetworkId, ServiceId } from "../base/id.ts";
 import type { IpFamily } from "../base/ip/address.ts";
 import { bareAddress } from "../base/ip/ipv4.ts";
-import type { TaskItem } from "../model/assignment.ts";
+import type { TaskItem } from "../model/task/assignment.ts";
 import type { DesiredNetwork } from "./desired.ts";
 import { ipv6In } from "./dual-stack.ts";
 

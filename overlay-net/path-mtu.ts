@@ -1,4 +1,4 @@
-import type { PeerItem } from "../model/assignment.ts";
+import type { PeerItem } from "../model/task/assignment.ts";
 
 /** What every path of IPv6 carries, and every usual tunnel. Smaller sizes are not tried. */
 export const pathMtuMin = 1_280;

@@ -1,6 +1,6 @@
 import { familyOf } from "../base/ip/address.ts";
 import { contains6, parseAddress6, parseInterface6 } from "../base/ip/ipv6.ts";
-import type { PortItem } from "../model/assignment.ts";
+import type { PortItem } from "../model/task/assignment.ts";
 import type { Desired } from "./desired.ts";
 import { isOnMesh6 } from "./dual-stack.ts";
 

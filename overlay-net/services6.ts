@@ -1,4 +1,4 @@
-import type { NamedTask, ServiceItem } from "../model/assignment.ts";
+import type { NamedTask, ServiceItem } from "../model/task/assignment.ts";
 import type { DesiredNetwork } from "./desired.ts";
 import { ipv6In } from "./dual-stack.ts";
 

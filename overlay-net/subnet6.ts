@@ -9,8 +9,8 @@ import {
   type Subnet6,
   sizeOf6,
 } from "../base/ip/ipv6.ts";
-import type { Ipv6Pool } from "../model/addressing.ts";
-import type { NetworkSpec } from "../model/network.ts";
+import type { Ipv6Pool } from "../model/network/addressing.ts";
+import type { NetworkSpec } from "../model/network/network.ts";
 import { meshSubnet6 } from "./dual-stack.ts";
 
 export interface Ipv6Request {

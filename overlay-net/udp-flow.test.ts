@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { asId } from "../base/id.ts";
-import type { PortItem, SelfItem } from "../model/assignment.ts";
+import type { PortItem, SelfItem } from "../model/task/assignment.ts";
 import { isStaleInContainer, isStaleOnHost, losesBackend, onlyGains } from "./udp-flow.ts";
 
 const self: SelfItem = {

@@ -1,5 +1,5 @@
 import { familyOf, type IpFamily } from "../base/ip/address.ts";
-import type { SelfItem } from "../model/assignment.ts";
+import type { SelfItem } from "../model/task/assignment.ts";
 import { nextHop6, onMesh6 } from "./dual-stack.ts";
 import { anyAddress, familyWords } from "./family-words.ts";
 import { exitMac, gatewayGroup, gatewayMac, linkNames } from "./link-name.ts";

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { asId } from "../base/id.ts";
-import { type AssignmentItem, type Assignments, getItemKey, type PeerItem } from "../model/assignment.ts";
+import { type AssignmentItem, type Assignments, getItemKey, type PeerItem } from "../model/task/assignment.ts";
 import { desiredOf } from "./desired.ts";
 import { hostRules } from "./host-rules.ts";
 import { meshLinks, meshPeers, meshSetup } from "./mesh-links.ts";

@@ -1,8 +1,8 @@
 import { getErrorMessage, invalid } from "../base/error.ts";
 import { familyOf, type IpFamily } from "../base/ip/address.ts";
 import { parseSubnet } from "../base/ip/ipv4.ts";
-import { type AssignmentItem, type Assignments, getItemKey, type NamedTask } from "../model/assignment.ts";
-import { getVni, isWireguardKey } from "../model/encryption.ts";
+import { getVni, isWireguardKey } from "../model/network/encryption.ts";
+import { type AssignmentItem, type Assignments, getItemKey, type NamedTask } from "../model/task/assignment.ts";
 import { mtuOption } from "./container-networking.ts";
 import { ipv6In } from "./dual-stack.ts";
 import { familyWords } from "./family-words.ts";

@@ -1,6 +1,6 @@
 import type { NetworkId } from "../base/id.ts";
 import { familyOf, type IpFamily } from "../base/ip/address.ts";
-import type { ServiceItem } from "../model/assignment.ts";
+import type { ServiceItem } from "../model/task/assignment.ts";
 import type { DesiredNetwork } from "./desired.ts";
 import { anyAddress, familyWords } from "./family-words.ts";
 import { balance, defineTable, deleteTable, elements, replaceTable } from "./rule-text.ts";

@@ -1,4 +1,4 @@
-import type { PeerItem } from "../model/assignment.ts";
+import type { PeerItem } from "../model/task/assignment.ts";
 import { tunnelAddress } from "./wireguard.ts";
 
 /** The settings of a WireGuard device. */

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { asId } from "../base/id.ts";
-import type { PeerItem, SelfItem } from "../model/assignment.ts";
-import type { PeerEncryption } from "../model/encryption.ts";
+import type { PeerEncryption } from "../model/network/encryption.ts";
+import type { PeerItem, SelfItem } from "../model/task/assignment.ts";
 import { isTurnToRotate, withKnownEncryption } from "./wireguard.ts";
 import { configChange, parseDump, type WireguardConfig, wireguardPeers } from "./wireguard-config.ts";
 

@@ -1,6 +1,6 @@
 import { familyOf } from "../base/ip/address.ts";
-import type { Assignments, PeerItem, SelfItem } from "../model/assignment.ts";
-import { isMeshEncrypted } from "../model/encryption.ts";
+import { isMeshEncrypted } from "../model/network/encryption.ts";
+import type { Assignments, PeerItem, SelfItem } from "../model/task/assignment.ts";
 
 /*
  * WireGuard's device is the only interface of a network namespace of its own, and encrypted VXLANs have their UDP sockets there. So no

@@ -1,10 +1,10 @@
 import type { NodeId } from "../base/id.ts";
-import { usesReadOnlySocket } from "../model/container-label.ts";
-import { getExhaustedDirectories } from "../model/full-disk.ts";
-import { findUnmetRequirements, type NetworkRequirement } from "../model/network-needs.ts";
-import type { Node } from "../model/node.ts";
-import type { TaskSpec } from "../model/service-spec.ts";
-import type { FilterName } from "../model/task.ts";
+import { usesReadOnlySocket } from "../model/labels/container.ts";
+import { findUnmetRequirements, type NetworkRequirement } from "../model/network/requirements.ts";
+import { getExhaustedDirectories } from "../model/node/full-disk.ts";
+import type { Node } from "../model/node/node.ts";
+import type { TaskSpec } from "../model/service/spec.ts";
+import type { FilterName } from "../model/task/task.ts";
 import { type Constraint, meets } from "./constraint.ts";
 import { freeOn, isPortTaken, type Released } from "./free.ts";
 import type { Host } from "./host.ts";

@@ -1,7 +1,7 @@
 import { Heap } from "../base/heap.ts";
 import type { NodeId } from "../base/id.ts";
-import type { Node } from "../model/node.ts";
-import type { Task } from "../model/task.ts";
+import type { Node } from "../model/node/node.ts";
+import type { Task } from "../model/task/task.ts";
 import { Host } from "./host.ts";
 import { Load } from "./load.ts";
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { asId } from "../base/id.ts";
-import type { PortConfig, TaskSpec } from "../model/service-spec.ts";
+import type { PortConfig, TaskSpec } from "../model/service/spec.ts";
 import { reasonsAgainst, vetoOf } from "./filter.ts";
 import { freeOn, isPortTaken } from "./free.ts";
 import { Host } from "./host.ts";

@@ -1,5 +1,5 @@
 import { addToCount } from "../base/count.ts";
-import type { GenericResource } from "../model/service-spec.ts";
+import type { GenericResource } from "../model/service/spec.ts";
 
 /** How many of each kind: a named resource counts one. */
 export function countGeneric(resources: readonly GenericResource[]): ReadonlyMap<string, number> {

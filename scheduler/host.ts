@@ -1,4 +1,4 @@
-import type { Node } from "../model/node.ts";
+import type { Node } from "../model/node/node.ts";
 import { Load } from "./load.ts";
 
 /** A node and its load. The load moves while tasks are placed, so that each sees those before it. */

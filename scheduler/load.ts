@@ -1,6 +1,6 @@
 import { addToCount } from "../base/count.ts";
-import type { GenericResource, PortConfig, TaskSpec } from "../model/service-spec.ts";
-import { isLive, isTerminal, type Task } from "../model/task.ts";
+import type { GenericResource, PortConfig, TaskSpec } from "../model/service/spec.ts";
+import { isLive, isTerminal, type Task } from "../model/task/task.ts";
 import { countGeneric, type GenericDemand, namesOf } from "./generic.ts";
 
 /** What one task takes from its node. Limits do not count, only reservations. */

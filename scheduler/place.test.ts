@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { asId } from "../base/id.ts";
-import type { Node } from "../model/node.ts";
-import type { TaskSpec } from "../model/service-spec.ts";
-import type { Task } from "../model/task.ts";
+import type { Node } from "../model/node/node.ts";
+import type { TaskSpec } from "../model/service/spec.ts";
+import type { Task } from "../model/task/task.ts";
 import { Fleet } from "./fleet.ts";
 import { askOf, place as placing } from "./place.ts";
 import { Refusal } from "./refusal.ts";

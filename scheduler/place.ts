@@ -1,8 +1,8 @@
 import type { Instant } from "../base/clock.ts";
 import type { NodeId } from "../base/id.ts";
-import type { NetworkRequirement } from "../model/network-needs.ts";
-import type { PortConfig, TaskSpec } from "../model/service-spec.ts";
-import { isLive, type Task } from "../model/task.ts";
+import type { NetworkRequirement } from "../model/network/requirements.ts";
+import type { PortConfig, TaskSpec } from "../model/service/spec.ts";
+import { isLive, type Task } from "../model/task/task.ts";
 import { constraintsOf } from "./constraint.ts";
 import { type Ask, askedOfRow, type Explanation, explain, type Filter, filters, vetoOf } from "./filter.ts";
 import type { Fleet } from "./fleet.ts";

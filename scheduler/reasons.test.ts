@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { PortConfig, TaskSpec } from "../model/service-spec.ts";
+import type { PortConfig, TaskSpec } from "../model/service/spec.ts";
 import { filters, reasonsAgainst } from "./filter.ts";
 import { Host } from "./host.ts";
 import { askOf } from "./place.ts";

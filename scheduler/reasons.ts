@@ -1,5 +1,5 @@
-import type { Node } from "../model/node.ts";
-import type { TaskSpec } from "../model/service-spec.ts";
+import type { Node } from "../model/node/node.ts";
+import type { TaskSpec } from "../model/service/spec.ts";
 import { type Constraint, meets } from "./constraint.ts";
 import type { Free } from "./free.ts";
 import type { Demand } from "./load.ts";

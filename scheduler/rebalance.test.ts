@@ -1,10 +1,10 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { asId, type NodeId } from "../base/id.ts";
-import type { Node } from "../model/node.ts";
-import type { Move } from "../model/rebalance.ts";
-import type { TaskSpec } from "../model/service-spec.ts";
-import type { Task } from "../model/task.ts";
+import type { Node } from "../model/node/node.ts";
+import type { Move } from "../model/service/rebalance.ts";
+import type { TaskSpec } from "../model/service/spec.ts";
+import type { Task } from "../model/task/task.ts";
 import { vetoOf } from "./filter.ts";
 import { Fleet } from "./fleet.ts";
 import { activeFilters, askOf, place } from "./place.ts";

@@ -1,7 +1,7 @@
 import { addToCount } from "../base/count.ts";
 import type { NodeId } from "../base/id.ts";
-import type { Move } from "../model/rebalance.ts";
-import type { Task } from "../model/task.ts";
+import type { Move } from "../model/service/rebalance.ts";
+import type { Task } from "../model/task/task.ts";
 import { readerOf } from "./constraint.ts";
 import { type Bin, evenly, groupOf } from "./even.ts";
 import { type Ask, vetoOf } from "./filter.ts";

@@ -1,8 +1,8 @@
 import { asId } from "../base/id.ts";
-import { newMeta } from "../model/meta.ts";
-import type { Node, NodeDescription } from "../model/node.ts";
-import type { TaskSpec } from "../model/service-spec.ts";
-import type { Task, TaskState } from "../model/task.ts";
+import { newMeta } from "../model/cluster/meta.ts";
+import type { Node, NodeDescription } from "../model/node/node.ts";
+import type { TaskSpec } from "../model/service/spec.ts";
+import type { Task, TaskState } from "../model/task/task.ts";
 
 /** A node that is up, for tests. */
 export function sampleNode(id: string, part: Partial<Node> = {}, description: Partial<NodeDescription> = {}): Node {

@@ -1,7 +1,7 @@
 import type { Instant } from "../base/clock.ts";
 import { addToCount } from "../base/count.ts";
 import type { NodeId, TaskId } from "../base/id.ts";
-import { isAssigned, isAvailable, isLive, type Task } from "../model/task.ts";
+import { isAssigned, isAvailable, isLive, type Task } from "../model/task/task.ts";
 
 /** A task that waits for another's end, and that one. */
 export interface Pair {

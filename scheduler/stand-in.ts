@@ -1,4 +1,4 @@
-import type { Node } from "../model/node.ts";
+import type { Node } from "../model/node/node.ts";
 
 /**
  * What plans see of a node that is set aside: it takes nothing, what it has stays, and nothing else of its row is read.

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { asId } from "../base/id.ts";
-import { type AssignmentItem, type Assignments, getItemKey } from "../model/assignment.ts";
+import { type AssignmentItem, type Assignments, getItemKey } from "../model/task/assignment.ts";
 import { type AssignmentPart, AssignmentReader } from "./assignment-set.ts";
 import { aTask } from "./sample.ts";
 

@@ -1,5 +1,5 @@
-import { type AssignmentItem, type Assignments, getItemKey } from "../model/assignment.ts";
-import { getBucket } from "../model/shelf.ts";
+import { type AssignmentItem, type Assignments, getItemKey } from "../model/task/assignment.ts";
+import { getBucket } from "../model/task/assignment-bucket.ts";
 
 /** One assignment message from the leader, parsed. */
 export interface AssignmentPart {

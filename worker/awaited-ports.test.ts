@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import type { TaskItem } from "../model/assignment.ts";
-import type { PortConfig } from "../model/service-spec.ts";
+import type { PortConfig } from "../model/service/spec.ts";
+import type { TaskItem } from "../model/task/assignment.ts";
 import { awaitedPorts, isListening, listeningPorts } from "./awaited-ports.ts";
 import { aContainer, aTask } from "./sample.ts";
 

@@ -1,4 +1,4 @@
-import type { TaskItem } from "../model/assignment.ts";
+import type { TaskItem } from "../model/task/assignment.ts";
 import type { ContainerStatus } from "./container.ts";
 
 /** The TCP ports that a container must listen on before requests are sent to its task. */

@@ -1,4 +1,4 @@
-import type { Labels } from "../model/meta.ts";
+import type { Labels } from "../model/cluster/meta.ts";
 
 /** One container as the engine describes it. */
 export interface ContainerStatus {

@@ -1,8 +1,8 @@
-import type { Assignments, TaskItem } from "../model/assignment.ts";
-import type { ContainerNetworking } from "../model/dataplane.ts";
-import type { DoctorStep, ProbeResult } from "../model/doctor.ts";
-import type { NodeEncryption } from "../model/encryption.ts";
-import type { MeshReachability } from "../model/node-reach.ts";
+import type { ContainerNetworking } from "../model/network/container-networking.ts";
+import type { DoctorStep, ProbeResult } from "../model/network/doctor.ts";
+import type { NodeEncryption } from "../model/network/encryption.ts";
+import type { MeshReachability } from "../model/node/reachability.ts";
+import type { Assignments, TaskItem } from "../model/task/assignment.ts";
 
 /** The node's network as the worker uses it; overlay-net/io implements it. */
 export interface Dataplane {

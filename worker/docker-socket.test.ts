@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { Mount, TaskSpec } from "../model/service-spec.ts";
+import type { Mount, TaskSpec } from "../model/service/spec.ts";
 import { viewSocketOf, withDockerSocket } from "./docker-socket.ts";
 
 const bind = (Source: string): Mount => ({ Type: "bind", Source, Target: "/var/run/docker.sock", ReadOnly: true });

@@ -1,6 +1,6 @@
-import type { Caller } from "../model/access.ts";
-import { isDockerSocket, keepsEngineSocket, usesReadOnlySocket } from "../model/container-label.ts";
-import type { Mount, TaskSpec } from "../model/service-spec.ts";
+import type { Caller } from "../model/cluster/access.ts";
+import { isDockerSocket, keepsEngineSocket, usesReadOnlySocket } from "../model/labels/container.ts";
+import type { Mount, TaskSpec } from "../model/service/spec.ts";
 
 /**
  * Replaces the engine's socket with Skein's (`socket`) in the spec's mounts, unless a label keeps it. The engine knows

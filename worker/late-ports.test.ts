@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { asId } from "../base/id.ts";
-import { type AssignmentItem, getItemKey } from "../model/assignment.ts";
+import { type AssignmentItem, getItemKey } from "../model/task/assignment.ts";
 import { publishedWithoutNetwork } from "./late-ports.ts";
 import { taskWith } from "./sample.ts";
 

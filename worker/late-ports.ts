@@ -1,4 +1,4 @@
-import type { Assignments, TaskItem } from "../model/assignment.ts";
+import type { Assignments, TaskItem } from "../model/task/assignment.ts";
 
 /**
  * This node's tasks without an overlay whose service publishes a port. Those that began before it did so are

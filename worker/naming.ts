@@ -1,8 +1,8 @@
 import type { NodeId } from "../base/id.ts";
-import type { TaskItem } from "../model/assignment.ts";
-import { attachmentLabel, managedLabel } from "../model/attachment-label.ts";
-import type { Labels } from "../model/meta.ts";
-import { formatTaskName } from "../model/service.ts";
+import type { Labels } from "../model/cluster/meta.ts";
+import { attachmentLabel, managedLabel } from "../model/labels/attachment.ts";
+import { formatTaskName } from "../model/service/service.ts";
+import type { TaskItem } from "../model/task/assignment.ts";
 
 /**
  * Labels on a task's container. Other tools read the ones of Docker Swarm; `managed` distinguishes Skein's containers

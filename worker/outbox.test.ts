@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { asId } from "../base/id.ts";
-import type { TaskReport } from "../model/assignment.ts";
-import type { TaskState } from "../model/task.ts";
+import type { TaskReport } from "../model/task/assignment.ts";
+import type { TaskState } from "../model/task/task.ts";
 import { Outbox } from "./outbox.ts";
 
 const report = (task: string, state: TaskState): TaskReport => ({

@@ -1,5 +1,5 @@
 import type { TaskId } from "../base/id.ts";
-import type { TaskReport } from "../model/assignment.ts";
+import type { TaskReport } from "../model/task/assignment.ts";
 
 interface Entry {
   readonly report: TaskReport;

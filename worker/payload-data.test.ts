@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { asId } from "../base/id.ts";
-import type { AssignmentItem, Assignments, SecretOrConfigItem } from "../model/assignment.ts";
-import { getItemKey } from "../model/assignment.ts";
+import type { AssignmentItem, Assignments, SecretOrConfigItem } from "../model/task/assignment.ts";
+import { getItemKey } from "../model/task/assignment.ts";
 import { payloadData } from "./payload-data.ts";
 import { taskWith } from "./sample.ts";
 

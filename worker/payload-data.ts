@@ -1,5 +1,5 @@
 import { invalid, SkeinError } from "../base/error.ts";
-import type { Assignments, SecretOrConfigItem, TaskItem } from "../model/assignment.ts";
+import type { Assignments, SecretOrConfigItem, TaskItem } from "../model/task/assignment.ts";
 import { type TemplateNode, templateContext } from "../model/template/context.ts";
 import { expandTemplates, expandText } from "../model/template/expand.ts";
 import { stringOf } from "../model/template/functions.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { asId } from "../base/id.ts";
-import type { TaskItem, TaskReport } from "../model/assignment.ts";
+import type { TaskItem, TaskReport } from "../model/task/assignment.ts";
 import type { ContainerStatus } from "./container.ts";
 import { aContainer, aTask } from "./sample.ts";
 import { type NewReport, step } from "./step.ts";

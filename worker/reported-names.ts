@@ -1,4 +1,4 @@
-import { shortContainerId } from "../model/dns-names.ts";
+import { shortContainerId } from "../model/task/dns-names.ts";
 import type { TaskFacts } from "./step.ts";
 
 interface ReportedNames {

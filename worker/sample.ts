@@ -1,6 +1,6 @@
 import { asId } from "../base/id.ts";
-import type { TaskItem } from "../model/assignment.ts";
-import type { ContainerSpec } from "../model/service-spec.ts";
+import type { ContainerSpec } from "../model/service/spec.ts";
+import type { TaskItem } from "../model/task/assignment.ts";
 import type { ContainerStatus } from "./container.ts";
 
 /** A task for tests, which pass only the fields that matter to them. */

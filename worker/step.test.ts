@@ -2,8 +2,8 @@ import { describe, expect, test } from "vitest";
 import { never } from "../base/clock.ts";
 import { asId } from "../base/id.ts";
 import { times } from "../base/limit.ts";
-import type { TaskReport } from "../model/assignment.ts";
-import type { DesiredState, TaskState } from "../model/task.ts";
+import type { TaskReport } from "../model/task/assignment.ts";
+import type { DesiredState, TaskState } from "../model/task/task.ts";
 import type { ContainerStatus } from "./container.ts";
 import { aContainer, aTask } from "./sample.ts";
 import {

@@ -1,9 +1,9 @@
 import { assertPresent } from "../base/assert.ts";
 import { type MonotonicTime, nanosPerMs, never } from "../base/clock.ts";
 import { times } from "../base/limit.ts";
-import type { TaskItem, TaskReport } from "../model/assignment.ts";
-import { drainTimeoutMs } from "../model/drain.ts";
-import { type TaskState, taskStates } from "../model/task.ts";
+import type { TaskItem, TaskReport } from "../model/task/assignment.ts";
+import { drainTimeoutMs } from "../model/task/drain.ts";
+import { type TaskState, taskStates } from "../model/task/task.ts";
 import { type AwaitedPorts, awaitedPorts } from "./awaited-ports.ts";
 import type { ContainerStatus } from "./container.ts";
 import { findReportedNames, hasUnreportedNames } from "./reported-names.ts";

@@ -1,6 +1,6 @@
-import type { TaskItem } from "../model/assignment.ts";
-import type { ContainerNetworking, EngineAttachment, SandboxState } from "../model/dataplane.ts";
-import { localDrivers } from "../model/local-network.ts";
+import type { ContainerNetworking, EngineAttachment, SandboxState } from "../model/network/container-networking.ts";
+import { localDrivers } from "../model/network/local.ts";
+import type { TaskItem } from "../model/task/assignment.ts";
 import type { ContainerEndpoint, ContainerNetwork } from "./container.ts";
 
 /**

@@ -1,5 +1,5 @@
-import type { Labels } from "../model/meta.ts";
-import type { Mount } from "../model/service-spec.ts";
+import type { Labels } from "../model/cluster/meta.ts";
+import type { Mount } from "../model/service/spec.ts";
 
 /*
  * If the engine already has a volume of the requested name, it uses that and ignores the requested options. So the

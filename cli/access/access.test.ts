@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { sample } from "../../manager/api/test/fake-manager.ts";
-import type { Node } from "../../model/node.ts";
+import type { Node } from "../../model/node/node.ts";
 import { docker } from "../test/cluster.ts";
 import { type Outcome, skein } from "../test/session.ts";
 import { Remote } from "./test/remote.ts";

@@ -1,5 +1,5 @@
 import { basename, resolve } from "node:path";
-import type { Swarm } from "../../model/answer.ts";
+import type { Swarm } from "../../model/api/responses.ts";
 import { readIfAny } from "../api/tls.ts";
 import type { Context } from "../command.ts";
 import { CliFailure } from "../failure.ts";

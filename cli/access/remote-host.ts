@@ -1,4 +1,4 @@
-import type { Node } from "../../model/answer.ts";
+import type { Node } from "../../model/api/responses.ts";
 import type { Api } from "../api/client.ts";
 import { CliFailure } from "../failure.ts";
 import { naturalOrder } from "../text/words.ts";

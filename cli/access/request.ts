@@ -1,4 +1,4 @@
-import type { CredentialKind, ServiceCreateResponse } from "../../model/answer.ts";
+import type { CredentialKind, ServiceCreateResponse } from "../../model/api/responses.ts";
 import type { Context } from "../command.ts";
 import { quoted } from "../text/visible.ts";
 import type { Rights } from "./rights-flags.ts";

@@ -1,6 +1,6 @@
 import { validateStackName } from "../../base/access-name.ts";
 import { nanosPerUnit, parseDurationNanos } from "../../base/duration.ts";
-import type { AccessRole } from "../../model/access.ts";
+import type { AccessRole } from "../../model/cluster/access.ts";
 import { CliFailure } from "../failure.ts";
 import { type Flag, parsedList, present, type Values } from "../flag.ts";
 

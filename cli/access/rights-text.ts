@@ -1,4 +1,4 @@
-import type { Whoami } from "../../model/answer.ts";
+import type { Whoami } from "../../model/api/responses.ts";
 
 /** Completes a sentence that begins with a name: "has the role deploy in stack shop until 2027-03-23 07:00 UTC". */
 export function rightsText({ Role, Stacks = [], Privileged, ExpiresAt }: Omit<Whoami, "Name">): string {

@@ -1,4 +1,4 @@
-import type { Whoami } from "../../model/answer.ts";
+import type { Whoami } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
 import { text } from "../flag.ts";
 import { printTemplate } from "../template/list.ts";

@@ -1,4 +1,4 @@
-import type { ServiceCreateResponse } from "../../model/answer.ts";
+import type { ServiceCreateResponse } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
 import { text } from "../flag.ts";
 

@@ -1,4 +1,4 @@
-import type { Alert } from "../../model/answer.ts";
+import type { Alert } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
 import { present, text } from "../flag.ts";
 import { printList } from "../template/list.ts";

@@ -1,8 +1,8 @@
-import type { Labels } from "../../model/meta.ts";
-import type * as stored from "../../model/service-spec.ts";
+import type { Labels } from "../../model/cluster/meta.ts";
+import type * as stored from "../../model/service/spec.ts";
 
 /*
- * A service's spec as this command sends it. It is the spec of model/service-spec.ts with two liberties: the command
+ * A service's spec as this command sends it. It is the spec of model/service/spec.ts with two liberties: the command
  * hands a user's words on as they are, since the managers say which words they know; and the managers fill in some
  * members that a request lacks. A spec that is read, changed and sent back keeps every other field, because changes are
  * made by copy.

@@ -1,5 +1,4 @@
-import { isSame } from "../../model/same.ts";
-import { getMode } from "../../model/service.ts";
+import { getMode } from "../../model/service/service.ts";
 import type {
   ContainerSpec,
   FileTarget,
@@ -12,7 +11,8 @@ import type {
   ResourceReservations,
   ServiceSpec,
   UpdateConfig,
-} from "../../model/service-spec.ts";
+} from "../../model/service/spec.ts";
+import { isSame } from "../../model/service/spec-equality.ts";
 import { formatDuration } from "../text/duration.ts";
 import { withTag } from "../text/image.ts";
 import { cut } from "../text/words.ts";

@@ -1,7 +1,7 @@
 import { stringify } from "yaml";
-import type { Network } from "../../model/answer.ts";
-import { isSame } from "../../model/same.ts";
-import type { ServiceSpec } from "../../model/service-spec.ts";
+import type { Network } from "../../model/api/responses.ts";
+import type { ServiceSpec } from "../../model/service/spec.ts";
+import { isSame } from "../../model/service/spec-equality.ts";
 import { byText } from "../text/words.ts";
 import { type Declarations, exportService, ownLabels } from "./export-service.ts";
 import { namespaceLabel } from "./plan.ts";

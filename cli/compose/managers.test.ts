@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { getErrorMessage } from "../../base/error.ts";
 import { parseNetworkSpec, validateNetworkSpec } from "../../model/parse/network-spec.ts";
-import { parseSecretOrConfigSpec, validateSecretOrConfigSpec } from "../../model/parse/payload-spec.ts";
+import { parseSecretOrConfigSpec, validateSecretOrConfigSpec } from "../../model/parse/secret-spec.ts";
 import { validateServiceSpec } from "../../model/parse/service-check.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
 import { parseConstraints } from "../../scheduler/constraint.ts";

@@ -1,4 +1,4 @@
-import type { Labels } from "../../model/meta.ts";
+import type { Labels } from "../../model/cluster/meta.ts";
 import { type Mount, omitEmpty } from "../api/service-spec.ts";
 import { withKey } from "../text/words.ts";
 import { objectName, stackLabels } from "./plan.ts";

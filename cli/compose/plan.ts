@@ -1,4 +1,4 @@
-import type { SecretOrConfigSpec } from "../../model/secret.ts";
+import type { SecretOrConfigSpec } from "../../model/service/secret.ts";
 import { omitEmpty } from "../api/service-spec.ts";
 import { base64Of } from "../text/base64.ts";
 import { withKey } from "../text/words.ts";

@@ -1,12 +1,12 @@
 import { SkeinError } from "../../base/error.ts";
-import { validateAffinity } from "../../model/affinity.ts";
-import { validateAutoscale } from "../../model/autoscale.ts";
-import { validateMinAvailable } from "../../model/move-first.ts";
+import { validateAffinity } from "../../model/labels/affinity.ts";
+import { validateAutoscale } from "../../model/labels/autoscale.ts";
+import { validateSchedule } from "../../model/labels/schedule.ts";
+import { validateMinAvailable } from "../../model/labels/update-order.ts";
+import { validateVolumeAffinity } from "../../model/labels/volume-affinity.ts";
 import { validateServiceSpec } from "../../model/parse/service-check.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
-import { validateSchedule } from "../../model/schedule.ts";
-import { validateTaskCount } from "../../model/task-count.ts";
-import { validateVolumeAffinity } from "../../model/volume-affinity.ts";
+import { validateTaskCount } from "../../model/service/task-count.ts";
 import { parseConstraints } from "../../scheduler/constraint.ts";
 import type { ServiceSpec } from "../api/service-spec.ts";
 import type { Path } from "./place.ts";

@@ -1,11 +1,11 @@
-import { parseAutoscale } from "../../model/autoscale.ts";
-import { hasSameTasks, isSameSpec, isTagOf } from "../../model/canonical-spec.ts";
+import { parseAutoscale } from "../../model/labels/autoscale.ts";
+import { parseSchedule } from "../../model/labels/schedule.ts";
+import { isStopped } from "../../model/labels/stopped.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
-import { parseSchedule } from "../../model/schedule.ts";
-import { getMode } from "../../model/service.ts";
-import type { ServiceSpec } from "../../model/service-spec.ts";
-import { isStopped } from "../../model/service-stop.ts";
-import { describeChanges } from "../../model/spec-change.ts";
+import { hasSameTasks, isSameSpec, isTagOf } from "../../model/service/canonical-spec.ts";
+import { getMode } from "../../model/service/service.ts";
+import type { ServiceSpec } from "../../model/service/spec.ts";
+import { describeChanges } from "../../model/service/spec-change.ts";
 import type { ServiceSpec as SentSpec } from "../api/service-spec.ts";
 import { CliFailure } from "../failure.ts";
 import { imageLabel } from "./plan.ts";

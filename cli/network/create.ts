@@ -1,4 +1,4 @@
-import type { NetworkCreateResponse } from "../../model/answer.ts";
+import type { NetworkCreateResponse } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
 import { list, present, text } from "../flag.ts";
 import { networkRequest } from "./request.ts";

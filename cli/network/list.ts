@@ -1,4 +1,4 @@
-import type { Network } from "../../model/answer.ts";
+import type { Network } from "../../model/api/responses.ts";
 import { filtersOf } from "../api/filters.ts";
 import { command } from "../command.ts";
 import { list as listFlag, present, text } from "../flag.ts";

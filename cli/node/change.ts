@@ -1,5 +1,5 @@
-import type { Node } from "../../model/answer.ts";
-import type { NodeSpec } from "../../model/node.ts";
+import type { Node } from "../../model/api/responses.ts";
+import type { NodeSpec } from "../../model/node/node.ts";
 import type { Api } from "../api/client.ts";
 import type { Sent } from "../api/service-spec.ts";
 

@@ -1,4 +1,4 @@
-import type { Node } from "../../model/answer.ts";
+import type { Node } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
 import { inspectEach, prettyFlags } from "../inspect-each.ts";
 import { humanBytes } from "../text/size.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { Node } from "../../model/answer.ts";
+import type { Node } from "../../model/api/responses.ts";
 import { printList } from "../template/list.ts";
 import { createTerminal } from "../terminal.ts";
 import { nodeListing } from "./list.ts";

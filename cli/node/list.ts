@@ -1,4 +1,4 @@
-import type { Info, Node } from "../../model/answer.ts";
+import type { Info, Node } from "../../model/api/responses.ts";
 import { filtersOf } from "../api/filters.ts";
 import { command } from "../command.ts";
 import { list as listFlag, present, text } from "../flag.ts";

@@ -1,4 +1,4 @@
-import type { Outage, ServiceOutage } from "../../model/answer.ts";
+import type { Outage, ServiceOutage } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
 import { CliFailure } from "../failure.ts";
 import { present, text } from "../flag.ts";

@@ -1,4 +1,4 @@
-import type { VolumeCopy } from "../../model/volume-answer.ts";
+import type { VolumeCopy } from "../../model/api/volume-responses.ts";
 import { type Context, command } from "../command.ts";
 import { CliFailure } from "../failure.ts";
 import { present } from "../flag.ts";

@@ -1,4 +1,4 @@
-import type { Info } from "../../model/answer.ts";
+import type { Info } from "../../model/api/responses.ts";
 import type { Api } from "../api/client.ts";
 import { CliFailure } from "../failure.ts";
 

@@ -1,4 +1,4 @@
-import type { Node, Task } from "../../model/answer.ts";
+import type { Node, Task } from "../../model/api/responses.ts";
 import { filtersOf } from "../api/filters.ts";
 import { command } from "../command.ts";
 import { printTasks } from "../task-list.ts";

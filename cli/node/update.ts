@@ -1,4 +1,4 @@
-import type { NodeSpec } from "../../model/node.ts";
+import type { NodeSpec } from "../../model/node/node.ts";
 import type { Sent } from "../api/service-spec.ts";
 import { command } from "../command.ts";
 import { list, text, type Values } from "../flag.ts";

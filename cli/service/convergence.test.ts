@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { Node, Service, Task } from "../../model/answer.ts";
+import type { Node, Service, Task } from "../../model/api/responses.ts";
 import { viewOf } from "./convergence.ts";
 
 const nodes: readonly Node[] = ["n1", "n2"].map((ID) => ({

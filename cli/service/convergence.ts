@@ -1,4 +1,4 @@
-import type { Node, Service, Task } from "../../model/answer.ts";
+import type { Node, Service, Task } from "../../model/api/responses.ts";
 import { naturalOrder } from "../text/words.ts";
 
 /** A slot of a service, or a node of a global one, with the state of its newest task. */

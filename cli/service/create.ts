@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import type { ServiceCreateResponse } from "../../model/answer.ts";
+import type { ServiceCreateResponse } from "../../model/api/responses.ts";
 import { pinImage } from "../api/image.ts";
 import { registryAuth } from "../api/registry-auth.ts";
 import { type Context, command } from "../command.ts";

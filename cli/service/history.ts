@@ -1,4 +1,4 @@
-import type { Revision } from "../../model/answer.ts";
+import type { Revision } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
 import { present, text } from "../flag.ts";
 import { type Listing, printList } from "../template/list.ts";

@@ -1,5 +1,5 @@
 import { StringDecoder } from "node:string_decoder";
-import type { Node, Service, Task } from "../../model/answer.ts";
+import type { Node, Service, Task } from "../../model/api/responses.ts";
 import { type Api, ApiFailure, chunksOf } from "../api/client.ts";
 import { AwayFailure } from "../api/outage.ts";
 import { type Context, command } from "../command.ts";

@@ -1,4 +1,4 @@
-import type { Network, SecretOrConfig } from "../../model/answer.ts";
+import type { Network, SecretOrConfig } from "../../model/api/responses.ts";
 import { type Api, ApiFailure } from "../api/client.ts";
 import { filtersOf } from "../api/filters.ts";
 import type { ConfigReference, NetworkAttachment, SecretReference } from "../api/service-spec.ts";

@@ -1,5 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
-import type { Node, Rebalance, Service } from "../../model/answer.ts";
+import type { Node, Rebalance, Service } from "../../model/api/responses.ts";
 import { type Context, command, usageFailure } from "../command.ts";
 import { CliFailure } from "../failure.ts";
 import { present } from "../flag.ts";

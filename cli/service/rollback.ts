@@ -1,4 +1,4 @@
-import type { Service } from "../../model/answer.ts";
+import type { Service } from "../../model/api/responses.ts";
 import type { Api } from "../api/client.ts";
 import { command } from "../command.ts";
 import { whole } from "../flag.ts";

@@ -1,4 +1,4 @@
-import type { Service } from "../../model/answer.ts";
+import type { Service } from "../../model/api/responses.ts";
 import type { PortConfig } from "../api/service-spec.ts";
 import type { Listing, Row } from "../template/list.ts";
 import { withoutDigest } from "../text/image.ts";

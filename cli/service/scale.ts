@@ -1,4 +1,4 @@
-import type { Service } from "../../model/answer.ts";
+import type { Service } from "../../model/api/responses.ts";
 import type { ServiceSpec } from "../api/service-spec.ts";
 import { command } from "../command.ts";
 import { CliFailure } from "../failure.ts";

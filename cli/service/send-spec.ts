@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import type { Service, ServiceUpdateResponse } from "../../model/answer.ts";
+import type { Service, ServiceUpdateResponse } from "../../model/api/responses.ts";
 import { type Api, ApiFailure } from "../api/client.ts";
 import type { ServiceSpec } from "../api/service-spec.ts";
 import { CliFailure } from "../failure.ts";

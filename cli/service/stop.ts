@@ -1,4 +1,4 @@
-import type { Service } from "../../model/answer.ts";
+import type { Service } from "../../model/api/responses.ts";
 import { type Context, command } from "../command.ts";
 import { forEachName } from "../for-each-name.ts";
 import type { Awaited } from "./convergence.ts";

@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import type { Service } from "../../model/answer.ts";
+import type { Service } from "../../model/api/responses.ts";
 import { pinImage } from "../api/image.ts";
 import { registryAuth } from "../api/registry-auth.ts";
 import { type Context, command } from "../command.ts";

@@ -1,5 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
-import type { Node, Service, Task } from "../../model/answer.ts";
+import type { Node, Service, Task } from "../../model/api/responses.ts";
 import { filtersOf } from "../api/filters.ts";
 import { AwayFailure } from "../api/outage.ts";
 import type { Context } from "../command.ts";

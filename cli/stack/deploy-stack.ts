@@ -1,4 +1,4 @@
-import type { Service } from "../../model/answer.ts";
+import type { Service } from "../../model/api/responses.ts";
 import type { Context } from "../command.ts";
 import { namespaceLabel } from "../compose/plan.ts";
 import { reportKeptImages } from "../service/kept-images.ts";

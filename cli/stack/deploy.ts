@@ -1,4 +1,4 @@
-import type { Info } from "../../model/answer.ts";
+import type { Info } from "../../model/api/responses.ts";
 import type { Api } from "../api/client.ts";
 import { registryAuth } from "../api/registry-auth.ts";
 import { type Context, command } from "../command.ts";

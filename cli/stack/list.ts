@@ -1,4 +1,4 @@
-import type { Service } from "../../model/answer.ts";
+import type { Service } from "../../model/api/responses.ts";
 import { filtersOf } from "../api/filters.ts";
 import { command } from "../command.ts";
 import { namespaceLabel } from "../compose/plan.ts";

@@ -1,4 +1,4 @@
-import type { Service } from "../../model/answer.ts";
+import type { Service } from "../../model/api/responses.ts";
 import { type Api, ApiFailure } from "../api/client.ts";
 import type { Context } from "../command.ts";
 import { objectName } from "../compose/plan.ts";

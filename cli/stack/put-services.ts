@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import type { Service, ServiceCreateResponse } from "../../model/answer.ts";
+import type { Service, ServiceCreateResponse } from "../../model/api/responses.ts";
 import { type Api, ApiFailure } from "../api/client.ts";
 import { filtersOf } from "../api/filters.ts";
 import { pinImage } from "../api/image.ts";

@@ -1,4 +1,4 @@
-import type { Network } from "../../model/answer.ts";
+import type { Network } from "../../model/api/responses.ts";
 import { type Api, ApiFailure } from "../api/client.ts";
 import { filtersOf } from "../api/filters.ts";
 import type { Context } from "../command.ts";

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
-import type { Network, SecretOrConfig, Service, Task } from "../../model/answer.ts";
-import type { Labels } from "../../model/meta.ts";
+import type { Network, SecretOrConfig, Service, Task } from "../../model/api/responses.ts";
+import type { Labels } from "../../model/cluster/meta.ts";
 import { type Api, ApiFailure } from "../api/client.ts";
 import { filtersOf } from "../api/filters.ts";
 import { type Context, command } from "../command.ts";

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
-import type { SecretOrConfig } from "../../model/answer.ts";
-import type { SecretOrConfigSpec } from "../../model/secret.ts";
+import type { SecretOrConfig } from "../../model/api/responses.ts";
+import type { SecretOrConfigSpec } from "../../model/service/secret.ts";
 import { type Api, ApiFailure } from "../api/client.ts";
 import { filtersOf } from "../api/filters.ts";
 import type { Context } from "../command.ts";

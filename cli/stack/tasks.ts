@@ -1,4 +1,4 @@
-import type { Task } from "../../model/answer.ts";
+import type { Task } from "../../model/api/responses.ts";
 import { filtersOf } from "../api/filters.ts";
 import { command } from "../command.ts";
 import { namespaceLabel } from "../compose/plan.ts";

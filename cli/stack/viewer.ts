@@ -1,4 +1,4 @@
-import type { Whoami } from "../../model/answer.ts";
+import type { Whoami } from "../../model/api/responses.ts";
 import { type Api, ApiFailure } from "../api/client.ts";
 
 /** Whether the caller gets specs without the values of variables and of drivers' options. */

@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import type { CreateResponse } from "../../model/answer.ts";
+import type { CreateResponse } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
 import { CliFailure } from "../failure.ts";
 import { list, text } from "../flag.ts";

@@ -1,4 +1,4 @@
-import type { SecretOrConfig } from "../../model/answer.ts";
+import type { SecretOrConfig } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
 import { inspectEach, prettyFlags } from "../inspect-each.ts";
 import { visibleLine } from "../text/visible.ts";

@@ -1,4 +1,4 @@
-import type { SecretOrConfig } from "../../model/answer.ts";
+import type { SecretOrConfig } from "../../model/api/responses.ts";
 import { filtersOf } from "../api/filters.ts";
 import { command } from "../command.ts";
 import { list, present, text } from "../flag.ts";

@@ -1,5 +1,5 @@
-import type { Node, Swarm } from "../../model/answer.ts";
-import type { CaConfig } from "../../model/cluster.ts";
+import type { Node, Swarm } from "../../model/api/responses.ts";
+import type { CaConfig } from "../../model/cluster/cluster.ts";
 import { command } from "../command.ts";
 import { CliFailure } from "../failure.ts";
 import { present, type Values } from "../flag.ts";

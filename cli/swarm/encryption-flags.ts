@@ -1,5 +1,5 @@
-import type { encryptionLabels } from "../../model/encryption.ts";
-import type { Labels } from "../../model/meta.ts";
+import type { Labels } from "../../model/cluster/meta.ts";
+import type { encryptionLabels } from "../../model/network/encryption.ts";
 import { present, type Values, whole } from "../flag.ts";
 import { withKey } from "../text/words.ts";
 

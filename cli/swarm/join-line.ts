@@ -1,4 +1,4 @@
-import type { Node, Swarm } from "../../model/answer.ts";
+import type { Node, Swarm } from "../../model/api/responses.ts";
 import type { Api } from "../api/client.ts";
 import { visibleLine } from "../text/visible.ts";
 

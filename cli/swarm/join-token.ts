@@ -1,4 +1,4 @@
-import type { Info, Swarm } from "../../model/answer.ts";
+import type { Info, Swarm } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
 import { CliFailure } from "../failure.ts";
 import { present } from "../flag.ts";

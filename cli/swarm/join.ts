@@ -1,4 +1,4 @@
-import type { Info } from "../../model/answer.ts";
+import type { Info } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
 import { text } from "../flag.ts";
 import { availabilityOf, listenAddress } from "./spec-flags.ts";

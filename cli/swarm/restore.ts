@@ -2,7 +2,7 @@ import { open } from "node:fs/promises";
 import { resolve } from "node:path";
 import type { Readable } from "node:stream";
 import { getErrorMessage } from "../../base/error.ts";
-import type { RestoredNode, RestoreResult } from "../../model/backup.ts";
+import type { RestoredNode, RestoreResult } from "../../model/cluster/backup.ts";
 import { type Context, command } from "../command.ts";
 import { CliFailure } from "../failure.ts";
 import { text } from "../flag.ts";

@@ -1,5 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
-import type { Node, Swarm } from "../../model/answer.ts";
+import type { Node, Swarm } from "../../model/api/responses.ts";
 import type { Context } from "../command.ts";
 
 const pollMs = 200;

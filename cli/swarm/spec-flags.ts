@@ -1,5 +1,5 @@
-import type { ExternalCa, SwarmSpec } from "../../model/cluster.ts";
-import type { Labels } from "../../model/meta.ts";
+import type { ExternalCa, SwarmSpec } from "../../model/cluster/cluster.ts";
+import type { Labels } from "../../model/cluster/meta.ts";
 import { CliFailure } from "../failure.ts";
 import { duration, integer, parsedList, type Values, whole } from "../flag.ts";
 import { commaFields, cut, withKey } from "../text/words.ts";

@@ -1,4 +1,4 @@
-import type { UnlockKey } from "../../model/answer.ts";
+import type { UnlockKey } from "../../model/api/responses.ts";
 import type { Api } from "../api/client.ts";
 
 /** The swarm's unlock key, and how a restarted manager is unlocked with it; undefined while autolock is off. */

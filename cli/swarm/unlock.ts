@@ -1,4 +1,4 @@
-import type { Info } from "../../model/answer.ts";
+import type { Info } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
 import { CliFailure } from "../failure.ts";
 import { readPassword } from "../read-password.ts";

@@ -1,4 +1,4 @@
-import type { Swarm } from "../../model/answer.ts";
+import type { Swarm } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
 import { present } from "../flag.ts";
 import { changedLabels, encryptionFlags } from "./encryption-flags.ts";

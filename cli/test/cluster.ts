@@ -4,9 +4,9 @@ import { FakeEndpoint } from "../../manager/api/test/fake-endpoint.ts";
 import { FakeManager } from "../../manager/api/test/fake-manager.ts";
 import { Script } from "../../manager/plan/scenario/script.ts";
 import type { World } from "../../manager/plan/scenario/world.ts";
-import type { Caller } from "../../model/access.ts";
-import type { Command, CommandResult } from "../../model/command.ts";
-import type { View } from "../../model/view.ts";
+import type { Caller } from "../../model/cluster/access.ts";
+import type { Command, CommandResult } from "../../model/cluster/command.ts";
+import type { View } from "../../model/cluster/view.ts";
 import type { Outcome } from "./session.ts";
 
 export const docker = "/usr/local/bin/docker";

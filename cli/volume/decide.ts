@@ -1,4 +1,4 @@
-import type { VolumeDecision } from "../../model/volume-answer.ts";
+import type { VolumeDecision } from "../../model/api/volume-responses.ts";
 import { type Context, command, usageFailure } from "../command.ts";
 import { present, text } from "../flag.ts";
 import { forEachName } from "../for-each-name.ts";

@@ -1,4 +1,4 @@
-import type { VolumeCopy } from "../../model/volume-answer.ts";
+import type { VolumeCopy } from "../../model/api/volume-responses.ts";
 import { command } from "../command.ts";
 import { present, text } from "../flag.ts";
 import { printList } from "../template/list.ts";

@@ -9,8 +9,8 @@ import { nodeValidity, renewAt, renewalRetryMs } from "../../manager/ca/renewal.
 import { Notifier } from "../../manager/io/notifier.ts";
 import type { Store } from "../../manager/io/store.ts";
 import type { Credentials } from "../../manager/io/trust.ts";
-import type { Cluster } from "../../model/cluster.ts";
-import { getTrustedRoots } from "../../model/root.ts";
+import type { Cluster } from "../../model/cluster/cluster.ts";
+import { getTrustedRoots } from "../../model/cluster/root-ca.ts";
 import type { Logger } from "../log.ts";
 import type { MemoryCredentials } from "./memory-credentials.ts";
 

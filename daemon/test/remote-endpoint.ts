@@ -14,7 +14,7 @@ import { createRoot, signNode } from "../../manager/ca/io/certificate.ts";
 import { newKey, publicHalf } from "../../manager/ca/io/key.ts";
 import { nodeValidity } from "../../manager/ca/renewal.ts";
 import type { Credentials } from "../../manager/io/trust.ts";
-import type { Grant } from "../../model/access.ts";
+import type { Grant } from "../../model/cluster/access.ts";
 import { createLogger } from "../log.ts";
 import { serveRemotely } from "../remote-api.ts";
 import type { TlsFiles } from "../remote-settings.ts";

@@ -1,5 +1,5 @@
 import { X509Certificate } from "node:crypto";
-import type { CaConfig } from "../../model/cluster.ts";
+import type { CaConfig } from "../../model/cluster/cluster.ts";
 import { readIdentity } from "../identity.ts";
 import { type Machine, until, type World } from "./world.ts";
 

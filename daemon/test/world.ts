@@ -5,7 +5,7 @@ import { basename, join } from "node:path";
 import { realClock, realRandom } from "../../base/io/real.ts";
 import { wait } from "../../base/io/wait.ts";
 import { type Api, createApi } from "../../manager/api/api.ts";
-import type { NodeDescription } from "../../model/node.ts";
+import type { NodeDescription } from "../../model/node/node.ts";
 import { freePort } from "../../raft/test/free-port.ts";
 import { noDataplane } from "../../worker/dataplane.ts";
 import { MemoryEngine } from "../../worker/engine/memory.ts";

@@ -2,7 +2,7 @@ import * as grpc from "@grpc/grpc-js";
 import type { Clock } from "../../base/clock.ts";
 import { SkeinError } from "../../base/error.ts";
 import { asId, type ClusterId } from "../../base/id.ts";
-import type { View } from "../../model/view.ts";
+import type { View } from "../../model/cluster/view.ts";
 import { toStatus } from "../../proto/grpc-error.ts";
 import { authority, dispatcher, managers } from "../../proto/rpc.ts";
 import { type Identity, identityOf, type WorkerIdentity, workerIdentityOf } from "../ca/identity.ts";

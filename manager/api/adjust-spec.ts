@@ -1,6 +1,6 @@
 import { omit } from "../../base/omit.ts";
 import { withModeDefaults } from "../../model/parse/service-spec.ts";
-import type { ContainerSpec, ServiceSpec, TaskSpec } from "../../model/service-spec.ts";
+import type { ContainerSpec, ServiceSpec, TaskSpec } from "../../model/service/spec.ts";
 
 /**
  * Drops the fields that the requested API version does not know, as Docker does: an old client cannot have meant them.

@@ -1,10 +1,10 @@
 import { invalid, SkeinError } from "../../base/error.ts";
 import { asId, type NodeId, type ServiceId } from "../../base/id.ts";
 import { limits } from "../../base/limit.ts";
-import type { Command } from "../../model/command.ts";
+import type { Command } from "../../model/cluster/command.ts";
 import { choice, count, keepZero, labels, list, objectSchema, readDocument, text } from "../../model/parse/schema.ts";
-import type { NetworkAttachmentConfig } from "../../model/service-spec.ts";
-import type { PortBinding } from "../../model/standalone.ts";
+import type { NetworkAttachmentConfig } from "../../model/service/spec.ts";
+import type { PortBinding } from "../../model/task/standalone.ts";
 import type { AttachedPort, AttachmentRequest, ManagerPort } from "./port.ts";
 import { findNetwork } from "./rows.ts";
 import { checkBinding } from "./standalone/port-bindings.ts";

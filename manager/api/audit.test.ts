@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import type { AuditBatch, AuditedChange } from "../../model/audit.ts";
+import type { AuditBatch, AuditedChange } from "../../model/cluster/audit.ts";
 import { type Call, type ClusterRoute, json } from "./call.ts";
 import { guarded } from "./guarded-route.ts";
 import { FakeEndpoint } from "./test/fake-endpoint.ts";

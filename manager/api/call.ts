@@ -1,4 +1,4 @@
-import type { Caller } from "../../model/access.ts";
+import type { Caller } from "../../model/cluster/access.ts";
 import type { Engine } from "./engine/engine.ts";
 import type { Engines } from "./engine/engines.ts";
 import type { ManagerPort, NodePort, ReadPort } from "./port.ts";

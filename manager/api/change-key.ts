@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { SkeinError } from "../../base/error.ts";
-import type { CommandResult } from "../../model/command.ts";
-import { getStoredResult, type IdempotencyKey } from "../../model/keyed-change.ts";
+import type { CommandResult } from "../../model/cluster/command.ts";
+import { getStoredResult, type IdempotencyKey } from "../../model/cluster/idempotency.ts";
 import { type Answer, type Call, type ClusterRoute, empty, json } from "./call.ts";
 import { submittingBy } from "./presumed-leader.ts";
 

@@ -3,8 +3,8 @@ import { Agent, get, type IncomingMessage } from "node:http";
 import { json, text } from "node:stream/consumers";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
-import { stackLabel } from "../../model/affinity.ts";
-import type { Task } from "../../model/task.ts";
+import { stackLabel } from "../../model/labels/affinity.ts";
+import type { Task } from "../../model/task/task.ts";
 import { FakeEndpoint } from "./test/fake-endpoint.ts";
 import { sample } from "./test/fake-manager.ts";
 

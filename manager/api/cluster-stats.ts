@@ -1,8 +1,8 @@
 import { PassThrough } from "node:stream";
 import type { Clock } from "../../base/clock.ts";
-import type { Caller } from "../../model/access.ts";
-import { formatTaskName } from "../../model/service.ts";
-import type { Task } from "../../model/task.ts";
+import type { Caller } from "../../model/cluster/access.ts";
+import { formatTaskName } from "../../model/service/service.ts";
+import type { Task } from "../../model/task/task.ts";
 import { isVisible } from "../rights/visible-view.ts";
 import { type Answer, type Call, type Here, json, type LocalRoute, whole } from "./call.ts";
 import { listOf } from "./json.ts";

@@ -1,6 +1,6 @@
-import { attachmentLabel, connectedOption, defaultRouteOption } from "../../model/attachment-label.ts";
-import type { ContainerNetworking } from "../../model/dataplane.ts";
-import { localDrivers } from "../../model/local-network.ts";
+import { attachmentLabel, connectedOption, defaultRouteOption } from "../../model/labels/attachment.ts";
+import type { ContainerNetworking } from "../../model/network/container-networking.ts";
+import { localDrivers } from "../../model/network/local.ts";
 import { type Document, type Leg, legAt, withoutGateway } from "./engine/container-legs.ts";
 import { listOf, memberOf, objectOf, textOf } from "./json.ts";
 import { isOwn, isPrivateGateway, swarmIdOf } from "./network-lookup.ts";

@@ -1,5 +1,5 @@
-import { stackLabel } from "../../model/affinity.ts";
-import type { Rows, TableName } from "../../model/view.ts";
+import type { Rows, TableName } from "../../model/cluster/view.ts";
+import { stackLabel } from "../../model/labels/affinity.ts";
 import { ownerLabel } from "../rights/stack-owner.ts";
 import type { CommittedChange, SwarmEvent } from "./port.ts";
 import { hostnameOf } from "./rows.ts";

@@ -1,7 +1,7 @@
 import { assertPresent } from "../../base/assert.ts";
 import type { Instant } from "../../base/clock.ts";
-import type * as answer from "../../model/answer.ts";
-import type { Meta } from "../../model/meta.ts";
+import type * as answer from "../../model/api/responses.ts";
+import type { Meta } from "../../model/cluster/meta.ts";
 
 /** The members that every swarm object of Docker's API begins with. */
 export function convertMeta(id: string, meta: Meta): answer.Meta {
@@ -29,7 +29,7 @@ type Members<Answer> = {
 
 /**
  * The answer without its undefined members. Every member has to be passed, even one that is often undefined, so that
- * the compiler finds those that are forgotten here, or have another name in model/answer.ts.
+ * the compiler finds those that are forgotten here, or have another name in model/api/responses.ts.
  */
 export function answerOf<Answer extends object>(members: Members<Answer>): Answer {
   const given: Record<string, unknown> = {};

@@ -1,7 +1,7 @@
-import { getIpamConfigs, getIpv4Pools, getPools } from "../../model/addressing.ts";
-import type * as answer from "../../model/answer.ts";
-import { getVni } from "../../model/encryption.ts";
-import type { Network } from "../../model/network.ts";
+import type * as answer from "../../model/api/responses.ts";
+import { getIpamConfigs, getIpv4Pools, getPools } from "../../model/network/addressing.ts";
+import { getVni } from "../../model/network/encryption.ts";
+import type { Network } from "../../model/network/network.ts";
 import { rfc3339, vniOption } from "./convert-meta.ts";
 
 /**

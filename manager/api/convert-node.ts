@@ -1,6 +1,6 @@
-import type * as answer from "../../model/answer.ts";
-import { formatStatusMessage } from "../../model/full-disk.ts";
-import type { Node, NodeDescription } from "../../model/node.ts";
+import type * as answer from "../../model/api/responses.ts";
+import { formatStatusMessage } from "../../model/node/full-disk.ts";
+import type { Node, NodeDescription } from "../../model/node/node.ts";
 import { answerOf, convertMeta } from "./convert-meta.ts";
 
 export interface ManagerState {

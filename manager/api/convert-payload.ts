@@ -1,5 +1,5 @@
-import type * as answer from "../../model/answer.ts";
-import type { Config, Secret } from "../../model/secret.ts";
+import type * as answer from "../../model/api/responses.ts";
+import type { Config, Secret } from "../../model/service/secret.ts";
 import { convertMeta } from "./convert-meta.ts";
 
 /** A secret without its data, which the API never shows. */

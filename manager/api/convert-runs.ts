@@ -1,6 +1,6 @@
-import type * as answer from "../../model/answer.ts";
-import type { JobRun } from "../../model/job-run.ts";
-import type { Service } from "../../model/service.ts";
+import type * as answer from "../../model/api/responses.ts";
+import type { JobRun } from "../../model/service/job-run.ts";
+import type { Service } from "../../model/service/service.ts";
 import { answerOf, rfc3339, rfc3339IfAny } from "./convert-meta.ts";
 
 /** The runs of a scheduled job, oldest first. A run that waits for the previous one to end comes last. */

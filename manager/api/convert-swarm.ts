@@ -1,8 +1,8 @@
 import { X509Certificate } from "node:crypto";
-import type * as answer from "../../model/answer.ts";
-import type { Cluster } from "../../model/cluster.ts";
-import type { Node } from "../../model/node.ts";
-import { getSigningRoot } from "../../model/root.ts";
+import type * as answer from "../../model/api/responses.ts";
+import type { Cluster } from "../../model/cluster/cluster.ts";
+import { getSigningRoot } from "../../model/cluster/root-ca.ts";
+import type { Node } from "../../model/node/node.ts";
 import { convertMeta } from "./convert-meta.ts";
 import { convertTls } from "./convert-node.ts";
 

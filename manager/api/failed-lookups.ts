@@ -1,4 +1,4 @@
-import type { Caller } from "../../model/access.ts";
+import type { Caller } from "../../model/cluster/access.ts";
 
 const keepMs = 60_000;
 const sizeMax = 100;

@@ -2,7 +2,7 @@ import { type Instant, nanosPerMs } from "../../base/clock.ts";
 import { parseDurationNanos } from "../../base/duration.ts";
 import { SkeinError } from "../../base/error.ts";
 import { limits } from "../../base/limit.ts";
-import type { Labels } from "../../model/meta.ts";
+import type { Labels } from "../../model/cluster/meta.ts";
 
 /** The `filters` of a list call: each key's values. */
 export type Filters = ReadonlyMap<string, readonly string[]>;

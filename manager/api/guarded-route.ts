@@ -1,8 +1,8 @@
 import { type ErrorCode, getErrorMessage, SkeinError } from "../../base/error.ts";
-import type { Caller } from "../../model/access.ts";
-import { stackLabel } from "../../model/affinity.ts";
-import type { Command } from "../../model/command.ts";
-import type { View } from "../../model/view.ts";
+import type { Caller } from "../../model/cluster/access.ts";
+import type { Command } from "../../model/cluster/command.ts";
+import type { View } from "../../model/cluster/view.ts";
+import { stackLabel } from "../../model/labels/affinity.ts";
 import { requireRightTo } from "../rights/change-right.ts";
 import { hidingNames } from "../rights/hidden-names.ts";
 import { ownerOf, withOwnerLabel } from "../rights/stack-owner.ts";

@@ -1,4 +1,4 @@
-import type { Caller } from "../../model/access.ts";
+import type { Caller } from "../../model/cluster/access.ts";
 import type { Call } from "./call.ts";
 import { checkVersion, splitUrl, splitVersion } from "./http/api-version.ts";
 import type { HandedRequest } from "./port.ts";

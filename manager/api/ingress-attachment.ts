@@ -1,5 +1,5 @@
-import type { NetworkAttachment, Task } from "../../model/task.ts";
-import type { View } from "../../model/view.ts";
+import type { View } from "../../model/cluster/view.ts";
+import type { NetworkAttachment, Task } from "../../model/task/task.ts";
 
 /** Finds the attachment to `ingress` that clients see for a task; undefined if they see none. */
 export type IngressLookup = (task: Task) => NetworkAttachment | undefined;

@@ -1,5 +1,5 @@
-import type { ServiceSpec } from "../../model/service-spec.ts";
-import { describeDisabledControllers, getLimitWarnings } from "../../model/unsupported-limits.ts";
+import type { ServiceSpec } from "../../model/service/spec.ts";
+import { describeDisabledControllers, getLimitWarnings } from "../../model/service/unsupported-limits.ts";
 import type { ReadPort } from "./port.ts";
 
 /** Adds a warning to a command's result for each resource setting of the service that some nodes cannot enforce. */

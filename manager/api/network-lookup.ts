@@ -1,6 +1,6 @@
 import { SkeinError } from "../../base/error.ts";
-import { attachmentLabel } from "../../model/attachment-label.ts";
-import { localDrivers } from "../../model/local-network.ts";
+import { attachmentLabel } from "../../model/labels/attachment.ts";
+import { localDrivers } from "../../model/network/local.ts";
 import { type Attempt, attemptCluster } from "./attempt.ts";
 import type { Call, Here } from "./call.ts";
 import type { Engine } from "./engine/engine.ts";

@@ -1,8 +1,8 @@
 import type { NetworkId } from "../../base/id.ts";
-import type { Network } from "../../model/network.ts";
-import { formatTaskName, type Service } from "../../model/service.ts";
-import { isAssigned, isTerminal, type Task } from "../../model/task.ts";
-import type { View } from "../../model/view.ts";
+import type { View } from "../../model/cluster/view.ts";
+import type { Network } from "../../model/network/network.ts";
+import { formatTaskName, type Service } from "../../model/service/service.ts";
+import { isAssigned, isTerminal, type Task } from "../../model/task/task.ts";
 import { servicesOf } from "./rows.ts";
 
 /** What `docker network inspect --verbose` adds: the services on a network with their tasks, and the nodes of these. */

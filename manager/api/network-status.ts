@@ -1,7 +1,7 @@
-import { getIpamConfigs, getIpv4Pools } from "../../model/addressing.ts";
-import type { Network } from "../../model/network.ts";
-import { isTerminal } from "../../model/task.ts";
-import type { View } from "../../model/view.ts";
+import type { View } from "../../model/cluster/view.ts";
+import { getIpamConfigs, getIpv4Pools } from "../../model/network/addressing.ts";
+import type { Network } from "../../model/network/network.ts";
+import { isTerminal } from "../../model/task/task.ts";
 
 interface SubnetStatus {
   readonly IPsInUse: number;

@@ -1,5 +1,5 @@
 import { SkeinError } from "../../base/error.ts";
-import { encryptionLabels } from "../../model/encryption.ts";
+import { encryptionLabels } from "../../model/network/encryption.ts";
 import { isSubnet } from "../../model/parse/network-spec.ts";
 import { parseAvailability } from "../../model/parse/node-spec.ts";
 import { count, type Field, flag, keepZero, list, objectSchema, readDocument, text } from "../../model/parse/schema.ts";

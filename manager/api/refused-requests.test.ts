@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import type { DeniedRequest } from "../../model/audit.ts";
+import type { DeniedRequest } from "../../model/cluster/audit.ts";
 import { MissingRight } from "../rights/route-right.ts";
 import { empty } from "./call.ts";
 import { readJson } from "./http/body.ts";

@@ -1,7 +1,7 @@
 import { getErrorMessage } from "../../base/error.ts";
 import { limits } from "../../base/limit.ts";
-import type { Caller } from "../../model/access.ts";
-import type { DeniedRequest } from "../../model/audit.ts";
+import type { Caller } from "../../model/cluster/access.ts";
+import type { DeniedRequest } from "../../model/cluster/audit.ts";
 import { MissingRight } from "../rights/route-right.ts";
 import type { ApiLog } from "./api-log.ts";
 import { type Answer, type ClusterRoute, empty, type Here, whole } from "./call.ts";

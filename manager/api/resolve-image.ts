@@ -1,7 +1,7 @@
 import { getErrorMessage } from "../../base/error.ts";
 import { withTimeout } from "../../base/io/with-timeout.ts";
-import { getAuthForImage, getRepository, withBoundAuth } from "../../model/registry-auth.ts";
-import type { Placement } from "../../model/service-spec.ts";
+import { getAuthForImage, getRepository, withBoundAuth } from "../../model/service/registry-auth.ts";
+import type { Placement } from "../../model/service/spec.ts";
 import { isVisible } from "../rights/visible-view.ts";
 import { type Call, type Here, json, type WholeAnswer, whole } from "./call.ts";
 import { listOf, memberOf, textOf } from "./json.ts";

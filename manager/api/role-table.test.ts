@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { realClock, realRandom } from "../../base/io/real.ts";
-import type { AccessRole } from "../../model/access.ts";
+import type { AccessRole } from "../../model/cluster/access.ts";
 import { clusterRoutesWith, localRoutesWith } from "./api.ts";
 import { dockerRoutes } from "./test/docker-routes.ts";
 import { FakeEndpoint } from "./test/fake-endpoint.ts";

@@ -1,7 +1,7 @@
 import type { Instant } from "../../base/clock.ts";
 import { SkeinError } from "../../base/error.ts";
-import type { Grant } from "../../model/access.ts";
-import type * as answer from "../../model/answer.ts";
+import type * as answer from "../../model/api/responses.ts";
+import type { Grant } from "../../model/cluster/access.ts";
 import { parseGrantRequest } from "../../model/parse/grant-request.ts";
 import {
   type Answer,

@@ -1,6 +1,6 @@
 import { SkeinError } from "../../base/error.ts";
-import { type AlertFormat, alertFormats, detectAlertFormat } from "../../model/alert.ts";
-import type * as answer from "../../model/answer.ts";
+import type * as answer from "../../model/api/responses.ts";
+import { type AlertFormat, alertFormats, detectAlertFormat } from "../../model/cluster/alert.ts";
 import { objectSchema, readDocument, text } from "../../model/parse/schema.ts";
 import { type Answer, type Call, type ClusterRoute, empty, json, readRoute } from "./call.ts";
 import { answerOf, convertWarnings, madeId } from "./convert-meta.ts";

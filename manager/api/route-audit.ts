@@ -1,5 +1,5 @@
-import type * as answer from "../../model/answer.ts";
-import type { AuditBatch, AuditedChange } from "../../model/audit.ts";
+import type * as answer from "../../model/api/responses.ts";
+import type { AuditBatch, AuditedChange } from "../../model/cluster/audit.ts";
 import { type Answer, type Call, type ClusterRoute, readRoute } from "./call.ts";
 import { rfc3339 } from "./convert-meta.ts";
 import { instantOf } from "./http/query.ts";

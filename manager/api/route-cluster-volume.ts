@@ -1,11 +1,11 @@
 import { SkeinError } from "../../base/error.ts";
 import type { NodeId } from "../../base/id.ts";
-import { findCurrentEntries } from "../../model/node-entries.ts";
+import type { VolumeCopy, VolumeDecision, VolumeDetails } from "../../model/api/volume-responses.ts";
+import type { View } from "../../model/cluster/view.ts";
+import { holdsData, type Volume, type VolumeUsage, volumeId } from "../../model/cluster/volume.ts";
+import { findCurrentEntries } from "../../model/node/rejoin.ts";
 import { parseVolumeUsage } from "../../model/parse/volume-message.ts";
-import { formatTaskName } from "../../model/service.ts";
-import type { View } from "../../model/view.ts";
-import { holdsData, type Volume, type VolumeUsage, volumeId } from "../../model/volume.ts";
-import type { VolumeCopy, VolumeDecision, VolumeDetails } from "../../model/volume-answer.ts";
+import { formatTaskName } from "../../model/service/service.ts";
 import { availabilityOf, createUserLookup, listCopies, tasksMounting } from "../volume/copies.ts";
 import { type Answer, type Call, type ClusterRoute, json } from "./call.ts";
 import { strictFlag } from "./http/query.ts";

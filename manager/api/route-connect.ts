@@ -1,10 +1,10 @@
 import { SkeinError } from "../../base/error.ts";
 import { withTimeout } from "../../base/io/with-timeout.ts";
 import { times } from "../../base/limit.ts";
-import type { AttachedTask } from "../../model/attached-task.ts";
-import { attachmentLabel } from "../../model/attachment-label.ts";
-import type { ContainerNetworking } from "../../model/dataplane.ts";
-import type { NetworkAttachmentConfig } from "../../model/service-spec.ts";
+import { attachmentLabel } from "../../model/labels/attachment.ts";
+import type { ContainerNetworking } from "../../model/network/container-networking.ts";
+import type { NetworkAttachmentConfig } from "../../model/service/spec.ts";
+import type { AttachedTask } from "../../model/task/attached-task.ts";
 import { type Answer, type Call, empty, type Here, type LocalRoute, whole } from "./call.ts";
 import { type Container, connectionChanges, containerFrom } from "./connections.ts";
 import { attachmentOf, type Document, type Leg, originalRequestOf } from "./engine/container-legs.ts";

@@ -1,7 +1,7 @@
 import { SkeinError } from "../../base/error.ts";
 import { withTimeout } from "../../base/io/with-timeout.ts";
 import { times } from "../../base/limit.ts";
-import { attachmentLabel, managedLabel } from "../../model/attachment-label.ts";
+import { attachmentLabel, managedLabel } from "../../model/labels/attachment.ts";
 import { MissingRight } from "../rights/route-right.ts";
 import { type Answer, type Call, type Here, json, type LocalRoute, type WholeAnswer, whole } from "./call.ts";
 import {

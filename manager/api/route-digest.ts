@@ -1,11 +1,11 @@
 import { isDeepStrictEqual } from "node:util";
 import { SkeinError } from "../../base/error.ts";
 import { toPrintable } from "../../base/printable.ts";
-import type * as answer from "../../model/answer.ts";
-import { isSameSpec, isTagOf } from "../../model/canonical-spec.ts";
+import type * as answer from "../../model/api/responses.ts";
 import { isImageReference } from "../../model/parse/image-reference.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
-import { getCredentialsHint } from "../../model/registry-auth.ts";
+import { isSameSpec, isTagOf } from "../../model/service/canonical-spec.ts";
+import { getCredentialsHint } from "../../model/service/registry-auth.ts";
 import { adjustSpec } from "./adjust-spec.ts";
 import { type Answer, type Call, type Here, json, type LocalRoute, whole } from "./call.ts";
 import { FailedLookups } from "./failed-lookups.ts";

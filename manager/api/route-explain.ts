@@ -1,5 +1,5 @@
-import type * as answer from "../../model/answer.ts";
-import type { NodeVerdict } from "../../model/node-verdict.ts";
+import type * as answer from "../../model/api/responses.ts";
+import type { NodeVerdict } from "../../model/node/node-verdict.ts";
 import { type Answer, type Call, type ClusterRoute, json } from "./call.ts";
 import type { ManagerPort } from "./port.ts";
 import { findService } from "./rows.ts";

@@ -1,6 +1,6 @@
-import type * as answer from "../../model/answer.ts";
-import { formatFullDiskMessage } from "../../model/full-disk.ts";
-import { getDisabledControllers } from "../../model/unsupported-limits.ts";
+import type * as answer from "../../model/api/responses.ts";
+import { formatFullDiskMessage } from "../../model/node/full-disk.ts";
+import { getDisabledControllers } from "../../model/service/unsupported-limits.ts";
 import { type Answer, type ClusterRoute, json, readRoute } from "./call.ts";
 import { answerOf } from "./convert-meta.ts";
 import { convertCluster } from "./convert-swarm.ts";

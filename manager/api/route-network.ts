@@ -1,12 +1,12 @@
 import type { Clock } from "../../base/clock.ts";
 import { SkeinError } from "../../base/error.ts";
-import type * as answer from "../../model/answer.ts";
-import type { Network } from "../../model/network.ts";
+import type * as answer from "../../model/api/responses.ts";
+import type { View } from "../../model/cluster/view.ts";
+import type { Network } from "../../model/network/network.ts";
 import { parseNetworkSpec, validateNetworkSpec } from "../../model/parse/network-spec.ts";
 import { flag, objectSchema, readDocument, text } from "../../model/parse/schema.ts";
-import { isStoppedContainer } from "../../model/standalone.ts";
-import { isLive } from "../../model/task.ts";
-import type { View } from "../../model/view.ts";
+import { isStoppedContainer } from "../../model/task/standalone.ts";
+import { isLive } from "../../model/task/task.ts";
 import { attemptClusterUnparsed } from "./attempt.ts";
 import {
   type Answer,

@@ -1,8 +1,8 @@
 import { SkeinError } from "../../base/error.ts";
-import type { Node } from "../../model/node.ts";
-import { findPreviousEntries } from "../../model/node-entries.ts";
+import type { View } from "../../model/cluster/view.ts";
+import type { Node } from "../../model/node/node.ts";
+import { findPreviousEntries } from "../../model/node/rejoin.ts";
 import { parseNodeSpec } from "../../model/parse/node-spec.ts";
-import type { View } from "../../model/view.ts";
 import { type Answer, type Call, type ClusterRoute, empty, json, readRoute } from "./call.ts";
 import { convertNode } from "./convert-node.ts";
 import { anyOf, type Filters, filtersOf, hasLabels, wordsOf } from "./filters.ts";

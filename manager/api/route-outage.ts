@@ -1,7 +1,7 @@
-import type * as answer from "../../model/answer.ts";
-import { formatStatusMessage } from "../../model/full-disk.ts";
-import type { ServiceOutage } from "../../model/node-outage.ts";
-import type { View } from "../../model/view.ts";
+import type * as answer from "../../model/api/responses.ts";
+import type { View } from "../../model/cluster/view.ts";
+import { formatStatusMessage } from "../../model/node/full-disk.ts";
+import type { ServiceOutage } from "../../model/node/outage.ts";
 import { type Answer, type Call, type ClusterRoute, json } from "./call.ts";
 import { strictFlag } from "./http/query.ts";
 import type { ManagerPort } from "./port.ts";

@@ -1,8 +1,8 @@
-import type * as answer from "../../model/answer.ts";
-import type { Command } from "../../model/command.ts";
-import { parseSecretOrConfigSpec, validateSecretOrConfigSpec } from "../../model/parse/payload-spec.ts";
-import type { Config, Secret, SecretOrConfigSpec } from "../../model/secret.ts";
-import type { View } from "../../model/view.ts";
+import type * as answer from "../../model/api/responses.ts";
+import type { Command } from "../../model/cluster/command.ts";
+import type { View } from "../../model/cluster/view.ts";
+import { parseSecretOrConfigSpec, validateSecretOrConfigSpec } from "../../model/parse/secret-spec.ts";
+import type { Config, Secret, SecretOrConfigSpec } from "../../model/service/secret.ts";
 import { type Answer, type Call, type ClusterRoute, empty, json, readRoute } from "./call.ts";
 import { madeId } from "./convert-meta.ts";
 import { convertConfig, convertSecret } from "./convert-payload.ts";

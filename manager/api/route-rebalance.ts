@@ -1,5 +1,5 @@
-import type * as answer from "../../model/answer.ts";
-import type { Move, RebalanceStatus } from "../../model/rebalance.ts";
+import type * as answer from "../../model/api/responses.ts";
+import type { Move, RebalanceStatus } from "../../model/service/rebalance.ts";
 import { type Answer, type Call, type ClusterRoute, json } from "./call.ts";
 import { answerOf, convertWarnings, rfc3339, rfc3339IfAny } from "./convert-meta.ts";
 import type { ManagerPort } from "./port.ts";

@@ -1,5 +1,5 @@
 import type { ServiceId } from "../../base/id.ts";
-import type { Command } from "../../model/command.ts";
+import type { Command } from "../../model/cluster/command.ts";
 import { type Answer, type Call, type ClusterRoute, json } from "./call.ts";
 import { convertWarnings } from "./convert-meta.ts";
 import type { ManagerPort } from "./port.ts";

@@ -1,8 +1,8 @@
 import { SkeinError } from "../../base/error.ts";
-import type * as answer from "../../model/answer.ts";
-import { getCurrentRevision, listRevisions } from "../../model/revision.ts";
-import type { Service } from "../../model/service.ts";
-import { describeChanges } from "../../model/spec-change.ts";
+import type * as answer from "../../model/api/responses.ts";
+import { getCurrentRevision, listRevisions } from "../../model/service/revision.ts";
+import type { Service } from "../../model/service/service.ts";
+import { describeChanges } from "../../model/service/spec-change.ts";
 import { type Answer, type Call, type ClusterRoute, json, readRoute } from "./call.ts";
 import { convertWarnings, rfc3339 } from "./convert-meta.ts";
 import type { ManagerPort, ReadPort } from "./port.ts";

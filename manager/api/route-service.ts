@@ -1,11 +1,11 @@
 import type { Random } from "../../base/clock.ts";
 import { SkeinError } from "../../base/error.ts";
-import type * as answer from "../../model/answer.ts";
+import type * as answer from "../../model/api/responses.ts";
 import { validateServiceSpec } from "../../model/parse/service-check.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
-import { isSame } from "../../model/same.ts";
-import { getMode, type Service } from "../../model/service.ts";
-import type { ServiceSpec } from "../../model/service-spec.ts";
+import { getMode, type Service } from "../../model/service/service.ts";
+import type { ServiceSpec } from "../../model/service/spec.ts";
+import { isSame } from "../../model/service/spec-equality.ts";
 import { adjustSpec } from "./adjust-spec.ts";
 import { type Answer, type Call, type ClusterRoute, empty, json, readRoute } from "./call.ts";
 import { hasKey } from "./change-key.ts";

@@ -1,8 +1,8 @@
 import { SkeinError } from "../../base/error.ts";
 import { times } from "../../base/limit.ts";
-import type { Cluster } from "../../model/cluster.ts";
+import type { Cluster } from "../../model/cluster/cluster.ts";
+import type { View } from "../../model/cluster/view.ts";
 import { parseSwarmSpec, validateSwarmSpec } from "../../model/parse/swarm-spec.ts";
-import type { View } from "../../model/view.ts";
 import {
   type Answer,
   type Call,

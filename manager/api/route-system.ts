@@ -1,7 +1,7 @@
 import { hostname } from "node:os";
 import type { Clock } from "../../base/clock.ts";
 import { SkeinError } from "../../base/error.ts";
-import type * as answer from "../../model/answer.ts";
+import type * as answer from "../../model/api/responses.ts";
 import { watchAll } from "./all-events.ts";
 import type { ApiLog } from "./api-log.ts";
 import { attemptCluster } from "./attempt.ts";

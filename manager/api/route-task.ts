@@ -1,5 +1,5 @@
-import { formatTaskName } from "../../model/service.ts";
-import { type Task, taskStates } from "../../model/task.ts";
+import { formatTaskName } from "../../model/service/service.ts";
+import { type Task, taskStates } from "../../model/task/task.ts";
 import { type Answer, type Call, type ClusterRoute, json, readRoute } from "./call.ts";
 import { convertTask, shownDesired } from "./convert-task.ts";
 import { anyOf, booleanFilter, type Filters, filtersOf, hasLabels, wordsOf } from "./filters.ts";

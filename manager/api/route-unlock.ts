@@ -1,9 +1,9 @@
 import { SkeinError } from "../../base/error.ts";
 import { withTimeout } from "../../base/io/with-timeout.ts";
 import { times } from "../../base/limit.ts";
-import type * as answer from "../../model/answer.ts";
+import type * as answer from "../../model/api/responses.ts";
+import { getNewestUnlockKey } from "../../model/cluster/unlock-keys.ts";
 import { objectSchema, readDocument, text } from "../../model/parse/schema.ts";
-import { getNewestUnlockKey } from "../../model/unlock-keys.ts";
 import { type Answer, type Call, type ClusterRoute, empty, type Here, json, type LocalRoute, whole } from "./call.ts";
 import { readJson } from "./http/body.ts";
 import { memberOf } from "./json.ts";

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
-import { stackLabel } from "../../model/affinity.ts";
+import { stackLabel } from "../../model/labels/affinity.ts";
 import { parseDescription } from "../../model/parse/node-message.ts";
 import { problemsOf } from "./overview/problem.ts";
 import { FakeEndpoint } from "./test/fake-endpoint.ts";

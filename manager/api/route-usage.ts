@@ -1,8 +1,8 @@
 import { SkeinError } from "../../base/error.ts";
 import { asId } from "../../base/id.ts";
-import { getEnforcedMemoryLimit } from "../../model/unsupported-limits.ts";
-import type { NodeUsageSummary, TaskUsageSummary } from "../../model/usage.ts";
-import type { View } from "../../model/view.ts";
+import type { View } from "../../model/cluster/view.ts";
+import { getEnforcedMemoryLimit } from "../../model/service/unsupported-limits.ts";
+import type { NodeUsageSummary, TaskUsageSummary } from "../../model/usage/usage.ts";
 import { type Answer, type Call, type ClusterRoute, json } from "./call.ts";
 import { jsonList } from "./json-list.ts";
 import type { ManagerPort } from "./port.ts";

@@ -1,11 +1,11 @@
 import { asId } from "../../base/id.ts";
-import type { Network } from "../../model/network.ts";
-import type { Node } from "../../model/node.ts";
-import { findCurrentEntries } from "../../model/node-entries.ts";
-import type { Config, Secret } from "../../model/secret.ts";
-import { formatTaskName, type Service } from "../../model/service.ts";
-import type { Task } from "../../model/task.ts";
-import type { View } from "../../model/view.ts";
+import type { View } from "../../model/cluster/view.ts";
+import type { Network } from "../../model/network/network.ts";
+import type { Node } from "../../model/node/node.ts";
+import { findCurrentEntries } from "../../model/node/rejoin.ts";
+import type { Config, Secret } from "../../model/service/secret.ts";
+import { formatTaskName, type Service } from "../../model/service/service.ts";
+import type { Task } from "../../model/task/task.ts";
 import { findOne } from "./find.ts";
 
 /*

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import type { JobRuns } from "../../model/job-run.ts";
+import type { JobRuns } from "../../model/service/job-run.ts";
 import { FakeEndpoint } from "./test/fake-endpoint.ts";
 import { sample } from "./test/fake-manager.ts";
 

@@ -1,8 +1,8 @@
 import { asId } from "../../base/id.ts";
-import { getHostname } from "../../model/description.ts";
-import { formatTaskName } from "../../model/service.ts";
-import { getEnforcedMemoryLimit } from "../../model/unsupported-limits.ts";
-import type { MachineUsage, TaskUsage } from "../../model/usage.ts";
+import { getHostname } from "../../model/node/description.ts";
+import { formatTaskName } from "../../model/service/service.ts";
+import { getEnforcedMemoryLimit } from "../../model/service/unsupported-limits.ts";
+import type { MachineUsage, TaskUsage } from "../../model/usage/usage.ts";
 import type { ManagerPort } from "./port.ts";
 
 type Family<Of> = readonly [name: string, help: string, value: (of: Of) => number];

@@ -1,5 +1,5 @@
 import type { NodeId, ServiceId, TaskId } from "../../base/id.ts";
-import type { CurrentUsage, MachineUsage, Span, UsageChart } from "../../model/usage.ts";
+import type { CurrentUsage, MachineUsage, Span, UsageChart } from "../../model/usage/usage.ts";
 
 /** All tasks of a service together, one task, or a whole machine. */
 export type UsageSubject = { readonly service: ServiceId } | { readonly node: NodeId; readonly task?: TaskId };

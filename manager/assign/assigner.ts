@@ -1,14 +1,14 @@
 import type { NetworkId, NodeId, ServiceId, TaskId } from "../../base/id.ts";
+import { isMeshEncrypted } from "../../model/network/encryption.ts";
+import type { Service } from "../../model/service/service.ts";
 import {
   type AssignmentItem,
   type Assignments,
   getItemKey,
   type PortItem,
   type ServiceItem,
-} from "../../model/assignment.ts";
-import { isMeshEncrypted } from "../../model/encryption.ts";
-import type { Service } from "../../model/service.ts";
-import { isTerminal, type Task } from "../../model/task.ts";
+} from "../../model/task/assignment.ts";
+import { isTerminal, type Task } from "../../model/task/task.ts";
 import { indexes } from "../store/index.ts";
 import type { IndexedView } from "../store/reads.ts";
 import type { AppliedChange } from "../store/state.ts";

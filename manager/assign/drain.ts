@@ -1,5 +1,5 @@
 import type { NetworkId, NodeId } from "../../base/id.ts";
-import { isDesiredAlive, isTerminal, type Task } from "../../model/task.ts";
+import { isDesiredAlive, isTerminal, type Task } from "../../model/task/task.ts";
 import type { IndexedView } from "../store/reads.ts";
 import type { AppliedChange } from "../store/state.ts";
 import { ingressPorts, isBackend } from "./shared-items.ts";

@@ -1,4 +1,10 @@
 import { assertPresent } from "../../base/assert.ts";
+import { getTrustedRoots } from "../../model/cluster/root-ca.ts";
+import { withoutSecret } from "../../model/network/encryption.ts";
+import { getHostname } from "../../model/node/description.ts";
+import { imageLimitLabel, type Node, parsePercentage } from "../../model/node/node.ts";
+import { getAuthForImage } from "../../model/service/registry-auth.ts";
+import type { SecretOrConfigSpec } from "../../model/service/secret.ts";
 import {
   type AssignmentItem,
   getItemKey,
@@ -6,14 +12,8 @@ import {
   type SecretOrConfigItem,
   type SelfItem,
   type TaskItem,
-} from "../../model/assignment.ts";
-import { getHostname } from "../../model/description.ts";
-import { withoutSecret } from "../../model/encryption.ts";
-import { imageLimitLabel, type Node, parsePercentage } from "../../model/node.ts";
-import { getAuthForImage } from "../../model/registry-auth.ts";
-import { getTrustedRoots } from "../../model/root.ts";
-import type { SecretOrConfigSpec } from "../../model/secret.ts";
-import { isAssigned, isTerminal, type Task } from "../../model/task.ts";
+} from "../../model/task/assignment.ts";
+import { isAssigned, isTerminal, type Task } from "../../model/task/task.ts";
 import type { IndexedView } from "../store/reads.ts";
 import type { FaultGuard } from "./fault-guard.ts";
 import { peerEncryption } from "./peer-encryption.ts";

@@ -1,6 +1,6 @@
-import type { PeerEncryption } from "../../model/encryption.ts";
-import type { Node } from "../../model/node.ts";
-import { connectsThroughNat } from "../../model/node-reach.ts";
+import type { PeerEncryption } from "../../model/network/encryption.ts";
+import type { Node } from "../../model/node/node.ts";
+import { connectsThroughNat } from "../../model/node/reachability.ts";
 
 /** What other nodes need to reach this one by WireGuard; undefined while it has no key. */
 export function peerEncryption(node: Node): PeerEncryption | undefined {

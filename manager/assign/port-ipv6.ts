@@ -1,8 +1,8 @@
 import { asId } from "../../base/id.ts";
-import type { PortItem } from "../../model/assignment.ts";
-import type { Service } from "../../model/service.ts";
-import type { Task } from "../../model/task.ts";
-import type { View } from "../../model/view.ts";
+import type { View } from "../../model/cluster/view.ts";
+import type { Service } from "../../model/service/service.ts";
+import type { PortItem } from "../../model/task/assignment.ts";
+import type { Task } from "../../model/task/task.ts";
 import { networksOf } from "../store/index.ts";
 
 /** Whether the mesh reaches the task over IPv6. */

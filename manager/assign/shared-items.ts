@@ -1,16 +1,23 @@
 import type { NetworkId } from "../../base/id.ts";
 import { bareAddress } from "../../base/ip/ipv4.ts";
-import { getExtraSubnets } from "../../model/addressing.ts";
-import type { EndpointItem, NamedTask, NetworkItem, PeerItem, PortItem, ServiceItem } from "../../model/assignment.ts";
-import { getContainerDnsNames, isAwaitingPorts } from "../../model/dns-names.ts";
-import { isExclusive } from "../../model/local-network.ts";
-import type { Network } from "../../model/network.ts";
-import { getPathMtu, type Node } from "../../model/node.ts";
-import { getNatSourceAddresses } from "../../model/node-reach.ts";
-import type { Service } from "../../model/service.ts";
-import { getServiceSettings } from "../../model/service-settings.ts";
-import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../../model/task.ts";
-import type { View } from "../../model/view.ts";
+import type { View } from "../../model/cluster/view.ts";
+import { getServiceSettings } from "../../model/labels/settings.ts";
+import { getExtraSubnets } from "../../model/network/addressing.ts";
+import { isExclusive } from "../../model/network/local.ts";
+import type { Network } from "../../model/network/network.ts";
+import { getPathMtu, type Node } from "../../model/node/node.ts";
+import { getNatSourceAddresses } from "../../model/node/reachability.ts";
+import type { Service } from "../../model/service/service.ts";
+import type {
+  EndpointItem,
+  NamedTask,
+  NetworkItem,
+  PeerItem,
+  PortItem,
+  ServiceItem,
+} from "../../model/task/assignment.ts";
+import { getContainerDnsNames, isAwaitingPorts } from "../../model/task/dns-names.ts";
+import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../../model/task/task.ts";
 import { networksOf } from "../store/index.ts";
 import { peerEncryption } from "./peer-encryption.ts";
 import { directIpv6, hasIpv6 } from "./port-ipv6.ts";

@@ -1,4 +1,4 @@
-import { type AssignmentItem, getItemKey } from "../../model/assignment.ts";
+import { type AssignmentItem, getItemKey } from "../../model/task/assignment.ts";
 
 /** An item with its JSON text, encoded once for all nodes that are sent it. */
 export interface SharedItem {

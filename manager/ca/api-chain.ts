@@ -1,5 +1,5 @@
-import type { Cluster } from "../../model/cluster.ts";
-import { joinPem } from "../../model/root.ts";
+import type { Cluster } from "../../model/cluster/cluster.ts";
+import { joinPem } from "../../model/cluster/root-ca.ts";
 
 /**
  * The certificates (PEM) that a server has to send after its own, so that clients that trust any former root accept it: each root's

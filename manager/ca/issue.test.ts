@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
-import type { Cluster } from "../../model/cluster.ts";
-import type { Node, Role } from "../../model/node.ts";
+import type { Cluster } from "../../model/cluster/cluster.ts";
+import type { Node, Role } from "../../model/node/node.ts";
 import { identityOf, unitOf } from "./identity.ts";
 import { decideIssue, type IssueRequest, requireNotRemoved } from "./issue.ts";
 import { joinTokenFor } from "./join-token.ts";

@@ -1,8 +1,8 @@
 import type { Instant } from "../../base/clock.ts";
 import { SkeinError } from "../../base/error.ts";
 import type { NodeId } from "../../base/id.ts";
-import type { Cluster } from "../../model/cluster.ts";
-import type { Node, Role } from "../../model/node.ts";
+import type { Cluster } from "../../model/cluster/cluster.ts";
+import type { Node, Role } from "../../model/node/node.ts";
 import type { Identity } from "./identity.ts";
 import { roleOfToken } from "./join-token.ts";
 

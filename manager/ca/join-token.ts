@@ -1,6 +1,6 @@
 import { createHash, timingSafeEqual } from "node:crypto";
 import { SkeinError } from "../../base/error.ts";
-import type { Role } from "../../model/node.ts";
+import type { Role } from "../../model/node/node.ts";
 
 /** A parsed join token: the digest of the root certificate to trust, and the secret that permits joining. */
 export interface JoinToken {

@@ -1,9 +1,9 @@
 import { invalid } from "../../base/error.ts";
 import type { AlertId } from "../../base/id.ts";
 import { limits } from "../../base/limit.ts";
-import type { Alert } from "../../model/alert.ts";
-import type { Command, CommandResult } from "../../model/command.ts";
-import { newMeta } from "../../model/meta.ts";
+import type { Alert } from "../../model/cluster/alert.ts";
+import type { Command, CommandResult } from "../../model/cluster/command.ts";
+import { newMeta } from "../../model/cluster/meta.ts";
 import type { Draft } from "../store/draft.ts";
 import { done, requireRow } from "./check.ts";
 import type { Context } from "./context.ts";

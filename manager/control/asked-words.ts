@@ -1,14 +1,14 @@
 import { omit } from "../../base/omit.ts";
-import type { Grant } from "../../model/access.ts";
-import type { Alert } from "../../model/alert.ts";
-import type { Cluster, SwarmSpec } from "../../model/cluster.ts";
-import type { Command } from "../../model/command.ts";
-import { getHostname } from "../../model/description.ts";
-import { encryptionLabels } from "../../model/encryption.ts";
-import type { NodeSpec } from "../../model/node.ts";
-import type { ServiceSpec } from "../../model/service-spec.ts";
-import { describeChanges, findChangedFields } from "../../model/spec-change.ts";
-import type { Rows, TableName, View } from "../../model/view.ts";
+import type { Grant } from "../../model/cluster/access.ts";
+import type { Alert } from "../../model/cluster/alert.ts";
+import type { Cluster, SwarmSpec } from "../../model/cluster/cluster.ts";
+import type { Command } from "../../model/cluster/command.ts";
+import type { Rows, TableName, View } from "../../model/cluster/view.ts";
+import { encryptionLabels } from "../../model/network/encryption.ts";
+import { getHostname } from "../../model/node/description.ts";
+import type { NodeSpec } from "../../model/node/node.ts";
+import type { ServiceSpec } from "../../model/service/spec.ts";
+import { describeChanges, findChangedFields } from "../../model/service/spec-change.ts";
 
 /** The commands that people give, with the table they change. All others are what nodes and managers do by themselves. */
 const asked = {

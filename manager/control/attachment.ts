@@ -1,10 +1,10 @@
 import { invalid, SkeinError } from "../../base/error.ts";
 import type { NodeId } from "../../base/id.ts";
 import { limits } from "../../base/limit.ts";
-import { containerLabel } from "../../model/attachment-label.ts";
-import type { Command, CommandResult } from "../../model/command.ts";
-import { findUnmetRequirements, getNetworkRequirements } from "../../model/network-needs.ts";
-import type { NetworkAttachmentConfig } from "../../model/service-spec.ts";
+import type { Command, CommandResult } from "../../model/cluster/command.ts";
+import { containerLabel } from "../../model/labels/attachment.ts";
+import { findUnmetRequirements, getNetworkRequirements } from "../../model/network/requirements.ts";
+import type { NetworkAttachmentConfig } from "../../model/service/spec.ts";
 import { addressForIpv6, poolAt, reservedAddresses } from "../../overlay-net/network-address.ts";
 import { hostIn } from "../../overlay-net/subnet.ts";
 import type { Draft } from "../store/draft.ts";

@@ -1,9 +1,9 @@
 import type { Instant } from "../../base/clock.ts";
 import { limits } from "../../base/limit.ts";
-import type { AuditBatch, AuditedChange, DeniedRequest } from "../../model/audit.ts";
-import type { Command, CommandResult } from "../../model/command.ts";
-import { newMeta } from "../../model/meta.ts";
-import type { Rows, TableName } from "../../model/view.ts";
+import type { AuditBatch, AuditedChange, DeniedRequest } from "../../model/cluster/audit.ts";
+import type { Command, CommandResult } from "../../model/cluster/command.ts";
+import { newMeta } from "../../model/cluster/meta.ts";
+import type { Rows, TableName } from "../../model/cluster/view.ts";
 import type { Draft } from "../store/draft.ts";
 import { type AskedCommand, changeWords, commandWords, isAsked, type Seen, tableOf } from "./asked-words.ts";
 import { done } from "./check.ts";

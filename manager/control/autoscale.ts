@@ -1,6 +1,6 @@
-import { clamp, parseAutoscale, withReplicas } from "../../model/autoscale.ts";
-import type { Command, CommandResult } from "../../model/command.ts";
-import { getMode } from "../../model/service.ts";
+import type { Command, CommandResult } from "../../model/cluster/command.ts";
+import { clamp, parseAutoscale, withReplicas } from "../../model/labels/autoscale.ts";
+import { getMode } from "../../model/service/service.ts";
 import type { Draft } from "../store/draft.ts";
 import { done, requireRow } from "./check.ts";
 import type { Context } from "./context.ts";

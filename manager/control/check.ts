@@ -1,12 +1,12 @@
 import { assertPresent } from "../../base/assert.ts";
 import { SkeinError } from "../../base/error.ts";
 import { parseSubnet } from "../../base/ip/ipv4.ts";
-import { getIpv4Pools } from "../../model/addressing.ts";
-import type { Cluster } from "../../model/cluster.ts";
-import type { CommandResult } from "../../model/command.ts";
-import { getHostSubnets } from "../../model/description.ts";
-import type { Network } from "../../model/network.ts";
-import type { Rows, TableName } from "../../model/view.ts";
+import type { Cluster } from "../../model/cluster/cluster.ts";
+import type { CommandResult } from "../../model/cluster/command.ts";
+import type { Rows, TableName } from "../../model/cluster/view.ts";
+import { getIpv4Pools } from "../../model/network/addressing.ts";
+import type { Network } from "../../model/network/network.ts";
+import { getHostSubnets } from "../../model/node/description.ts";
 import type { Draft } from "../store/draft.ts";
 
 /** The row with that id. Throws NOT_FOUND if there is none, or if its removal was requested. */

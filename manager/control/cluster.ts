@@ -1,8 +1,8 @@
 import { SkeinError } from "../../base/error.ts";
 import type { NetworkId } from "../../base/id.ts";
-import type { Command, CommandResult, SeedCommand } from "../../model/command.ts";
-import { newMeta } from "../../model/meta.ts";
-import type { NetworkSpec } from "../../model/network.ts";
+import type { Command, CommandResult, SeedCommand } from "../../model/cluster/command.ts";
+import { newMeta } from "../../model/cluster/meta.ts";
+import type { NetworkSpec } from "../../model/network/network.ts";
 import { chooseMeshPool } from "../../overlay-net/slice.ts";
 import { allocateSubnet, gatewayOf, type SubnetRequest } from "../../overlay-net/subnet.ts";
 import { ingressVni } from "../../overlay-net/vni.ts";

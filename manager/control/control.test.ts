@@ -2,9 +2,9 @@ import { expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
 import { SkeinError } from "../../base/error.ts";
 import { asId } from "../../base/id.ts";
-import type { Command, CommandResult } from "../../model/command.ts";
-import type { NetworkSpec } from "../../model/network.ts";
-import type { PortConfig, ServiceSpec } from "../../model/service-spec.ts";
+import type { Command, CommandResult } from "../../model/cluster/command.ts";
+import type { NetworkSpec } from "../../model/network/network.ts";
+import type { PortConfig, ServiceSpec } from "../../model/service/spec.ts";
 import { networkSpec, serviceSpec } from "../plan/scenario/spec.ts";
 import { joining, nodeStatus, World } from "../plan/scenario/world.ts";
 

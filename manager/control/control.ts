@@ -1,5 +1,5 @@
 import { unreachable } from "../../base/assert.ts";
-import type { Command, CommandResult } from "../../model/command.ts";
+import type { Command, CommandResult } from "../../model/cluster/command.ts";
 import type { Draft } from "../store/draft.ts";
 import { addAlert, noteTold, removeAlert } from "./alert.ts";
 import { attach } from "./attachment.ts";

@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
 import { asId } from "../../base/id.ts";
-import { getVni, type NodeEncryption } from "../../model/encryption.ts";
-import type { Labels } from "../../model/meta.ts";
-import type { Network } from "../../model/network.ts";
+import type { Labels } from "../../model/cluster/meta.ts";
+import { getVni, type NodeEncryption } from "../../model/network/encryption.ts";
+import type { Network } from "../../model/network/network.ts";
 import { parseDescription } from "../../model/parse/node-message.ts";
-import { isDesiredAlive } from "../../model/task.ts";
+import { isDesiredAlive } from "../../model/task/task.ts";
 import { word } from "../../overlay-net/script.ts";
 import { Assigner } from "../assign/assigner.ts";
 import { networkSpec, serviceSpec } from "../plan/scenario/spec.ts";

@@ -1,5 +1,5 @@
 import { invalid } from "../../base/error.ts";
-import type { Cluster, SwarmSpec } from "../../model/cluster.ts";
+import type { Cluster, SwarmSpec } from "../../model/cluster/cluster.ts";
 import {
   type ClusterEncryption,
   encryptionLabels,
@@ -8,10 +8,10 @@ import {
   isEncrypted,
   isMeshEncrypted,
   requestsEncryption,
-} from "../../model/encryption.ts";
-import type { NetworkSpec } from "../../model/network.ts";
-import type { Node, Role } from "../../model/node.ts";
-import { isSame } from "../../model/same.ts";
+} from "../../model/network/encryption.ts";
+import type { NetworkSpec } from "../../model/network/network.ts";
+import type { Node, Role } from "../../model/node/node.ts";
+import { isSame } from "../../model/service/spec-equality.ts";
 import type { Draft } from "../store/draft.ts";
 import { clusterOf, precondition } from "./check.ts";
 import type { Context } from "./context.ts";

@@ -1,6 +1,6 @@
 import { maxOf } from "../../base/extremes.ts";
-import type { Service } from "../../model/service.ts";
-import type { ServiceSpec } from "../../model/service-spec.ts";
+import type { Service } from "../../model/service/service.ts";
+import type { ServiceSpec } from "../../model/service/spec.ts";
 import type { Draft } from "../store/draft.ts";
 
 /**

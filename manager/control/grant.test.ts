@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { SkeinError } from "../../base/error.ts";
 import { limits } from "../../base/limit.ts";
-import type { Grant } from "../../model/access.ts";
+import type { Grant } from "../../model/cluster/access.ts";
 import { World } from "../plan/scenario/world.ts";
 
 const dayMs = 24 * 3_600_000;

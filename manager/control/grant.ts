@@ -1,9 +1,9 @@
 import { invalid } from "../../base/error.ts";
 import type { GrantId } from "../../base/id.ts";
 import { limits } from "../../base/limit.ts";
-import type { Grant } from "../../model/access.ts";
-import type { CommandResult } from "../../model/command.ts";
-import { newMeta } from "../../model/meta.ts";
+import type { Grant } from "../../model/cluster/access.ts";
+import type { CommandResult } from "../../model/cluster/command.ts";
+import { newMeta } from "../../model/cluster/meta.ts";
 import type { Draft } from "../store/draft.ts";
 import { done, requireRow } from "./check.ts";
 import type { Context } from "./context.ts";

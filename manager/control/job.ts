@@ -1,9 +1,9 @@
 import type { Instant } from "../../base/clock.ts";
-import { appendRun, endActiveRun, type JobRuns } from "../../model/job-run.ts";
-import { getNextRun, parseSchedule, type Schedule } from "../../model/schedule.ts";
-import type { Service } from "../../model/service.ts";
-import type { ServiceSpec } from "../../model/service-spec.ts";
-import { isStopped } from "../../model/service-stop.ts";
+import { getNextRun, parseSchedule, type Schedule } from "../../model/labels/schedule.ts";
+import { isStopped } from "../../model/labels/stopped.ts";
+import { appendRun, endActiveRun, type JobRuns } from "../../model/service/job-run.ts";
+import type { Service } from "../../model/service/service.ts";
+import type { ServiceSpec } from "../../model/service/spec.ts";
 
 type JobPart = Pick<Service, "jobIteration" | "jobLastExecution" | "runs">;
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { Command } from "../../model/command.ts";
+import type { Command } from "../../model/cluster/command.ts";
 import { networkSpec } from "../plan/scenario/spec.ts";
 import { World } from "../plan/scenario/world.ts";
 

@@ -1,8 +1,8 @@
 import type { Instant } from "../../base/clock.ts";
 import { limits, times } from "../../base/limit.ts";
-import type { CommandResult } from "../../model/command.ts";
-import { getStoredResult, type IdempotencyKey, type IdempotencyRecord } from "../../model/keyed-change.ts";
-import { newMeta } from "../../model/meta.ts";
+import type { CommandResult } from "../../model/cluster/command.ts";
+import { getStoredResult, type IdempotencyKey, type IdempotencyRecord } from "../../model/cluster/idempotency.ts";
+import { newMeta } from "../../model/cluster/meta.ts";
 import type { Draft } from "../store/draft.ts";
 
 /**

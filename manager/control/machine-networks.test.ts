@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { SkeinError } from "../../base/error.ts";
 import { asId } from "../../base/id.ts";
-import type { Command } from "../../model/command.ts";
+import type { Command } from "../../model/cluster/command.ts";
 import { networkSpec } from "../plan/scenario/spec.ts";
 import { joining, World } from "../plan/scenario/world.ts";
 

@@ -8,10 +8,10 @@ import {
   hasMultipleSubnets,
   type Pool,
   requestsIpv6,
-} from "../../model/addressing.ts";
-import { getHostname, getHostSubnets } from "../../model/description.ts";
-import type { Network, NetworkSpec } from "../../model/network.ts";
-import type { Node } from "../../model/node.ts";
+} from "../../model/network/addressing.ts";
+import type { Network, NetworkSpec } from "../../model/network/network.ts";
+import { getHostname, getHostSubnets } from "../../model/node/description.ts";
+import type { Node } from "../../model/node/node.ts";
 import { blocksInUse } from "../../overlay-net/slice.ts";
 import { allocateSubnet, gatewayOf } from "../../overlay-net/subnet.ts";
 import { allocateIpv6Pool } from "../../overlay-net/subnet6.ts";

@@ -1,5 +1,5 @@
-import type { TaskReport } from "../../model/assignment.ts";
-import { isTerminal, type TaskStatus } from "../../model/task.ts";
+import type { TaskReport } from "../../model/task/assignment.ts";
+import { isTerminal, type TaskStatus } from "../../model/task/task.ts";
 
 /**
  * The status with the fields of the report from which DNS records are made. These fields can change while the task's state stays the same.

@@ -1,5 +1,5 @@
-import type { TaskReport } from "../../model/assignment.ts";
-import { compareStates, type TaskStatus } from "../../model/task.ts";
+import type { TaskReport } from "../../model/task/assignment.ts";
+import { compareStates, type TaskStatus } from "../../model/task/task.ts";
 
 /**
  * Returns the status with the pull's progress message and warning, which change while the state stays the same. Returns

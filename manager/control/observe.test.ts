@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
-import type { TaskState } from "../../model/task.ts";
+import type { TaskState } from "../../model/task/task.ts";
 import { sampleNode, sampleTask } from "../../scheduler/sample.ts";
 import { absorb, type Draft, draftOf } from "../store/draft.ts";
 import { createState } from "../store/state.ts";

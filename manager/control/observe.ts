@@ -1,9 +1,9 @@
 import type { Instant } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
-import type { TaskReport } from "../../model/assignment.ts";
-import type { Node } from "../../model/node.ts";
-import type { Observation } from "../../model/observation.ts";
-import { compareStates, isTerminal, type Task, type TaskStatus } from "../../model/task.ts";
+import type { Observation } from "../../model/cluster/observation.ts";
+import type { Node } from "../../model/node/node.ts";
+import type { TaskReport } from "../../model/task/assignment.ts";
+import { compareStates, isTerminal, type Task, type TaskStatus } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
 import type { Context } from "./context.ts";
 import { withReportedNames } from "./observe-names.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
-import type { Command } from "../../model/command.ts";
-import type { ServiceSpec } from "../../model/service-spec.ts";
+import type { Command } from "../../model/cluster/command.ts";
+import type { ServiceSpec } from "../../model/service/spec.ts";
 import { networkSpec, serviceSpec } from "../plan/scenario/spec.ts";
 import { World } from "../plan/scenario/world.ts";
 import { networksOf } from "../store/index.ts";

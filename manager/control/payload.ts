@@ -1,7 +1,7 @@
 import { invalid, SkeinError } from "../../base/error.ts";
-import type { CommandResult } from "../../model/command.ts";
-import { type Labels, newMeta } from "../../model/meta.ts";
-import type { Config, Secret, SecretOrConfigSpec } from "../../model/secret.ts";
+import type { CommandResult } from "../../model/cluster/command.ts";
+import { type Labels, newMeta } from "../../model/cluster/meta.ts";
+import type { Config, Secret, SecretOrConfigSpec } from "../../model/service/secret.ts";
 import type { Draft } from "../store/draft.ts";
 import { nameKey } from "../store/index.ts";
 import { done, requireInSequence, requireRow } from "./check.ts";

@@ -1,5 +1,5 @@
-import type { Command, CommandResult } from "../../model/command.ts";
-import { getRebalanceBlocker } from "../../model/rebalance.ts";
+import type { Command, CommandResult } from "../../model/cluster/command.ts";
+import { getRebalanceBlocker } from "../../model/service/rebalance.ts";
 import type { Draft } from "../store/draft.ts";
 import { done, precondition, requireRow } from "./check.ts";
 import type { Context } from "./context.ts";

@@ -1,8 +1,8 @@
-import type { CommandResult, JoinCommand } from "../../model/command.ts";
-import { getHostname } from "../../model/description.ts";
-import type { Node } from "../../model/node.ts";
-import type { Service } from "../../model/service.ts";
-import type { View } from "../../model/view.ts";
+import type { CommandResult, JoinCommand } from "../../model/cluster/command.ts";
+import type { View } from "../../model/cluster/view.ts";
+import { getHostname } from "../../model/node/description.ts";
+import type { Node } from "../../model/node/node.ts";
+import type { Service } from "../../model/service/service.ts";
 import type { Draft } from "../store/draft.ts";
 import { clusterOf, done } from "./check.ts";
 import type { Context } from "./context.ts";

@@ -1,9 +1,9 @@
-import { keepCurrentReplicas } from "../../model/autoscale.ts";
-import type { Command, CommandResult } from "../../model/command.ts";
-import { withRollbackAuth } from "../../model/registry-auth.ts";
-import { getCurrentRevision, listRevisions, reviseForRollback } from "../../model/revision.ts";
-import type { Service } from "../../model/service.ts";
-import { isStopped, withStopped } from "../../model/service-stop.ts";
+import type { Command, CommandResult } from "../../model/cluster/command.ts";
+import { keepCurrentReplicas } from "../../model/labels/autoscale.ts";
+import { isStopped, withStopped } from "../../model/labels/stopped.ts";
+import { withRollbackAuth } from "../../model/service/registry-auth.ts";
+import { getCurrentRevision, listRevisions, reviseForRollback } from "../../model/service/revision.ts";
+import type { Service } from "../../model/service/service.ts";
 import type { Draft } from "../store/draft.ts";
 import { done, precondition, requireRow } from "./check.ts";
 import type { Context } from "./context.ts";

@@ -1,9 +1,9 @@
 import { SkeinError } from "../../base/error.ts";
-import type { Cluster } from "../../model/cluster.ts";
-import type { Command, CommandResult } from "../../model/command.ts";
-import { getHostname } from "../../model/description.ts";
-import type { Node, TlsDescription } from "../../model/node.ts";
-import type { RootChange } from "../../model/root.ts";
+import type { Cluster } from "../../model/cluster/cluster.ts";
+import type { Command, CommandResult } from "../../model/cluster/command.ts";
+import type { RootChange } from "../../model/cluster/root-ca.ts";
+import { getHostname } from "../../model/node/description.ts";
+import type { Node, TlsDescription } from "../../model/node/node.ts";
 import type { Draft } from "../store/draft.ts";
 import { clusterOf, done, precondition } from "./check.ts";
 

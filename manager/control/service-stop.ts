@@ -1,5 +1,5 @@
-import type { Command, CommandResult } from "../../model/command.ts";
-import { getStartedAt, isStopped, withStopped } from "../../model/service-stop.ts";
+import type { Command, CommandResult } from "../../model/cluster/command.ts";
+import { getStartedAt, isStopped, withStopped } from "../../model/labels/stopped.ts";
 import type { Draft } from "../store/draft.ts";
 import { done, precondition, requireRow } from "./check.ts";
 import type { Context } from "./context.ts";

@@ -2,29 +2,29 @@ import type { Instant } from "../../base/clock.ts";
 import { SkeinError } from "../../base/error.ts";
 import { maxOf } from "../../base/extremes.ts";
 import { omit } from "../../base/omit.ts";
-import { validateAffinity } from "../../model/affinity.ts";
-import { applyRequestedReplicas, keepCurrentReplicas, validateAutoscale } from "../../model/autoscale.ts";
-import { hasSameTasks, isSameSpec } from "../../model/canonical-spec.ts";
-import type { Command, CommandResult } from "../../model/command.ts";
-import { getHostname } from "../../model/description.ts";
-import { isExclusive, lacksLocalNetworks } from "../../model/local-network.ts";
-import { newMeta } from "../../model/meta.ts";
-import { validateMinAvailable } from "../../model/move-first.ts";
-import { bindAuth, isSameRegistry, withBoundAuth, withRollbackAuth } from "../../model/registry-auth.ts";
+import type { Command, CommandResult } from "../../model/cluster/command.ts";
+import { newMeta } from "../../model/cluster/meta.ts";
+import { validateAffinity } from "../../model/labels/affinity.ts";
+import { applyRequestedReplicas, keepCurrentReplicas, validateAutoscale } from "../../model/labels/autoscale.ts";
+import { validateSchedule } from "../../model/labels/schedule.ts";
+import { getStartedAt } from "../../model/labels/stopped.ts";
+import { validateMinAvailable } from "../../model/labels/update-order.ts";
+import { validateVolumeAffinity } from "../../model/labels/volume-affinity.ts";
+import { isExclusive, lacksLocalNetworks } from "../../model/network/local.ts";
+import { getHostname } from "../../model/node/description.ts";
+import { hasSameTasks, isSameSpec } from "../../model/service/canonical-spec.ts";
+import { bindAuth, isSameRegistry, withBoundAuth, withRollbackAuth } from "../../model/service/registry-auth.ts";
 import {
   getRollbackTarget,
   newRevision,
   type Origin,
   reviseForRollback,
   reviseForUpdate,
-} from "../../model/revision.ts";
-import { validateSchedule } from "../../model/schedule.ts";
-import { getMode, type Service } from "../../model/service.ts";
-import type { ServiceSpec } from "../../model/service-spec.ts";
-import { getStartedAt } from "../../model/service-stop.ts";
-import { isTerminal } from "../../model/task.ts";
-import { validateTaskCount } from "../../model/task-count.ts";
-import { validateVolumeAffinity } from "../../model/volume-affinity.ts";
+} from "../../model/service/revision.ts";
+import { getMode, type Service } from "../../model/service/service.ts";
+import type { ServiceSpec } from "../../model/service/spec.ts";
+import { validateTaskCount } from "../../model/service/task-count.ts";
+import { isTerminal } from "../../model/task/task.ts";
 import { parseConstraints } from "../../scheduler/constraint.ts";
 import type { Draft } from "../store/draft.ts";
 import { nameKey, networksOf } from "../store/index.ts";

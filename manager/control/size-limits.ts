@@ -1,9 +1,9 @@
 import { invalid } from "../../base/error.ts";
 import { limits } from "../../base/limit.ts";
-import { parseAutoscale } from "../../model/autoscale.ts";
-import type { Command } from "../../model/command.ts";
-import { getMode, type Service } from "../../model/service.ts";
-import type { PortConfig, ServiceSpec } from "../../model/service-spec.ts";
+import type { Command } from "../../model/cluster/command.ts";
+import { parseAutoscale } from "../../model/labels/autoscale.ts";
+import { getMode, type Service } from "../../model/service/service.ts";
+import type { PortConfig, ServiceSpec } from "../../model/service/spec.ts";
 import { dynamicPorts } from "../../overlay-net/published-port.ts";
 import type { Draft } from "../store/draft.ts";
 import { jsonBytes, textBytes } from "../store/entry-size.ts";

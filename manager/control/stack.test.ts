@@ -2,8 +2,8 @@ import { describe, expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
 import { SkeinError } from "../../base/error.ts";
 import { asId } from "../../base/id.ts";
-import type { Command, CommandResult } from "../../model/command.ts";
-import type { ServiceSpec } from "../../model/service-spec.ts";
+import type { Command, CommandResult } from "../../model/cluster/command.ts";
+import type { ServiceSpec } from "../../model/service/spec.ts";
 import { networkSpec, serviceSpec } from "../plan/scenario/spec.ts";
 import { World } from "../plan/scenario/world.ts";
 

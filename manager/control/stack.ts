@@ -1,7 +1,7 @@
-import { stackLabel } from "../../model/affinity.ts";
-import type { Labels } from "../../model/meta.ts";
-import type { Service } from "../../model/service.ts";
-import type { ServiceSpec } from "../../model/service-spec.ts";
+import type { Labels } from "../../model/cluster/meta.ts";
+import { stackLabel } from "../../model/labels/affinity.ts";
+import type { Service } from "../../model/service/service.ts";
+import type { ServiceSpec } from "../../model/service/spec.ts";
 import type { Draft } from "../store/draft.ts";
 
 /*

@@ -2,9 +2,9 @@ import { expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
 import { asId } from "../../base/id.ts";
 import { limits } from "../../base/limit.ts";
-import type { TaskReport } from "../../model/assignment.ts";
-import type { Command } from "../../model/command.ts";
-import { requestOption } from "../../model/standalone.ts";
+import type { Command } from "../../model/cluster/command.ts";
+import type { TaskReport } from "../../model/task/assignment.ts";
+import { requestOption } from "../../model/task/standalone.ts";
 import { networkSpec, serviceSpec } from "../plan/scenario/spec.ts";
 import { World } from "../plan/scenario/world.ts";
 

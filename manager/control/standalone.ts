@@ -1,11 +1,11 @@
 import { SkeinError } from "../../base/error.ts";
-import type { TaskReport } from "../../model/assignment.ts";
-import { isListening } from "../../model/description.ts";
-import { isSame } from "../../model/same.ts";
-import type { Service } from "../../model/service.ts";
-import type { PortConfig } from "../../model/service-spec.ts";
-import type { PortBinding } from "../../model/standalone.ts";
-import { isTerminal, type Task } from "../../model/task.ts";
+import { isListening } from "../../model/node/description.ts";
+import type { Service } from "../../model/service/service.ts";
+import type { PortConfig } from "../../model/service/spec.ts";
+import { isSame } from "../../model/service/spec-equality.ts";
+import type { TaskReport } from "../../model/task/assignment.ts";
+import type { PortBinding } from "../../model/task/standalone.ts";
+import { isTerminal, type Task } from "../../model/task/task.ts";
 import { dynamicPorts } from "../../overlay-net/published-port.ts";
 import { hostPortsOf } from "../../scheduler/load.ts";
 import type { Draft } from "../store/draft.ts";

@@ -1,9 +1,9 @@
 import { beforeEach, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import { limits } from "../../base/limit.ts";
-import type { Command } from "../../model/command.ts";
+import type { Command } from "../../model/cluster/command.ts";
+import { getActiveUnlockKeys } from "../../model/cluster/unlock-keys.ts";
 import { defaultSwarmSpec } from "../../model/parse/swarm-spec.ts";
-import { getActiveUnlockKeys } from "../../model/unlock-keys.ts";
 import { joining, versionOf, World } from "../plan/scenario/world.ts";
 
 let world: World;

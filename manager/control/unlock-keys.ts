@@ -1,10 +1,10 @@
 import { assertPresent } from "../../base/assert.ts";
 import { SkeinError } from "../../base/error.ts";
 import { limits } from "../../base/limit.ts";
-import type { Cluster } from "../../model/cluster.ts";
-import type { Command, CommandResult } from "../../model/command.ts";
-import type { Node } from "../../model/node.ts";
-import { getNewestUnlockKey } from "../../model/unlock-keys.ts";
+import type { Cluster } from "../../model/cluster/cluster.ts";
+import type { Command, CommandResult } from "../../model/cluster/command.ts";
+import { getNewestUnlockKey } from "../../model/cluster/unlock-keys.ts";
+import type { Node } from "../../model/node/node.ts";
 import type { Draft } from "../store/draft.ts";
 import { clusterOf, done, precondition } from "./check.ts";
 

@@ -1,13 +1,8 @@
 import type { Instant } from "../../base/clock.ts";
 import { SkeinError } from "../../base/error.ts";
 import { omit } from "../../base/omit.ts";
-import type { Command, CommandResult } from "../../model/command.ts";
-import { getHostname } from "../../model/description.ts";
-import { newMeta } from "../../model/meta.ts";
-import type { Node } from "../../model/node.ts";
-import { isSame } from "../../model/same.ts";
-import type { Service } from "../../model/service.ts";
-import { isDesiredAlive, type Task } from "../../model/task.ts";
+import type { Command, CommandResult } from "../../model/cluster/command.ts";
+import { newMeta } from "../../model/cluster/meta.ts";
 import {
   holdsData,
   isAnonymousName,
@@ -15,7 +10,12 @@ import {
   type Volume,
   volumeId,
   volumesPerNodeMax,
-} from "../../model/volume.ts";
+} from "../../model/cluster/volume.ts";
+import { getHostname } from "../../model/node/description.ts";
+import type { Node } from "../../model/node/node.ts";
+import type { Service } from "../../model/service/service.ts";
+import { isSame } from "../../model/service/spec-equality.ts";
+import { isDesiredAlive, type Task } from "../../model/task/task.ts";
 import { constraintsOf, meets } from "../../scheduler/constraint.ts";
 import type { Draft } from "../store/draft.ts";
 import { createUserLookup, followsVolumes, isDetached, listCopies, tasksMounting } from "../volume/copies.ts";

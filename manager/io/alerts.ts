@@ -3,10 +3,10 @@ import type { Clock } from "../../base/clock.ts";
 import { getErrorMessage } from "../../base/error.ts";
 import type { AlertId } from "../../base/id.ts";
 import { repeat } from "../../base/io/repeat.ts";
-import type { Alert, NotifiedProblem } from "../../model/alert.ts";
-import type { Command } from "../../model/command.ts";
-import type { Problem } from "../../model/live.ts";
-import type { View } from "../../model/view.ts";
+import type { Problem } from "../../model/api/live.ts";
+import type { Alert, NotifiedProblem } from "../../model/cluster/alert.ts";
+import type { Command } from "../../model/cluster/command.ts";
+import type { View } from "../../model/cluster/view.ts";
 import { type AlertMessage, requestFor, type WebhookRequest } from "../api/overview/alert-message.ts";
 import { problemsOf } from "../api/overview/problem.ts";
 

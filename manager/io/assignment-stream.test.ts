@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import { limits } from "../../base/limit.ts";
-import { type AssignmentItem, getItemKey } from "../../model/assignment.ts";
+import { type AssignmentItem, getItemKey } from "../../model/task/assignment.ts";
 import { v1 } from "../../proto/rpc.ts";
 import { shelvesOf } from "../../worker/io/shelves.ts";
 import type { Wanted } from "../assign/assigner.ts";

@@ -1,7 +1,7 @@
 import { digestJson } from "../../base/io/digest.ts";
 import { limits } from "../../base/limit.ts";
-import type { AssignmentItem, Assignments, SecretOrConfigItem } from "../../model/assignment.ts";
-import { type AssignmentBucket, hasDedicatedBucket } from "../../model/shelf.ts";
+import type { AssignmentItem, Assignments, SecretOrConfigItem } from "../../model/task/assignment.ts";
+import { type AssignmentBucket, hasDedicatedBucket } from "../../model/task/assignment-bucket.ts";
 import type { Wanted } from "../assign/assigner.ts";
 import type { SharedPart } from "../assign/shared-part.ts";
 import { partBytesMax, type SharedGroup, sharedDelta } from "./shared-groups.ts";

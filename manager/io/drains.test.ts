@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { asId, type NodeId } from "../../base/id.ts";
-import { getItemKey } from "../../model/assignment.ts";
-import { drainOlderNodeMs, drainTimeoutMs } from "../../model/drain.ts";
+import { getItemKey } from "../../model/task/assignment.ts";
+import { drainOlderNodeMs, drainTimeoutMs } from "../../model/task/drain.ts";
 import { noDataplane } from "../../worker/dataplane.ts";
 import { DataPath } from "../../worker/io/data-path.ts";
 import { replyTo } from "../../worker/io/reply.ts";

@@ -1,5 +1,5 @@
 import type { NodeId } from "../../base/id.ts";
-import { type DrainRequest, drainOlderNodeMs, drainTimeoutMs, drainTopic } from "../../model/drain.ts";
+import { type DrainRequest, drainOlderNodeMs, drainTimeoutMs, drainTopic } from "../../model/task/drain.ts";
 import type { Assigner } from "../assign/assigner.ts";
 import type { Drain } from "../assign/drain.ts";
 import type { AppliedChange } from "../store/state.ts";

@@ -1,7 +1,7 @@
 import { SkeinError } from "../../base/error.ts";
-import { getHostname } from "../../model/description.ts";
-import type { Observation } from "../../model/observation.ts";
-import type { View } from "../../model/view.ts";
+import type { Observation } from "../../model/cluster/observation.ts";
+import type { View } from "../../model/cluster/view.ts";
+import { getHostname } from "../../model/node/description.ts";
 import type { RaftStatus } from "../../raft/io/types.ts";
 
 /* Managers that have no disk space for the Raft log. They answer heartbeats, but can neither vote nor store entries. */

@@ -1,4 +1,4 @@
-import type { View } from "../../model/view.ts";
+import type { View } from "../../model/cluster/view.ts";
 
 export type ManagerAddresses = readonly { readonly nodeId: string; readonly address: string }[];
 

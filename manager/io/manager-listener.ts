@@ -3,7 +3,7 @@ import * as grpc from "@grpc/grpc-js";
 import { SkeinError } from "../../base/error.ts";
 import { enableWindowScaling } from "../../base/io/http2-window.ts";
 import { limits } from "../../base/limit.ts";
-import type { Role } from "../../model/node.ts";
+import type { Role } from "../../model/node/node.ts";
 import { workerIdentityOf } from "../ca/identity.ts";
 import { apiRelayProtocol, apiRelaysMax } from "./api-relay.ts";
 import { type Credentials, type Trust, tlsVersion } from "./trust.ts";

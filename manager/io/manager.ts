@@ -5,7 +5,7 @@ import type { Clock, Random } from "../../base/clock.ts";
 import { getErrorMessage, SkeinError } from "../../base/error.ts";
 import type { ClusterId, NodeId } from "../../base/id.ts";
 import { Tunnel } from "../../base/io/tunnel.ts";
-import type { SeedCommand } from "../../model/command.ts";
+import type { SeedCommand } from "../../model/cluster/command.ts";
 import type { skein } from "../../proto/gen/skein.js";
 import { fromServiceError, getRedirect, isServiceError, NotLeaderError } from "../../proto/grpc-error.ts";
 import { managers } from "../../proto/rpc.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
-import type { Node, Role } from "../../model/node.ts";
+import type { Node, Role } from "../../model/node/node.ts";
 import { type MembershipState, nextMembershipAction, UnknownMembers, unknownMemberPatienceMs } from "./membership.ts";
 
 const node = (id: string, wanted: Role, raftId?: number): Node =>

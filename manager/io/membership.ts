@@ -1,5 +1,5 @@
 import type { NodeId } from "../../base/id.ts";
-import type { Node } from "../../model/node.ts";
+import type { Node } from "../../model/node/node.ts";
 import type { Member, RaftStatus } from "../../raft/io/types.ts";
 import { keepsQuorum, type Voter } from "../control/quorum.ts";
 import { isHealthy } from "./full-managers.ts";

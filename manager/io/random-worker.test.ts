@@ -3,7 +3,7 @@ import { afterEach, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import { realRandom } from "../../base/io/real.ts";
 import { defaultSwarmSpec } from "../../model/parse/swarm-spec.ts";
-import { taskStates } from "../../model/task.ts";
+import { taskStates } from "../../model/task/task.ts";
 import { Random } from "../../raft/test/random.ts";
 import { soakSize } from "../../raft/test/soak.ts";
 import { networkSpec, serviceSpec } from "../plan/scenario/spec.ts";

@@ -1,7 +1,7 @@
 import type { ServiceId } from "../../base/id.ts";
-import type { Service } from "../../model/service.ts";
-import type { ServiceSpec } from "../../model/service-spec.ts";
-import type { View } from "../../model/view.ts";
+import type { View } from "../../model/cluster/view.ts";
+import type { Service } from "../../model/service/service.ts";
+import type { ServiceSpec } from "../../model/service/spec.ts";
 
 /** Services whose last update asked for the spec that they had already. Docker shows such a spec as the previous one, too. */
 export class RepeatedUpdates {

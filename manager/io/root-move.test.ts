@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import { SkeinError } from "../../base/error.ts";
 import { asId, type NodeId } from "../../base/id.ts";
-import type { Cluster, RootCa } from "../../model/cluster.ts";
-import type { Command } from "../../model/command.ts";
-import type { NodeDescription } from "../../model/node.ts";
+import type { Cluster, RootCa } from "../../model/cluster/cluster.ts";
+import type { Command } from "../../model/cluster/command.ts";
+import { getTrustedRoots } from "../../model/cluster/root-ca.ts";
+import type { NodeDescription } from "../../model/node/node.ts";
 import { defaultSwarmSpec } from "../../model/parse/swarm-spec.ts";
-import { getTrustedRoots } from "../../model/root.ts";
 import { joining, World } from "../plan/scenario/world.ts";
 import { nextRootStep } from "./root-move.ts";
 

@@ -1,7 +1,7 @@
 import type { NodeId } from "../../base/id.ts";
-import type { Cluster } from "../../model/cluster.ts";
-import { isDownOrLocked, type Node } from "../../model/node.ts";
-import { getTrustedRoots } from "../../model/root.ts";
+import type { Cluster } from "../../model/cluster/cluster.ts";
+import { getTrustedRoots } from "../../model/cluster/root-ca.ts";
+import { isDownOrLocked, type Node } from "../../model/node/node.ts";
 
 /** A step of the nodes' move to another root certificate. */
 export type RootStep =

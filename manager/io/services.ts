@@ -1,7 +1,7 @@
 import type * as grpc from "@grpc/grpc-js";
 import { SkeinError } from "../../base/error.ts";
 import { asId } from "../../base/id.ts";
-import type { Cluster } from "../../model/cluster.ts";
+import type { Cluster } from "../../model/cluster/cluster.ts";
 import { parseAttachmentJson } from "../../model/parse/node-message.ts";
 import { toServiceError } from "../../proto/grpc-error.ts";
 import { authority, dispatcher, managers } from "../../proto/rpc.ts";

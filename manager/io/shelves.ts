@@ -1,6 +1,6 @@
 import { assertPresent } from "../../base/assert.ts";
 import { digestStrings } from "../../base/io/digest.ts";
-import { type AssignmentBucket, getSharedBucket } from "../../model/shelf.ts";
+import { type AssignmentBucket, getSharedBucket } from "../../model/task/assignment-bucket.ts";
 import type { SharedPart } from "../assign/shared-part.ts";
 import { groupsOf, type SharedGroup } from "./shared-groups.ts";
 

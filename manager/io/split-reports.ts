@@ -1,7 +1,7 @@
 import { limits } from "../../base/limit.ts";
-import type { TaskReport } from "../../model/assignment.ts";
-import type { Observation } from "../../model/observation.ts";
-import type { View } from "../../model/view.ts";
+import type { Observation } from "../../model/cluster/observation.ts";
+import type { View } from "../../model/cluster/view.ts";
+import type { TaskReport } from "../../model/task/assignment.ts";
 import { EntrySize, textBytes } from "../store/entry-size.ts";
 
 /**

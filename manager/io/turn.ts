@@ -1,9 +1,9 @@
 import type { Instant } from "../../base/clock.ts";
 import { invalid, SkeinError } from "../../base/error.ts";
 import { limits } from "../../base/limit.ts";
-import type { Command, CommandResult } from "../../model/command.ts";
-import type { Observation } from "../../model/observation.ts";
-import type { Change } from "../../model/view.ts";
+import type { Command, CommandResult } from "../../model/cluster/command.ts";
+import type { Observation } from "../../model/cluster/observation.ts";
+import type { Change } from "../../model/cluster/view.ts";
 import { forgetAudited } from "../control/audit.ts";
 import type { Context } from "../control/context.ts";
 import { execute } from "../control/control.ts";

@@ -1,5 +1,5 @@
-import type { Task } from "../../model/task.ts";
-import type { View } from "../../model/view.ts";
+import type { View } from "../../model/cluster/view.ts";
+import type { Task } from "../../model/task/task.ts";
 import { isOutdated } from "../plan/reconcile/outdated.ts";
 
 /** Whether the task is as its service's current spec asks. */

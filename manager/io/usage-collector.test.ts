@@ -1,8 +1,8 @@
 import { beforeEach, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
-import type { Span } from "../../model/usage.ts";
-import { minuteMs, seriesMax, UsageHistory } from "../../model/usage-history.ts";
-import { buildUsage } from "../../model/usage-track.ts";
+import { minuteMs, seriesMax, UsageHistory } from "../../model/usage/history.ts";
+import { buildUsage } from "../../model/usage/track.ts";
+import type { Span } from "../../model/usage/usage.ts";
 import type { UsageSubject } from "../api/usage-port.ts";
 import { UsageCollector } from "./usage-collector.ts";
 

@@ -4,9 +4,9 @@ import type { NodeId } from "../../base/id.ts";
 import { abortable } from "../../base/io/abortable.ts";
 import { wait } from "../../base/io/wait.ts";
 import { parseCurrentUsage, parsePastUsage } from "../../model/parse/usage-message.ts";
-import type { CurrentUsage, MachineUsage, Span, Usage, UsageChart } from "../../model/usage.ts";
-import { getStepAt, minuteMs, spans, UsageHistory } from "../../model/usage-history.ts";
-import { buildUsage } from "../../model/usage-track.ts";
+import { getStepAt, minuteMs, spans, UsageHistory } from "../../model/usage/history.ts";
+import { buildUsage } from "../../model/usage/track.ts";
+import type { CurrentUsage, MachineUsage, Span, Usage, UsageChart } from "../../model/usage/usage.ts";
 import type { UsagePort, UsageSubject } from "../api/usage-port.ts";
 import type { Questions } from "./questions.ts";
 

@@ -1,8 +1,8 @@
 import { getErrorMessage } from "../../base/error.ts";
 import type { NodeId } from "../../base/id.ts";
 import { wait } from "../../base/io/wait.ts";
-import type { Command } from "../../model/command.ts";
-import type { Observation } from "../../model/observation.ts";
+import type { Command } from "../../model/cluster/command.ts";
+import type { Observation } from "../../model/cluster/observation.ts";
 import { parseInventoryReply } from "../../model/parse/volume-message.ts";
 import type { NodeQuestions } from "../api/port.ts";
 

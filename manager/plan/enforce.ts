@@ -1,9 +1,9 @@
 import { type Instant, never } from "../../base/clock.ts";
 import type { NodeId, TaskId } from "../../base/id.ts";
-import { startsReplacementFirst } from "../../model/move-first.ts";
-import type { NodeDescription } from "../../model/node.ts";
-import { getServiceSettings } from "../../model/service-settings.ts";
-import { isAssigned, isLive, isRunning, isSuccessor, type Task } from "../../model/task.ts";
+import { getServiceSettings } from "../../model/labels/settings.ts";
+import { startsReplacementFirst } from "../../model/labels/update-order.ts";
+import type { NodeDescription } from "../../model/node/node.ts";
+import { isAssigned, isLive, isRunning, isSuccessor, type Task } from "../../model/task/task.ts";
 import { countGeneric } from "../../scheduler/generic.ts";
 import { type Amounts, type Demand, demandOf, excessOf } from "../../scheduler/load.ts";
 import type { Draft } from "../store/draft.ts";

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
 import { asId } from "../../base/id.ts";
 import { limits } from "../../base/limit.ts";
-import { isLive, type Task } from "../../model/task.ts";
+import { isLive, type Task } from "../../model/task/task.ts";
 import { networkSpec, serviceSpec } from "./scenario/spec.ts";
 import { joining, nodeStatus, versionOf, World } from "./scenario/world.ts";
 

@@ -1,9 +1,9 @@
 import { type Instant, never } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
 import { limits, times } from "../../base/limit.ts";
-import { markOrphaned } from "../../model/orphaned-task.ts";
-import type { Service } from "../../model/service.ts";
-import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../../model/task.ts";
+import type { Service } from "../../model/service/service.ts";
+import { markOrphaned } from "../../model/task/orphaned-task.ts";
+import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
 import type { PlanTurn } from "./index/plan-turn.ts";
 import { placeOf } from "./index/slot.ts";

@@ -1,8 +1,8 @@
 import { beforeEach, expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
 import { asId, type NodeId } from "../../base/id.ts";
-import type { Node } from "../../model/node.ts";
-import type { MeshReachability } from "../../model/node-reach.ts";
+import type { Node } from "../../model/node/node.ts";
+import type { MeshReachability } from "../../model/node/reachability.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
 import { desiredOf } from "../../overlay-net/desired.ts";
 import { MeshReachMonitor } from "../../overlay-net/io/mesh-reach.ts";

@@ -1,9 +1,9 @@
 import type { NodeId } from "../../base/id.ts";
-import { getHostname } from "../../model/description.ts";
-import type { Node } from "../../model/node.ts";
-import { isRejoinOf } from "../../model/node-entries.ts";
-import { isAssigned, isTerminal, type Task } from "../../model/task.ts";
-import type { Change } from "../../model/view.ts";
+import type { Change } from "../../model/cluster/view.ts";
+import { getHostname } from "../../model/node/description.ts";
+import type { Node } from "../../model/node/node.ts";
+import { isRejoinOf } from "../../model/node/rejoin.ts";
+import { isAssigned, isTerminal, type Task } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
 import type { PlanTurn } from "./index/plan-turn.ts";
 

@@ -1,13 +1,13 @@
 import type { Instant } from "../../base/clock.ts";
 import { asId, type NodeId } from "../../base/id.ts";
 import { omit } from "../../base/omit.ts";
-import { getHostname } from "../../model/description.ts";
-import type { Node } from "../../model/node.ts";
-import type { Service } from "../../model/service.ts";
-import { isAssigned, isLive, type Task } from "../../model/task.ts";
-import type { Change } from "../../model/view.ts";
-import { holdsData, type Volume, volumeId } from "../../model/volume.ts";
-import { hasNodeVolumes } from "../../model/volume-affinity.ts";
+import type { Change } from "../../model/cluster/view.ts";
+import { holdsData, type Volume, volumeId } from "../../model/cluster/volume.ts";
+import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
+import { getHostname } from "../../model/node/description.ts";
+import type { Node } from "../../model/node/node.ts";
+import type { Service } from "../../model/service/service.ts";
+import { isAssigned, isLive, type Task } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
 import {
   assumeCopies,

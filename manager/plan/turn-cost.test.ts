@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
 import { asId } from "../../base/id.ts";
-import type { Availability } from "../../model/node.ts";
-import type { Service } from "../../model/service.ts";
-import { isDesiredAlive, isTerminal, type Task } from "../../model/task.ts";
-import type { Rows, TableName } from "../../model/view.ts";
+import type { Rows, TableName } from "../../model/cluster/view.ts";
+import type { Availability } from "../../model/node/node.ts";
+import type { Service } from "../../model/service/service.ts";
+import { isDesiredAlive, isTerminal, type Task } from "../../model/task/task.ts";
 import { Assigner } from "../assign/assigner.ts";
 import { draftOf } from "../store/draft.ts";
 import type { IndexName } from "../store/index.ts";

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { beforeEach, expect, test } from "vitest";
-import type { Change } from "../../model/view.ts";
+import type { Change } from "../../model/cluster/view.ts";
 import { decodeEntry } from "../store/codec.ts";
 import { stateOf } from "../store/state.ts";
 import { Script } from "./scenario/script.ts";

@@ -1,6 +1,6 @@
-import type { Permissions } from "../../model/access.ts";
-import { getPools } from "../../model/addressing.ts";
-import type { View } from "../../model/view.ts";
+import type { Permissions } from "../../model/cluster/access.ts";
+import type { View } from "../../model/cluster/view.ts";
+import { getPools } from "../../model/network/addressing.ts";
 import { isVisible } from "./visible-view.ts";
 
 /**

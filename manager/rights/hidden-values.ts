@@ -1,11 +1,11 @@
-import type { Cluster } from "../../model/cluster.ts";
-import { withoutSecret } from "../../model/encryption.ts";
-import type { Labels } from "../../model/meta.ts";
-import type { Revision } from "../../model/revision.ts";
-import type { Config, Secret } from "../../model/secret.ts";
-import type { Service } from "../../model/service.ts";
-import type { Mount, ServiceSpec, TaskSpec } from "../../model/service-spec.ts";
-import type { Task } from "../../model/task.ts";
+import type { Cluster } from "../../model/cluster/cluster.ts";
+import type { Labels } from "../../model/cluster/meta.ts";
+import { withoutSecret } from "../../model/network/encryption.ts";
+import type { Revision } from "../../model/service/revision.ts";
+import type { Config, Secret } from "../../model/service/secret.ts";
+import type { Service } from "../../model/service/service.ts";
+import type { Mount, ServiceSpec, TaskSpec } from "../../model/service/spec.ts";
+import type { Task } from "../../model/task/task.ts";
 
 /*
  * Rows without what may be secret in them. Rows are immutable, so each is converted once.

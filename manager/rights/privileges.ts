@@ -1,4 +1,4 @@
-import type { Permissions } from "../../model/access.ts";
+import type { Permissions } from "../../model/cluster/access.ts";
 import {
   ipcLabel,
   isDockerSocket,
@@ -8,10 +8,10 @@ import {
   parseGpuCount,
   pidLabel,
   usesReadOnlySocket,
-} from "../../model/container-label.ts";
-import type { Network } from "../../model/network.ts";
-import { takePortsLabel } from "../../model/service-label.ts";
-import type { ContainerSpec, Mount, NetworkAttachmentConfig, ServiceSpec, TaskSpec } from "../../model/service-spec.ts";
+} from "../../model/labels/container.ts";
+import { takePortsLabel } from "../../model/labels/service.ts";
+import type { Network } from "../../model/network/network.ts";
+import type { ContainerSpec, Mount, NetworkAttachmentConfig, ServiceSpec, TaskSpec } from "../../model/service/spec.ts";
 
 /**
  * What a service asks for that gives root on its nodes, or leads there, each in a few words. Empty if it stays in its

@@ -1,5 +1,5 @@
 import { SkeinError } from "../../base/error.ts";
-import { type AccessRole, type Caller, isAtLeast } from "../../model/access.ts";
+import { type AccessRole, type Caller, isAtLeast } from "../../model/cluster/access.ts";
 
 /** Skein's routes that need less than the role admin. Whatever is not listed is admin's. */
 const routesOf = {

@@ -1,5 +1,5 @@
-import { stackLabel } from "../../model/affinity.ts";
-import type { View } from "../../model/view.ts";
+import type { View } from "../../model/cluster/view.ts";
+import { stackLabel } from "../../model/labels/affinity.ts";
 import { hasStackPrefix, ownerOf } from "./stack-owner.ts";
 
 /** The names of all stacks that have objects. */

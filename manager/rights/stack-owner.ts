@@ -1,7 +1,7 @@
-import type { Permissions } from "../../model/access.ts";
-import { stackLabel } from "../../model/affinity.ts";
-import type { Command } from "../../model/command.ts";
-import type { Labels } from "../../model/meta.ts";
+import type { Permissions } from "../../model/cluster/access.ts";
+import type { Command } from "../../model/cluster/command.ts";
+import type { Labels } from "../../model/cluster/meta.ts";
+import { stackLabel } from "../../model/labels/affinity.ts";
 
 /**
  * Assigns a secret or config to a stack for access control only. Unlike Docker's stack label, it does not make `stack rm` and

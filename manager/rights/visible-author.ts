@@ -1,4 +1,4 @@
-import type { Permissions } from "../../model/access.ts";
+import type { Permissions } from "../../model/cluster/access.ts";
 
 /**
  * Who made a change, for somebody with these rights. A container that calls the API is known by its service, which may

@@ -1,8 +1,8 @@
 import { assertPresent } from "../../base/assert.ts";
 import type { Instant } from "../../base/clock.ts";
-import type { TaskSpec } from "../../model/service-spec.ts";
-import type { Task } from "../../model/task.ts";
-import type { Change } from "../../model/view.ts";
+import type { Change } from "../../model/cluster/view.ts";
+import type { TaskSpec } from "../../model/service/spec.ts";
+import type { Task } from "../../model/task/task.ts";
 import { v1 } from "../../proto/rpc.ts";
 
 /** The content of one Raft entry. */

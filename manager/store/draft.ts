@@ -1,5 +1,5 @@
-import type { Meta } from "../../model/meta.ts";
-import type { Change, Rows, TableName } from "../../model/view.ts";
+import type { Meta } from "../../model/cluster/meta.ts";
+import type { Change, Rows, TableName } from "../../model/cluster/view.ts";
 import { type IndexName, tableNames } from "./index.ts";
 import { emptyTables, type IndexedView, type IsHidden, Reads } from "./reads.ts";
 

@@ -1,5 +1,5 @@
-import type { Task } from "../../model/task.ts";
-import type { Change } from "../../model/view.ts";
+import type { Change } from "../../model/cluster/view.ts";
+import type { Task } from "../../model/task/task.ts";
 
 /** The fields of a task that decide the size of its row. A task that is not created yet has no status. */
 export type SizedTask = Pick<Task, "spec" | "ports"> & {

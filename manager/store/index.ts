@@ -1,11 +1,11 @@
 import type { NetworkId } from "../../base/id.ts";
-import type { Node } from "../../model/node.ts";
-import type { Service } from "../../model/service.ts";
-import { getServiceSettings } from "../../model/service-settings.ts";
-import type { PortConfig, TaskSpec } from "../../model/service-spec.ts";
-import { isTerminal, type Task } from "../../model/task.ts";
-import type { Rows, TableName } from "../../model/view.ts";
-import { getNodeVolumeSources } from "../../model/volume-affinity.ts";
+import type { Rows, TableName } from "../../model/cluster/view.ts";
+import { getServiceSettings } from "../../model/labels/settings.ts";
+import { getNodeVolumeSources } from "../../model/labels/volume-affinity.ts";
+import type { Node } from "../../model/node/node.ts";
+import type { Service } from "../../model/service/service.ts";
+import type { PortConfig, TaskSpec } from "../../model/service/spec.ts";
+import { isTerminal, type Task } from "../../model/task/task.ts";
 import type { Keys } from "./table.ts";
 
 /**

@@ -1,11 +1,11 @@
 import { invalid, SkeinError } from "../../base/error.ts";
-import type { Cluster } from "../../model/cluster.ts";
-import { getHostname, isListening } from "../../model/description.ts";
-import { getEncryption } from "../../model/encryption.ts";
-import type { Node } from "../../model/node.ts";
-import type { Service } from "../../model/service.ts";
-import { takePortsLabel } from "../../model/service-label.ts";
-import type { PortConfig, ServiceSpec } from "../../model/service-spec.ts";
+import type { Cluster } from "../../model/cluster/cluster.ts";
+import { takePortsLabel } from "../../model/labels/service.ts";
+import { getEncryption } from "../../model/network/encryption.ts";
+import { getHostname, isListening } from "../../model/node/description.ts";
+import type { Node } from "../../model/node/node.ts";
+import type { Service } from "../../model/service/service.ts";
+import type { PortConfig, ServiceSpec } from "../../model/service/spec.ts";
 import { portKey } from "./index.ts";
 import type { IndexedView } from "./reads.ts";
 

@@ -1,16 +1,16 @@
 import type { ConfigId, NetworkId, NodeId, SecretId, ServiceId, TaskId } from "../../base/id.ts";
-import type { Grant } from "../../model/access.ts";
-import type { Alert } from "../../model/alert.ts";
-import type { AuditBatch } from "../../model/audit.ts";
-import type { Cluster } from "../../model/cluster.ts";
-import type { IdempotencyRecord } from "../../model/keyed-change.ts";
-import type { Network } from "../../model/network.ts";
-import type { Node } from "../../model/node.ts";
-import type { Config, Secret } from "../../model/secret.ts";
-import type { Service } from "../../model/service.ts";
-import type { Task } from "../../model/task.ts";
-import type { Rows, TableName, View } from "../../model/view.ts";
-import type { Volume, VolumeReport } from "../../model/volume.ts";
+import type { Grant } from "../../model/cluster/access.ts";
+import type { Alert } from "../../model/cluster/alert.ts";
+import type { AuditBatch } from "../../model/cluster/audit.ts";
+import type { Cluster } from "../../model/cluster/cluster.ts";
+import type { IdempotencyRecord } from "../../model/cluster/idempotency.ts";
+import type { Rows, TableName, View } from "../../model/cluster/view.ts";
+import type { Volume, VolumeReport } from "../../model/cluster/volume.ts";
+import type { Network } from "../../model/network/network.ts";
+import type { Node } from "../../model/node/node.ts";
+import type { Config, Secret } from "../../model/service/secret.ts";
+import type { Service } from "../../model/service/service.ts";
+import type { Task } from "../../model/task/task.ts";
 import { addressKey, type IndexName, indexes, nameKey } from "./index.ts";
 import { type Indexed, Table } from "./table.ts";
 

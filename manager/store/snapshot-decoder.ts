@@ -1,4 +1,4 @@
-import type { Change } from "../../model/view.ts";
+import type { Change } from "../../model/cluster/view.ts";
 import { v1 } from "../../proto/rpc.ts";
 import { decodeChange, decodeShared, type Shared, type Wire } from "./codec.ts";
 

@@ -1,6 +1,6 @@
 import { assert } from "../../base/assert.ts";
-import type { Task } from "../../model/task.ts";
-import type { Change, TableName } from "../../model/view.ts";
+import type { Change, TableName } from "../../model/cluster/view.ts";
+import type { Task } from "../../model/task/task.ts";
 import { Packer, textOf } from "./codec.ts";
 import type { IndexedView } from "./reads.ts";
 import { SnapshotDecoder } from "./snapshot-decoder.ts";

@@ -1,7 +1,7 @@
 import { assert } from "../../base/assert.ts";
 import type { Instant } from "../../base/clock.ts";
-import type { Meta } from "../../model/meta.ts";
-import type { Change, Rows, TableName } from "../../model/view.ts";
+import type { Meta } from "../../model/cluster/meta.ts";
+import type { Change, Rows, TableName } from "../../model/cluster/view.ts";
 import type { IndexName } from "./index.ts";
 import { emptyTables, type IndexedView, type IsHidden, Reads } from "./reads.ts";
 import { Table } from "./table.ts";

@@ -1,6 +1,6 @@
 import type { NetworkId } from "../../base/id.ts";
-import { isStoppedContainer, requestOption } from "../../model/standalone.ts";
-import { isTerminal, type Task } from "../../model/task.ts";
+import { isStoppedContainer, requestOption } from "../../model/task/standalone.ts";
+import { isTerminal, type Task } from "../../model/task/task.ts";
 import type { Draft } from "./draft.ts";
 
 /*

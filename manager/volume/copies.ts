@@ -1,17 +1,17 @@
 import type { Instant } from "../../base/clock.ts";
 import { SkeinError } from "../../base/error.ts";
 import type { NodeId } from "../../base/id.ts";
-import { stackLabel } from "../../model/affinity.ts";
-import { getHostname } from "../../model/description.ts";
-import { newMeta } from "../../model/meta.ts";
-import type { Node } from "../../model/node.ts";
-import { getMode, type Service } from "../../model/service.ts";
-import { isAssigned, isTerminal, type Task } from "../../model/task.ts";
+import { newMeta } from "../../model/cluster/meta.ts";
+import type { View } from "../../model/cluster/view.ts";
+import { type Volume, volumeId } from "../../model/cluster/volume.ts";
+import { stackLabel } from "../../model/labels/affinity.ts";
+import { getNodeVolumeSources, hasNodeVolumes, keepsVolumes } from "../../model/labels/volume-affinity.ts";
+import { getHostname } from "../../model/node/description.ts";
+import type { Node } from "../../model/node/node.ts";
+import { getMode, type Service } from "../../model/service/service.ts";
+import { isAssigned, isTerminal, type Task } from "../../model/task/task.ts";
 import { type TemplateNode, type TemplateTask, templateContext } from "../../model/template/context.ts";
 import { expandText } from "../../model/template/expand.ts";
-import type { View } from "../../model/view.ts";
-import { type Volume, volumeId } from "../../model/volume.ts";
-import { getNodeVolumeSources, hasNodeVolumes, keepsVolumes } from "../../model/volume-affinity.ts";
 
 /** Whether placement follows the service's volumes. A global service uses the copy on each node. */
 export function followsVolumes({ spec }: Pick<Service, "spec">): boolean {

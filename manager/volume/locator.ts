@@ -1,12 +1,12 @@
 import type { NodeId } from "../../base/id.ts";
-import { stackLabel } from "../../model/affinity.ts";
-import { getHostname } from "../../model/description.ts";
-import { getMode, type Service } from "../../model/service.ts";
-import type { TaskSpec } from "../../model/service-spec.ts";
-import { isAssigned, isLive, type Task } from "../../model/task.ts";
-import type { View } from "../../model/view.ts";
-import { getVolumeStoreId, holdsData, isAnonymousName, type Volume, volumeId } from "../../model/volume.ts";
-import { getNodeVolumeSources } from "../../model/volume-affinity.ts";
+import type { View } from "../../model/cluster/view.ts";
+import { getVolumeStoreId, holdsData, isAnonymousName, type Volume, volumeId } from "../../model/cluster/volume.ts";
+import { stackLabel } from "../../model/labels/affinity.ts";
+import { getNodeVolumeSources } from "../../model/labels/volume-affinity.ts";
+import { getHostname } from "../../model/node/description.ts";
+import { getMode, type Service } from "../../model/service/service.ts";
+import type { TaskSpec } from "../../model/service/spec.ts";
+import { isAssigned, isLive, type Task } from "../../model/task/task.ts";
 import { constraintsOf, meets } from "../../scheduler/constraint.ts";
 import {
   abandonHint,

@@ -1,15 +1,15 @@
 import { invalid, SkeinError } from "../../base/error.ts";
 import { isIpAddress } from "../../base/ip/address.ts";
-import { getContainerPath } from "../container-file.ts";
-import { validateContainerLabels } from "../container-label.ts";
-import type { ContainerSpec, FileTarget, Healthcheck } from "../service-spec.ts";
+import { validateContainerLabels } from "../labels/container.ts";
+import { getContainerPath } from "../service/container-file.ts";
+import type { ContainerSpec, FileTarget, Healthcheck } from "../service/spec.ts";
 import { isImageReference } from "./image-reference.ts";
+import { invalidField } from "./invalid-field.ts";
 import { validateKernelSettings } from "./kernel-check.ts";
 import { validateMounts } from "./mount-check.ts";
 import { byteLength, cleanPath, isAbsolutePath } from "./path.ts";
 import { validateProcess } from "./process-check.ts";
 import { validateSeccomp } from "./seccomp-check.ts";
-import { invalidField } from "./unusable.ts";
 
 /**
  * Throws INVALID for a container spec that every engine rejects, and 501 for features that Skein does not support.

@@ -7,7 +7,7 @@ import type {
   Mount,
   Privileges,
   SecretReference,
-} from "../service-spec.ts";
+} from "../service/spec.ts";
 import {
   boundedString,
   choice,

@@ -1,7 +1,7 @@
 import { validateCallerName, validateStackName } from "../../base/access-name.ts";
 import { type Instant, nanosPerMs } from "../../base/clock.ts";
 import { invalid } from "../../base/error.ts";
-import { type AccessRole, accessRoles, type Grant } from "../access.ts";
+import { type AccessRole, accessRoles, type Grant } from "../cluster/access.ts";
 import { choice, count, type Field, flag, list, objectSchema, readDocument, text } from "./schema.ts";
 
 /** Limited because each caller's permissions are checked against every object. */

@@ -1,6 +1,6 @@
-import { ipcLabel } from "../container-label.ts";
-import type { ContainerSpec } from "../service-spec.ts";
-import { invalidField } from "./unusable.ts";
+import { ipcLabel } from "../labels/container.ts";
+import type { ContainerSpec } from "../service/spec.ts";
+import { invalidField } from "./invalid-field.ts";
 
 /** Throws INVALID for ulimits, sysctls and OOM settings that no kernel allows in a container. */
 export function validateKernelSettings({ Ulimits = [], Sysctls = {}, OomScoreAdj = 0, Labels }: ContainerSpec): void {

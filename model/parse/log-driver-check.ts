@@ -1,6 +1,6 @@
 import { invalid } from "../../base/error.ts";
 import { parseSize } from "../../base/size.ts";
-import type { TaskSpec } from "../service-spec.ts";
+import type { TaskSpec } from "../service/spec.ts";
 
 /**
  * Throws INVALID for options that the engine's built-in log drivers never accept. Other drivers may be plugins on some

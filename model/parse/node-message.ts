@@ -2,13 +2,13 @@ import { getErrorMessage, SkeinError } from "../../base/error.ts";
 import { isIpv4, isIpv4Block, isMachineAddress } from "../../base/ip/address.ts";
 import { limits } from "../../base/limit.ts";
 import { toPrintable } from "../../base/printable.ts";
-import type { TaskReport } from "../assignment.ts";
-import { isWireguardKey, type NodeEncryption } from "../encryption.ts";
-import type { Labels } from "../meta.ts";
-import type { NodeDescription } from "../node.ts";
-import { meshReachabilities } from "../node-reach.ts";
-import type { GenericResource, PortConfig } from "../service-spec.ts";
-import { type TaskState, taskStates } from "../task.ts";
+import type { Labels } from "../cluster/meta.ts";
+import { isWireguardKey, type NodeEncryption } from "../network/encryption.ts";
+import type { NodeDescription } from "../node/node.ts";
+import { meshReachabilities } from "../node/reachability.ts";
+import type { GenericResource, PortConfig } from "../service/spec.ts";
+import type { TaskReport } from "../task/assignment.ts";
+import { type TaskState, taskStates } from "../task/task.ts";
 import {
   choice,
   count,

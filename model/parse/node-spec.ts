@@ -1,5 +1,12 @@
 import { invalid, SkeinError } from "../../base/error.ts";
-import { type Availability, drainLabel, imageLimitLabel, type NodeSpec, parsePercentage, type Role } from "../node.ts";
+import {
+  type Availability,
+  drainLabel,
+  imageLimitLabel,
+  type NodeSpec,
+  parsePercentage,
+  type Role,
+} from "../node/node.ts";
 import { keepZero, labels, objectSchema, readDocument, text } from "./schema.ts";
 
 /** Parses and validates the body of `POST /nodes/{id}/update`. Role and availability are required, as in Docker. */

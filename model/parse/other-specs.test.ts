@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { SkeinError } from "../../base/error.ts";
 import { parseNetworkSpec, validateNetworkSpec } from "./network-spec.ts";
 import { parseNodeSpec } from "./node-spec.ts";
-import { parseSecretOrConfigSpec, validateSecretOrConfigSpec } from "./payload-spec.ts";
+import { parseSecretOrConfigSpec, validateSecretOrConfigSpec } from "./secret-spec.ts";
 import { defaultSwarmSpec, parseSwarmSpec, validateSwarmSpec } from "./swarm-spec.ts";
 
 function captureError(run: () => unknown): { readonly http: number; readonly text: string } | undefined {

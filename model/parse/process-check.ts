@@ -1,7 +1,7 @@
 import { invalid } from "../../base/error.ts";
-import type { ContainerSpec } from "../service-spec.ts";
+import type { ContainerSpec } from "../service/spec.ts";
+import { invalidField } from "./invalid-field.ts";
 import { isAbsolutePath } from "./path.ts";
-import { invalidField } from "./unusable.ts";
 
 /** Throws INVALID for settings that would prevent any engine from starting or stopping the container's process. */
 export function validateProcess(spec: ContainerSpec): void {

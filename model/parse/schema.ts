@@ -1,6 +1,6 @@
 import { SkeinError } from "../../base/error.ts";
 import { limits } from "../../base/limit.ts";
-import type { Labels } from "../meta.ts";
+import type { Labels } from "../cluster/meta.ts";
 
 /*
  * Parses user JSON the way Docker does. Keys are case-insensitive and unknown keys are ignored. Null is treated as

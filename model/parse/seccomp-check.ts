@@ -1,7 +1,7 @@
 import { invalid } from "../../base/error.ts";
-import type { Privileges } from "../service-spec.ts";
+import type { Privileges } from "../service/spec.ts";
 import { isBase64 } from "./base64.ts";
-import { invalidField } from "./unusable.ts";
+import { invalidField } from "./invalid-field.ts";
 
 /** Throws INVALID if the profile does not match the mode, or if no engine could parse it. */
 export function validateSeccomp(seccomp: Privileges["Seccomp"]): void {

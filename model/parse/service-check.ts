@@ -1,7 +1,7 @@
 import { invalid, SkeinError } from "../../base/error.ts";
 import { asId } from "../../base/id.ts";
-import { parseOnLost, validateServiceLabels } from "../service-label.ts";
-import type { EndpointSpec, Resources, ServiceMode, ServiceSpec, TaskSpec, UpdateConfig } from "../service-spec.ts";
+import { parseOnLost, validateServiceLabels } from "../labels/service.ts";
+import type { EndpointSpec, Resources, ServiceMode, ServiceSpec, TaskSpec, UpdateConfig } from "../service/spec.ts";
 import { expandTemplates } from "../template/expand.ts";
 import { validateContainerSpec, validateExpandedSpec } from "./container-check.ts";
 import { validateLogDriver } from "./log-driver-check.ts";

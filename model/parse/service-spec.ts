@@ -13,7 +13,7 @@ import type {
   ServiceSpec,
   TaskSpec,
   UpdateConfig,
-} from "../service-spec.ts";
+} from "../service/spec.ts";
 import { containerSpec } from "./container-spec.ts";
 import {
   boundedString,

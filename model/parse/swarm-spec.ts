@@ -1,7 +1,7 @@
 import { nanosPerMs } from "../../base/clock.ts";
 import { invalid, SkeinError } from "../../base/error.ts";
 import { times } from "../../base/limit.ts";
-import type { SwarmSpec } from "../cluster.ts";
+import type { SwarmSpec } from "../cluster/cluster.ts";
 import { createCaConfigSchema, defaultCaConfig, validateCaConfig } from "./ca-config.ts";
 import { count, type Field, flag, integer, keepZero, labels, objectSchema, readDocument, text } from "./schema.ts";
 

@@ -1,4 +1,6 @@
 import { SkeinError } from "../../base/error.ts";
+import { seriesMax } from "../usage/history.ts";
+import { buildUsage } from "../usage/track.ts";
 import type {
   Counters,
   CurrentUsage,
@@ -8,9 +10,7 @@ import type {
   PackedTrack,
   TaskUsage,
   Usage,
-} from "../usage.ts";
-import { seriesMax } from "../usage-history.ts";
-import { buildUsage } from "../usage-track.ts";
+} from "../usage/usage.ts";
 import { boundedString, count, decimal, type Field, list, objectSchema, readDocument, text } from "./schema.ts";
 
 /* Parses node reports of CPU, memory, disk and network usage. Each function throws BAD_REQUEST. */

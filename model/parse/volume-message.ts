@@ -1,5 +1,5 @@
 import { toPrintable } from "../../base/printable.ts";
-import { type ReportedVolume, type VolumeInventory, type VolumeUsage, volumesPerNodeMax } from "../volume.ts";
+import { type ReportedVolume, type VolumeInventory, type VolumeUsage, volumesPerNodeMax } from "../cluster/volume.ts";
 import { choice, count, type Field, flag, keepZero, list, objectSchema, readDocument, text } from "./schema.ts";
 
 /* Parses node reports about volumes, following the same rules as node-message.ts. */

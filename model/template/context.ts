@@ -1,6 +1,6 @@
 import type { NodeId } from "../../base/id.ts";
-import type { TaskItem } from "../assignment.ts";
-import { formatTaskName } from "../service.ts";
+import { formatTaskName } from "../service/service.ts";
+import type { TaskItem } from "../task/assignment.ts";
 import type { Struct } from "./value.ts";
 
 /** The node fields available to templates. */

@@ -1,8 +1,8 @@
 import { invalid } from "../../base/error.ts";
 import { TemplateProblem } from "../../base/template/problem.ts";
-import type { TaskItem } from "../assignment.ts";
-import type { Labels } from "../meta.ts";
-import type { ContainerSpec, Mount, TaskSpec } from "../service-spec.ts";
+import type { Labels } from "../cluster/meta.ts";
+import type { ContainerSpec, Mount, TaskSpec } from "../service/spec.ts";
+import type { TaskItem } from "../task/assignment.ts";
 import { type TemplateNode, type TemplateTask, templateContext } from "./context.ts";
 import { type Budget, evaluateTemplate, wholeBudget } from "./evaluate.ts";
 import type { Functions } from "./functions.ts";

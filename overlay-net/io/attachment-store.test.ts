@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
-import type { SelfItem } from "../../model/assignment.ts";
+import type { SelfItem } from "../../model/task/assignment.ts";
 import { AttachmentStore, type NetworkRecord } from "./attachment-store.ts";
 
 const self: SelfItem = {

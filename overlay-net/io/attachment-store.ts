@@ -2,8 +2,8 @@ import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import type { NetworkId } from "../../base/id.ts";
 import { CoalescedJob } from "../../base/io/coalesced-job.ts";
 import { replaceFile } from "../../base/io/replace-file.ts";
-import type { SelfItem } from "../../model/assignment.ts";
-import { withoutSecret } from "../../model/encryption.ts";
+import { withoutSecret } from "../../model/network/encryption.ts";
+import type { SelfItem } from "../../model/task/assignment.ts";
 
 /** Which swarm network, or which node's gateway network, a network of the engine stands for. */
 export type NetworkRecord =

@@ -9,7 +9,7 @@ import { json } from "node:stream/consumers";
 import { decode, encode } from "dns-packet";
 import { afterAll, expect, onTestFinished, test, vi } from "vitest";
 import { asId } from "../../base/id.ts";
-import { type AssignmentItem, getItemKey, type SelfItem } from "../../model/assignment.ts";
+import { type AssignmentItem, getItemKey, type SelfItem } from "../../model/task/assignment.ts";
 import { AttachmentStore } from "./attachment-store.ts";
 import { createDataplane } from "./dataplane.ts";
 import { Sandboxes } from "./sandboxes.ts";

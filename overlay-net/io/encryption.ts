@@ -1,6 +1,6 @@
 import { rmSync } from "node:fs";
 import { getErrorMessage } from "../../base/error.ts";
-import { getEncryption, type NodeEncryption } from "../../model/encryption.ts";
+import { getEncryption, type NodeEncryption } from "../../model/network/encryption.ts";
 import type { Desired } from "../desired.ts";
 import { isTurnToRotate } from "../wireguard.ts";
 import { wireguardPeers } from "../wireguard-config.ts";

@@ -1,4 +1,4 @@
-import type { SelfItem } from "../../model/assignment.ts";
+import type { SelfItem } from "../../model/task/assignment.ts";
 import { type Desired, innerMtu } from "../desired.ts";
 import { mtuForIpv6 } from "../dual-stack.ts";
 import { linkNames } from "../link-name.ts";

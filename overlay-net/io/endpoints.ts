@@ -1,5 +1,5 @@
 import { SkeinError } from "../../base/error.ts";
-import type { Assignments, SelfItem } from "../../model/assignment.ts";
+import type { Assignments, SelfItem } from "../../model/task/assignment.ts";
 import { engineNetworkAt } from "../container-networking.ts";
 import { gatewayEndpointLinks } from "../endpoint-links.ts";
 import { linkNames } from "../link-name.ts";

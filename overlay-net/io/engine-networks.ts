@@ -1,6 +1,6 @@
 import { isEngineError } from "../../base/docker/error.ts";
 import { DockerHttp, type HttpRequest } from "../../base/io/docker-client.ts";
-import { managedLabel } from "../../model/attachment-label.ts";
+import { managedLabel } from "../../model/labels/attachment.ts";
 import { driverName, networkOption } from "../container-networking.ts";
 
 /** A network as the Engine API shows it. `Containers` has the running ones by id. */

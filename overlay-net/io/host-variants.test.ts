@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { olderNftables } from "../../deploy/setup/older-nftables.ts";
-import { probeFailures } from "../../model/doctor.ts";
+import { probeFailures } from "../../model/network/doctor.ts";
 import { nextHop6 } from "../dual-stack.ts";
 import { clientAddress, NamespaceCluster, virtualIp } from "./test/namespace-cluster.ts";
 

@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
-import type { PortItem, SelfItem } from "../../model/assignment.ts";
+import type { PortItem, SelfItem } from "../../model/task/assignment.ts";
 import type { Desired } from "../desired.ts";
 import { hostRules } from "../host-rules.ts";
 import { hostRules6 } from "../host-rules6.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
-import type { PeerItem, SelfItem } from "../../model/assignment.ts";
+import type { PeerItem, SelfItem } from "../../model/task/assignment.ts";
 import { MeshReachMonitor } from "./mesh-reach.ts";
 
 const self = { slice: 1 } as SelfItem; // Only passed on to the probe.

@@ -1,5 +1,5 @@
-import type { PeerItem } from "../../model/assignment.ts";
-import type { MeshReachability } from "../../model/node-reach.ts";
+import type { MeshReachability } from "../../model/node/reachability.ts";
+import type { PeerItem } from "../../model/task/assignment.ts";
 import type { Desired } from "../desired.ts";
 
 export interface MeshReachOptions {

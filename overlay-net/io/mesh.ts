@@ -1,6 +1,6 @@
 import { networkInterfaces } from "node:os";
 import { familyOf } from "../../base/ip/address.ts";
-import { isMeshEncrypted } from "../../model/encryption.ts";
+import { isMeshEncrypted } from "../../model/network/encryption.ts";
 import type { Desired } from "../desired.ts";
 import {
   deleteHostTables,

@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
-import type { PeerItem, SelfItem } from "../../model/assignment.ts";
+import type { PeerItem, SelfItem } from "../../model/task/assignment.ts";
 import type { Desired } from "../desired.ts";
 import { hostRules } from "../host-rules.ts";
 import { meshLinks, meshPeers, meshSetup, observedMesh } from "../mesh-links.ts";

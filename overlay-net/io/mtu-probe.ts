@@ -1,7 +1,7 @@
 import { randomInt } from "node:crypto";
 import { wait } from "../../base/io/wait.ts";
-import type { PeerItem } from "../../model/assignment.ts";
-import { isMeshEncrypted } from "../../model/encryption.ts";
+import { isMeshEncrypted } from "../../model/network/encryption.ts";
+import type { PeerItem } from "../../model/task/assignment.ts";
 import { innerMtu } from "../desired.ts";
 import { linkNames } from "../link-name.ts";
 import { answeredProbe, probePacket } from "../mtu-probe.ts";

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
-import { type AssignmentItem, type Assignments, getItemKey } from "../../model/assignment.ts";
+import { type AssignmentItem, type Assignments, getItemKey } from "../../model/task/assignment.ts";
 import { engineNetworkAt } from "../container-networking.ts";
 import { AttachmentStore } from "./attachment-store.ts";
 import { networkDriver, networkRecord } from "./network-driver.ts";

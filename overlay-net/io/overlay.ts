@@ -1,4 +1,4 @@
-import type { SelfItem } from "../../model/assignment.ts";
+import type { SelfItem } from "../../model/task/assignment.ts";
 import type { RemoteEndpoint } from "../desired.ts";
 import { type Endpoint, overlayEndpointLinks } from "../endpoint-links.ts";
 import { linkNames } from "../link-name.ts";

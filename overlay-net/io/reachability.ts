@@ -1,6 +1,6 @@
 import { connect, type Socket } from "node:net";
 import { realClock } from "../../base/io/real.ts";
-import type { PeerItem } from "../../model/assignment.ts";
+import type { PeerItem } from "../../model/task/assignment.ts";
 import type { Desired } from "../desired.ts";
 import { Reachability, slicesInUse, unusedAddress, withoutSilent } from "../reachability.ts";
 import { sliceGateway } from "../slice.ts";

@@ -1,5 +1,5 @@
 import { bareAddress } from "../../base/ip/ipv4.ts";
-import type { SandboxState } from "../../model/dataplane.ts";
+import type { SandboxState } from "../../model/network/container-networking.ts";
 import { NetworkStack } from "./kernel/network-stack.ts";
 import { isNamespace } from "./namespace.ts";
 

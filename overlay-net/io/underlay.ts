@@ -1,6 +1,6 @@
 import { getErrorMessage } from "../../base/error.ts";
-import type { Assignments, PeerItem } from "../../model/assignment.ts";
-import { pathMtuMax } from "../../model/node.ts";
+import { pathMtuMax } from "../../model/node/node.ts";
+import type { Assignments, PeerItem } from "../../model/task/assignment.ts";
 import type { Desired } from "../desired.ts";
 import { probedPeers, sharedMtu } from "../path-mtu.ts";
 import { UnderlayLink } from "./host-links.ts";

@@ -1,6 +1,6 @@
 import type { IpFamily } from "../../base/ip/address.ts";
 import { bareAddress } from "../../base/ip/ipv4.ts";
-import type { SelfItem } from "../../model/assignment.ts";
+import type { SelfItem } from "../../model/task/assignment.ts";
 import { isOnMesh6 } from "../dual-stack.ts";
 import { linkNames } from "../link-name.ts";
 import {

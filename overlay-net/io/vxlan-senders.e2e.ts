@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import { Lab } from "../../deploy/lab/lab.ts";
-import type { PeerItem } from "../../model/assignment.ts";
+import type { PeerItem } from "../../model/task/assignment.ts";
 import { resolverPorts } from "../resolver-rules.ts";
 import { hosts, type Plan, type PlannedTask, World } from "./test/world.ts";
 

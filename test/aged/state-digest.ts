@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import type { View } from "../../model/view.ts";
+import type { View } from "../../model/cluster/view.ts";
 
 /**
  * One line per object that users have created, with a digest of its content. Statuses are left out, because they follow

@@ -1,8 +1,8 @@
 import { setImmediate } from "node:timers/promises";
 import { asId } from "../../base/id.ts";
 import { UsageCollector } from "../../manager/io/usage-collector.ts";
-import { minuteMs, UsageHistory } from "../../model/usage-history.ts";
-import { buildUsage } from "../../model/usage-track.ts";
+import { minuteMs, UsageHistory } from "../../model/usage/history.ts";
+import { buildUsage } from "../../model/usage/track.ts";
 
 /* What a day of 5,000 tasks on 100 nodes costs the leader, without the network: node --expose-gc test/bench/usage.ts */
 

@@ -9,7 +9,7 @@ import { serveOverTcp } from "../../daemon/test/serve-over-tcp.ts";
 import { until } from "../../daemon/test/world.ts";
 import { Prometheus } from "../../deploy/examples/monitoring/test/prometheus.ts";
 import { Script as Scenario } from "../../manager/plan/scenario/script.ts";
-import type { Labels } from "../../model/meta.ts";
+import type { Labels } from "../../model/cluster/meta.ts";
 import { type CodeBlock, readCodeBlocks, root, splitCommands } from "./code-blocks.ts";
 import { excludedCommands } from "./exclusions.ts";
 import { ExampleCluster } from "./in-process.ts";

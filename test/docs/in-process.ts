@@ -8,7 +8,7 @@ import { serveOverTcp } from "../../daemon/test/serve-over-tcp.ts";
 import { type Machine, until, World } from "../../daemon/test/world.ts";
 import { attempt } from "../../deploy/tools/command.ts";
 import { FakeEngine } from "../../manager/api/test/fake-engine.ts";
-import { apiLabel } from "../../model/node.ts";
+import { apiLabel } from "../../model/node/node.ts";
 import { root } from "./code-blocks.ts";
 import { retryFunction, type Script } from "./plan.ts";
 

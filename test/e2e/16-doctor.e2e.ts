@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { Lab } from "../../deploy/lab/lab.ts";
 import { labPaths } from "../../deploy/lab/plan.ts";
 import { run } from "../../deploy/tools/command.ts";
-import type { DoctorReport } from "../../model/doctor.ts";
+import type { DoctorReport } from "../../model/network/doctor.ts";
 import { restartWithClock, startSmallLab } from "./small-lab.ts";
 import { eventually, labName, sleeper } from "./world.ts";
 

@@ -7,7 +7,7 @@ import { assertPresent } from "../../base/assert.ts";
 import { openDashboard } from "../../dashboard/dashboard.ts";
 import { findPages } from "../../dashboard/pages.ts";
 import { createEngine } from "../../manager/api/engine/engine.ts";
-import type { TaskUsageSummary, UsageChart } from "../../model/usage.ts";
+import type { TaskUsageSummary, UsageChart } from "../../model/usage/usage.ts";
 import { startBrowser } from "../../web/test/browser.ts";
 import { converged, docker, emptied, eventually, healthy, lab, leader, linesOf, managerNames } from "./world.ts";
 

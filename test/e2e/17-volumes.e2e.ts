@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
-import type { VolumeDetails } from "../../model/volume-answer.ts";
+import type { VolumeDetails } from "../../model/api/volume-responses.ts";
 import {
   converged,
   docker,

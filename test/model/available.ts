@@ -1,9 +1,9 @@
 import type { AppliedChange, State } from "../../manager/store/state.ts";
-import { getMinAvailable } from "../../model/min-available.ts";
-import { isImmediateDrain } from "../../model/node.ts";
-import type { Service } from "../../model/service.ts";
-import { isStopped } from "../../model/service-stop.ts";
-import { isAvailable, isTerminal, type Task } from "../../model/task.ts";
+import { getMinAvailable } from "../../model/labels/min-available.ts";
+import { isStopped } from "../../model/labels/stopped.ts";
+import { isImmediateDrain } from "../../model/node/node.ts";
+import type { Service } from "../../model/service/service.ts";
+import { isAvailable, isTerminal, type Task } from "../../model/task/task.ts";
 import { holds } from "./broken.ts";
 
 /**

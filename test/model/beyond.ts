@@ -2,13 +2,13 @@ import type { NodeId, ServiceId, TaskId } from "../../base/id.ts";
 import { times } from "../../base/limit.ts";
 import type { World } from "../../manager/plan/scenario/world.ts";
 import type { AppliedChange, State } from "../../manager/store/state.ts";
-import { type AffinityTerm, parseAffinity } from "../../model/affinity.ts";
-import type { JobRuns } from "../../model/job-run.ts";
-import { getNextRun, parseSchedule, type Schedule } from "../../model/schedule.ts";
-import { getMode, type Service } from "../../model/service.ts";
-import { isStopped } from "../../model/service-stop.ts";
-import { compareStates, isLive, type Task } from "../../model/task.ts";
-import { keepsVolumes } from "../../model/volume-affinity.ts";
+import { type AffinityTerm, parseAffinity } from "../../model/labels/affinity.ts";
+import { getNextRun, parseSchedule, type Schedule } from "../../model/labels/schedule.ts";
+import { isStopped } from "../../model/labels/stopped.ts";
+import { keepsVolumes } from "../../model/labels/volume-affinity.ts";
+import type { JobRuns } from "../../model/service/job-run.ts";
+import { getMode, type Service } from "../../model/service/service.ts";
+import { compareStates, isLive, type Task } from "../../model/task/task.ts";
 import { holds } from "./broken.ts";
 
 /**

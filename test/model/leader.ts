@@ -6,9 +6,9 @@ import { Planning } from "../../manager/io/planning.ts";
 import { decideTurn, type Input } from "../../manager/io/turn.ts";
 import type { World } from "../../manager/plan/scenario/world.ts";
 import { type AppliedChange, apply, type State, stateOf } from "../../manager/store/state.ts";
-import type { Command } from "../../model/command.ts";
-import type { Observation } from "../../model/observation.ts";
-import type { Change, TableName } from "../../model/view.ts";
+import type { Command } from "../../model/cluster/command.ts";
+import type { Observation } from "../../model/cluster/observation.ts";
+import type { Change, TableName } from "../../model/cluster/view.ts";
 
 /** All rows of a world's state, as an older version may have left them. */
 export function rowsOf({ state }: Pick<World, "state">): Change[] {

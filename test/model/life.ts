@@ -4,7 +4,7 @@ import { flat, itemsFor } from "../../manager/plan/scenario/items.ts";
 import { Script } from "../../manager/plan/scenario/script.ts";
 import { nodeStatus, type World, type WorldOptions } from "../../manager/plan/scenario/world.ts";
 import type { AppliedChange } from "../../manager/store/state.ts";
-import type { Observation } from "../../model/observation.ts";
+import type { Observation } from "../../model/cluster/observation.ts";
 import { Random } from "../../raft/test/random.ts";
 import { checkAvailable } from "./available.ts";
 import { Beyond } from "./beyond.ts";

@@ -4,7 +4,7 @@ import type { Wanted } from "../../manager/assign/assigner.ts";
 import { SharedPart } from "../../manager/assign/shared-part.ts";
 import { type AssignmentPart, AssignmentStream } from "../../manager/io/assignment-stream.ts";
 import { flat } from "../../manager/plan/scenario/items.ts";
-import { type AssignmentItem, type Assignments, getItemKey } from "../../model/assignment.ts";
+import { type AssignmentItem, type Assignments, getItemKey } from "../../model/task/assignment.ts";
 import { Random } from "../../raft/test/random.ts";
 import { AssignmentReader } from "../../worker/assignment-set.ts";
 import { partOf } from "../../worker/io/assignment-part.ts";

@@ -5,11 +5,11 @@ import { isFenced } from "../../manager/plan/reconcile/away.ts";
 import { isOutdated } from "../../manager/plan/reconcile/outdated.ts";
 import type { World } from "../../manager/plan/scenario/world.ts";
 import type { AppliedChange, State } from "../../manager/store/state.ts";
-import { getMinAvailable } from "../../model/min-available.ts";
-import { getUpdateOrder, startsReplacementFirst } from "../../model/move-first.ts";
-import { isImmediateDrain } from "../../model/node.ts";
-import { getMode, type Service } from "../../model/service.ts";
-import { isStopped } from "../../model/service-stop.ts";
+import { getMinAvailable } from "../../model/labels/min-available.ts";
+import { isStopped } from "../../model/labels/stopped.ts";
+import { getUpdateOrder, startsReplacementFirst } from "../../model/labels/update-order.ts";
+import { isImmediateDrain } from "../../model/node/node.ts";
+import { getMode, type Service } from "../../model/service/service.ts";
 import {
   compareStates,
   isAvailable,
@@ -18,7 +18,7 @@ import {
   isSuccessor,
   isTerminal,
   type Task,
-} from "../../model/task.ts";
+} from "../../model/task/task.ts";
 import { meets, parseConstraints } from "../../scheduler/constraint.ts";
 import { suitsPlatform } from "../../scheduler/filter.ts";
 import { countGeneric, nameOf } from "../../scheduler/generic.ts";

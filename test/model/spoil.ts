@@ -1,5 +1,5 @@
 import { stateOf } from "../../manager/store/state.ts";
-import type { Change } from "../../model/view.ts";
+import type { Change } from "../../model/cluster/view.ts";
 import type { Random } from "../../raft/test/random.ts";
 
 /** Removes some fields of some rows, or gives them other values. Returns all rows, and a description of each change. */

@@ -4,7 +4,7 @@ import { explainService } from "../../manager/plan/explain.ts";
 import { Script } from "../../manager/plan/scenario/script.ts";
 import { networkSpec, serviceSpec } from "../../manager/plan/scenario/spec.ts";
 import { nodeStatus } from "../../manager/plan/scenario/world.ts";
-import { isAssigned, isLive, type Task } from "../../model/task.ts";
+import { isAssigned, isLive, type Task } from "../../model/task/task.ts";
 import { Random } from "../../raft/test/random.ts";
 import { soakSize } from "../../raft/test/soak.ts";
 import { Leader, rowsOf } from "./leader.ts";

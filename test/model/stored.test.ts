@@ -4,7 +4,7 @@ import { asId } from "../../base/id.ts";
 import { explainService } from "../../manager/plan/explain.ts";
 import { networkSpec, serviceSpec } from "../../manager/plan/scenario/spec.ts";
 import { joining, nodeStatus, World } from "../../manager/plan/scenario/world.ts";
-import type { Observation } from "../../model/observation.ts";
+import type { Observation } from "../../model/cluster/observation.ts";
 import { Leader, rowsOf, spoilt } from "./leader.ts";
 
 /*

@@ -1,8 +1,8 @@
 import type { NodeId, TaskId } from "../../base/id.ts";
 import type { Wanted } from "../../manager/assign/assigner.ts";
 import { AssignmentStream } from "../../manager/io/assignment-stream.ts";
-import type { Assignments, TaskReport } from "../../model/assignment.ts";
-import { compareStates, type DesiredState, type TaskState } from "../../model/task.ts";
+import type { Assignments, TaskReport } from "../../model/task/assignment.ts";
+import { compareStates, type DesiredState, type TaskState } from "../../model/task/task.ts";
 import type { Random } from "../../raft/test/random.ts";
 import { AssignmentReader } from "../../worker/assignment-set.ts";
 import { partOf } from "../../worker/io/assignment-part.ts";

@@ -7,7 +7,7 @@ import { build } from "vite";
 import { type Dashboard, openDashboard } from "../../dashboard/dashboard.ts";
 import { FakeEndpoint } from "../../manager/api/test/fake-endpoint.ts";
 import { apply, createState } from "../../manager/store/state.ts";
-import type { Change, Rows, TableName } from "../../model/view.ts";
+import type { Change, Rows, TableName } from "../../model/cluster/view.ts";
 
 /** Builds the pages into a new folder, which is the caller's to remove. */
 export async function buildPages(): Promise<string> {

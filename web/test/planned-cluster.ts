@@ -6,7 +6,7 @@ import { isUpToDate } from "../../manager/io/up-to-date.ts";
 import { explainService } from "../../manager/plan/explain.ts";
 import { outageOf } from "../../manager/plan/outage.ts";
 import { Script } from "../../manager/plan/scenario/script.ts";
-import type { OutageCause } from "../../model/node-outage.ts";
+import type { OutageCause } from "../../model/node/outage.ts";
 import type { MemoryCluster } from "./memory-cluster.ts";
 
 /** Gives a cluster in memory the real planner, and the nodes m1, w1 and w2. Tasks move on when `play` says so. */

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { ContainerSpec } from "../../model/service-spec.ts";
+import type { ContainerSpec } from "../../model/service/spec.ts";
 import { aTask, taskWith } from "../sample.ts";
 import { droppedReason, unsupportedReason } from "./api-needs.ts";
 

@@ -1,5 +1,5 @@
-import { checkEngineSupport } from "../../model/engine-api.ts";
-import type { TaskSpec } from "../../model/service-spec.ts";
+import { checkEngineSupport } from "../../model/service/engine-api.ts";
+import type { TaskSpec } from "../../model/service/spec.ts";
 
 /**
  * Why an engine with API 1.`minor` cannot run the spec; undefined if it can. The engine itself would silently ignore
@@ -18,7 +18,7 @@ export function unsupportedReason(spec: TaskSpec, minor: number): string | undef
 
 /**
  * Names a limit of the spec that the engine did not apply, according to its warnings when it created the container;
- * undefined if it applied all. Memory, pids and swappiness settings only cause warnings: see model/unsupported-limits.ts.
+ * undefined if it applied all. Memory, pids and swappiness settings only cause warnings: see model/service/unsupported-limits.ts.
  */
 export function droppedReason({ Resources }: TaskSpec, warnings: readonly string[]): string | undefined {
   const left = (field: string, words: RegExp): string | undefined => {

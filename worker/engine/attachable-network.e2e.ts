@@ -1,7 +1,7 @@
 import { afterAll, expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
 import { DockerHttp } from "../../base/io/docker-client.ts";
-import type { EngineNetwork } from "../../model/dataplane.ts";
+import type { EngineNetwork } from "../../model/network/container-networking.ts";
 import { DockerEngine } from "./docker.ts";
 import type { CreateAnswer, NetworkAnswer } from "./docker-shapes.ts";
 

@@ -1,7 +1,7 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { EngineError } from "../../base/docker/error.ts";
-import type { EngineNetwork } from "../../model/dataplane.ts";
-import type { ContainerSpec, Healthcheck } from "../../model/service-spec.ts";
+import type { EngineNetwork } from "../../model/network/container-networking.ts";
+import type { ContainerSpec, Healthcheck } from "../../model/service/spec.ts";
 import type { ContainerStatus } from "../container.ts";
 import type { ContainerEvent, Engine, LogLine } from "./engine.ts";
 import type { ContainerPlan } from "./plan.ts";

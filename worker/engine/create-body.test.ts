@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { ContainerSpec, TaskSpec } from "../../model/service-spec.ts";
+import type { ContainerSpec, TaskSpec } from "../../model/service/spec.ts";
 import { createBody } from "./create-body.ts";
 import type { ContainerPlan } from "./plan.ts";
 import { allFields, fieldCases, kernelCases, unstartedCases, workerFields } from "./test/container-fields.ts";

@@ -1,3 +1,4 @@
+import type { Labels } from "../../model/cluster/meta.ts";
 import {
   ipcLabel,
   isPrivileged,
@@ -5,10 +6,9 @@ import {
   parseGpuCount,
   parseShmSize,
   pidLabel,
-} from "../../model/container-label.ts";
-import type { EngineAttachment } from "../../model/dataplane.ts";
-import type { Labels } from "../../model/meta.ts";
-import type { Mount, Privileges, TaskSpec } from "../../model/service-spec.ts";
+} from "../../model/labels/container.ts";
+import type { EngineAttachment } from "../../model/network/container-networking.ts";
+import type { Mount, Privileges, TaskSpec } from "../../model/service/spec.ts";
 import { mountOf, tmpfsOf } from "./mount-body.ts";
 import type { ContainerPlan } from "./plan.ts";
 

@@ -1,5 +1,5 @@
-import type { NodeDescription } from "../../model/node.ts";
-import { volumeStoreLabel } from "../../model/volume.ts";
+import { volumeStoreLabel } from "../../model/cluster/volume.ts";
+import type { NodeDescription } from "../../model/node/node.ts";
 import type { EngineInfo } from "./engine.ts";
 
 /** The node's description for the managers, from its engine's info. */

@@ -1,6 +1,6 @@
 import { EngineError } from "../../base/docker/error.ts";
 import type { DockerHttp } from "../../base/io/docker-client.ts";
-import { getRepository } from "../../model/registry-auth.ts";
+import { getRepository } from "../../model/service/registry-auth.ts";
 import type { PullRequest } from "./engine.ts";
 import { pullQuery } from "./image-reference.ts";
 import { jsonLines } from "./json-lines.ts";

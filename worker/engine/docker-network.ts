@@ -1,9 +1,9 @@
 import { EngineError, isEngineError } from "../../base/docker/error.ts";
 import { getErrorMessage } from "../../base/error.ts";
 import type { DockerHttp } from "../../base/io/docker-client.ts";
-import { getPools } from "../../model/addressing.ts";
-import type { EngineNetwork } from "../../model/dataplane.ts";
-import { localDrivers } from "../../model/local-network.ts";
+import { getPools } from "../../model/network/addressing.ts";
+import type { EngineNetwork } from "../../model/network/container-networking.ts";
+import { localDrivers } from "../../model/network/local.ts";
 import type { NetworkAnswer } from "./docker-shapes.ts";
 import { explained, withConfig } from "./local-network.ts";
 

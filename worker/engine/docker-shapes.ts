@@ -1,5 +1,5 @@
-import type { GenericResource } from "../../model/service-spec.ts";
-import type { LimitName } from "../../model/unsupported-limits.ts";
+import type { GenericResource } from "../../model/service/spec.ts";
+import type { LimitName } from "../../model/service/unsupported-limits.ts";
 import type { ContainerNetwork, ContainerState, ContainerStatus, Health } from "../container.ts";
 import type { ContainerEvent, ContainerListing, EngineInfo } from "./engine.ts";
 

@@ -1,6 +1,6 @@
 import { EngineError, type EngineFailure, isEngineError } from "../../base/docker/error.ts";
 import { awayError, DockerHttp, type SilenceMax } from "../../base/io/docker-client.ts";
-import type { EngineAttachment, EngineNetwork } from "../../model/dataplane.ts";
+import type { EngineAttachment, EngineNetwork } from "../../model/network/container-networking.ts";
 import type { ContainerStatus } from "../container.ts";
 import { droppedReason, unsupportedReason } from "./api-needs.ts";
 import { createBody, endpointSettings } from "./create-body.ts";

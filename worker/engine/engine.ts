@@ -1,7 +1,7 @@
-import type { EngineAttachment, EngineNetwork } from "../../model/dataplane.ts";
-import type { Labels } from "../../model/meta.ts";
-import type { GenericResource } from "../../model/service-spec.ts";
-import type { LimitName } from "../../model/unsupported-limits.ts";
+import type { Labels } from "../../model/cluster/meta.ts";
+import type { EngineAttachment, EngineNetwork } from "../../model/network/container-networking.ts";
+import type { GenericResource } from "../../model/service/spec.ts";
+import type { LimitName } from "../../model/service/unsupported-limits.ts";
 import type { ContainerState, ContainerStatus, Health } from "../container.ts";
 import type { ContainerPlan } from "./plan.ts";
 import type { VolumeStore } from "./volume-store.ts";

@@ -1,6 +1,6 @@
 import { EngineError } from "../../base/docker/error.ts";
-import type { EngineNetwork } from "../../model/dataplane.ts";
-import { localDrivers } from "../../model/local-network.ts";
+import type { EngineNetwork } from "../../model/network/container-networking.ts";
+import { localDrivers } from "../../model/network/local.ts";
 import type { NetworkAnswer } from "./docker-shapes.ts";
 
 /**

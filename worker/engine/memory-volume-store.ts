@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { abortable } from "../../base/io/abortable.ts";
-import type { ReportedVolume, VolumeContent } from "../../model/volume.ts";
+import type { ReportedVolume, VolumeContent } from "../../model/cluster/volume.ts";
 import type { VolumeStore } from "./volume-store.ts";
 
 /** The volumes of an engine in memory, for tests. */

@@ -1,8 +1,8 @@
 import { EngineError } from "../../base/docker/error.ts";
 import { parseSince, timestampNanos } from "../../base/log-position.ts";
-import type { EngineAttachment, EngineNetwork } from "../../model/dataplane.ts";
-import type { Mount } from "../../model/service-spec.ts";
-import { isLocalVolume } from "../../model/volume-affinity.ts";
+import { isLocalVolume } from "../../model/labels/volume-affinity.ts";
+import type { EngineAttachment, EngineNetwork } from "../../model/network/container-networking.ts";
+import type { Mount } from "../../model/service/spec.ts";
 import type { ContainerStatus, Health } from "../container.ts";
 import type {
   ContainerEvent,

@@ -1,4 +1,4 @@
-import type { Mount } from "../../model/service-spec.ts";
+import type { Mount } from "../../model/service/spec.ts";
 
 /** One entry of HostConfig.Mounts. */
 export function mountOf(mount: Mount): Readonly<Record<string, unknown>> {

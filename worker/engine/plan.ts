@@ -1,6 +1,6 @@
-import type { ContainerNetworking } from "../../model/dataplane.ts";
-import type { Labels } from "../../model/meta.ts";
-import type { TaskSpec } from "../../model/service-spec.ts";
+import type { Labels } from "../../model/cluster/meta.ts";
+import type { ContainerNetworking } from "../../model/network/container-networking.ts";
+import type { TaskSpec } from "../../model/service/spec.ts";
 
 /** A container to create: the task's spec, and what only this node knows. */
 export interface ContainerPlan {

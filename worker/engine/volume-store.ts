@@ -1,4 +1,4 @@
-import type { ReportedVolume, VolumeUsage } from "../../model/volume.ts";
+import type { ReportedVolume, VolumeUsage } from "../../model/cluster/volume.ts";
 
 /** The named volumes of an engine, for the node's inventory. The calls throw EngineError. */
 export interface VolumeStore {

@@ -1,4 +1,4 @@
-import type { AssignmentItem } from "../../model/assignment.ts";
+import type { AssignmentItem } from "../../model/task/assignment.ts";
 import type { skein } from "../../proto/gen/skein.js";
 import { v1 } from "../../proto/rpc.ts";
 import type { AssignmentPart, AssignmentStep } from "../assignment-set.ts";

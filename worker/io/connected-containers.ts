@@ -1,7 +1,7 @@
 import { wait } from "../../base/io/wait.ts";
-import type { Assignments, TaskItem } from "../../model/assignment.ts";
-import type { StandaloneContainer } from "../../model/attached-task.ts";
-import { getConnectedContainerId } from "../../model/attachment-label.ts";
+import { getConnectedContainerId } from "../../model/labels/attachment.ts";
+import type { Assignments, TaskItem } from "../../model/task/assignment.ts";
+import type { StandaloneContainer } from "../../model/task/attached-task.ts";
 import type { Engine } from "../engine/engine.ts";
 import type { TaskRecord } from "./task-record.ts";
 

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
-import { type AssignmentItem, getItemKey, type TaskReport } from "../../model/assignment.ts";
+import { type AssignmentItem, getItemKey, type TaskReport } from "../../model/task/assignment.ts";
 import { aTask } from "../sample.ts";
 import { Disk, type Remembered } from "./disk.ts";
 

@@ -4,8 +4,8 @@ import type { Instant } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
 import { CoalescedJob } from "../../base/io/coalesced-job.ts";
 import { replaceFile } from "../../base/io/replace-file.ts";
-import { type AssignmentItem, type Assignments, getItemKey, type TaskReport } from "../../model/assignment.ts";
-import { withoutSecret } from "../../model/encryption.ts";
+import { withoutSecret } from "../../model/network/encryption.ts";
+import { type AssignmentItem, type Assignments, getItemKey, type TaskReport } from "../../model/task/assignment.ts";
 import { Journal, unlessMissing } from "./journal.ts";
 
 /** What a worker must know after a restart and cannot learn from its engine. */

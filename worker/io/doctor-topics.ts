@@ -1,5 +1,5 @@
 import type { Clock } from "../../base/clock.ts";
-import type { DoctorStep } from "../../model/doctor.ts";
+import type { DoctorStep } from "../../model/network/doctor.ts";
 import type { Dataplane } from "../dataplane.ts";
 import type { Topics } from "./reply.ts";
 

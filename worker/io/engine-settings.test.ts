@@ -4,7 +4,7 @@ import { createServer, type Server, type ServerResponse } from "node:http";
 import { json } from "node:stream/consumers";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { asId } from "../../base/id.ts";
-import type { AssignmentItem } from "../../model/assignment.ts";
+import type { AssignmentItem } from "../../model/task/assignment.ts";
 import { noDataplane } from "../dataplane.ts";
 import { descriptionOf } from "../engine/description.ts";
 import { DockerEngine } from "../engine/docker.ts";

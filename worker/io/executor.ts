@@ -4,7 +4,7 @@ import { EngineError, isEngineError } from "../../base/docker/error.ts";
 import { getErrorMessage, SkeinError } from "../../base/error.ts";
 import type { TaskId } from "../../base/id.ts";
 import { limits } from "../../base/limit.ts";
-import type { TaskItem, TaskReport } from "../../model/assignment.ts";
+import type { TaskItem, TaskReport } from "../../model/task/assignment.ts";
 import type { AwaitedPorts } from "../awaited-ports.ts";
 import type { Engine } from "../engine/engine.ts";
 import { failure, type NewReport, pathPatienceMs, resisted, type Step, step, type TaskFacts } from "../step.ts";

@@ -1,8 +1,8 @@
 import * as grpc from "@grpc/grpc-js";
 import { assertPresent } from "../../base/assert.ts";
-import { type AssignmentItem, getItemKey, type TaskReport } from "../../model/assignment.ts";
-import { getSharedBucket } from "../../model/shelf.ts";
-import type { TaskState } from "../../model/task.ts";
+import { type AssignmentItem, getItemKey, type TaskReport } from "../../model/task/assignment.ts";
+import { getSharedBucket } from "../../model/task/assignment-bucket.ts";
+import type { TaskState } from "../../model/task/task.ts";
 import type { skein } from "../../proto/gen/skein.js";
 import { dispatcher } from "../../proto/rpc.ts";
 import { shelvesOf } from "./shelves.ts";

@@ -1,6 +1,6 @@
 import { getEventListeners } from "node:events";
 import { beforeEach, expect, test } from "vitest";
-import type { TaskItem } from "../../model/assignment.ts";
+import type { TaskItem } from "../../model/task/assignment.ts";
 import { MemoryEngine } from "../engine/memory.ts";
 import { taskWith } from "../sample.ts";
 import { Images } from "./images.ts";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import { realClock } from "../../base/io/real.ts";
-import type { Assignments, PeerItem } from "../../model/assignment.ts";
+import type { Assignments, PeerItem } from "../../model/task/assignment.ts";
 import { noDataplane } from "../dataplane.ts";
 import { Disk } from "./disk.ts";
 import { keepTraffic } from "./kept-traffic.ts";

@@ -1,6 +1,6 @@
 import type { Clock } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
-import { isTerminal } from "../../model/task.ts";
+import { isTerminal } from "../../model/task/task.ts";
 import type { Dataplane } from "../dataplane.ts";
 import { DataPath } from "./data-path.ts";
 import { Disk } from "./disk.ts";

@@ -1,5 +1,5 @@
 import { isEngineError } from "../../base/docker/error.ts";
-import type { EngineNetwork } from "../../model/dataplane.ts";
+import type { EngineNetwork } from "../../model/network/container-networking.ts";
 import type { Engine } from "../engine/engine.ts";
 import { label } from "../naming.ts";
 

@@ -1,6 +1,6 @@
 import { SkeinError } from "../../base/error.ts";
-import type { Assignments, TaskItem } from "../../model/assignment.ts";
-import type { EngineNetwork } from "../../model/dataplane.ts";
+import type { EngineNetwork } from "../../model/network/container-networking.ts";
+import type { Assignments, TaskItem } from "../../model/task/assignment.ts";
 import type { Dataplane } from "../dataplane.ts";
 
 /** A network as overlay-net would ask for it. */

@@ -1,6 +1,6 @@
 import { digestJson, digestStrings } from "../../base/io/digest.ts";
-import type { Assignments } from "../../model/assignment.ts";
-import { type AssignmentBucket, getSharedBucket, hasDedicatedBucket } from "../../model/shelf.ts";
+import type { Assignments } from "../../model/task/assignment.ts";
+import { type AssignmentBucket, getSharedBucket, hasDedicatedBucket } from "../../model/task/assignment-bucket.ts";
 
 /**
  * The shelves of these assignments, with digests. They are computed from the items themselves, not stored: if the disk

@@ -2,7 +2,12 @@ import { isDeepStrictEqual } from "node:util";
 import { isEngineError } from "../../base/docker/error.ts";
 import { getErrorMessage } from "../../base/error.ts";
 import { wait } from "../../base/io/wait.ts";
-import { type ReportedVolume, type VolumeInventory, type VolumeUsage, volumesPerNodeMax } from "../../model/volume.ts";
+import {
+  type ReportedVolume,
+  type VolumeInventory,
+  type VolumeUsage,
+  volumesPerNodeMax,
+} from "../../model/cluster/volume.ts";
 import type { Engine } from "../engine/engine.ts";
 import type { Log } from "./log.ts";
 import type { Topics } from "./reply.ts";

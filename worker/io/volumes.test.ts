@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import type { TaskItem } from "../../model/assignment.ts";
-import type { Mount } from "../../model/service-spec.ts";
+import type { Mount } from "../../model/service/spec.ts";
+import type { TaskItem } from "../../model/task/assignment.ts";
 import { MemoryEngine } from "../engine/memory.ts";
 import { label } from "../naming.ts";
 import { taskWith } from "../sample.ts";

@@ -1,7 +1,7 @@
 import { EngineError } from "../../base/docker/error.ts";
 import { SkeinError } from "../../base/error.ts";
-import type { Assignments, TaskItem } from "../../model/assignment.ts";
-import { getNodeVolumeSources } from "../../model/volume-affinity.ts";
+import { getNodeVolumeSources } from "../../model/labels/volume-affinity.ts";
+import type { Assignments, TaskItem } from "../../model/task/assignment.ts";
 import type { Engine, EngineVolume, VolumeUser } from "../engine/engine.ts";
 import type { ContainerPlan } from "../engine/plan.ts";
 import { label } from "../naming.ts";

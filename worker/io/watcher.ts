@@ -8,7 +8,7 @@ import { CoalescedJob } from "../../base/io/coalesced-job.ts";
 import { waitCoalesced } from "../../base/io/coalesced-wait.ts";
 import { wait } from "../../base/io/wait.ts";
 import { limits } from "../../base/limit.ts";
-import type { Labels } from "../../model/meta.ts";
+import type { Labels } from "../../model/cluster/meta.ts";
 import type { ContainerStatus } from "../container.ts";
 import type { ContainerEvent, ContainerListing, Engine } from "../engine/engine.ts";
 import { attachmentIn, label } from "../naming.ts";

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
-import type { TaskItem } from "../../model/assignment.ts";
-import type { ContainerSpec } from "../../model/service-spec.ts";
+import type { ContainerSpec } from "../../model/service/spec.ts";
+import type { TaskItem } from "../../model/task/assignment.ts";
 import { noDataplane } from "../dataplane.ts";
 import { DockerEngine } from "../engine/docker.ts";
 import { label } from "../naming.ts";

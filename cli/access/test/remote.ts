@@ -8,8 +8,8 @@ import { FakeEndpoint } from "../../../manager/api/test/fake-endpoint.ts";
 import { sample } from "../../../manager/api/test/fake-manager.ts";
 import { createRoot, signNode } from "../../../manager/ca/io/certificate.ts";
 import { newKey, publicHalf } from "../../../manager/ca/io/key.ts";
-import type { Caller } from "../../../model/access.ts";
-import type { Command } from "../../../model/command.ts";
+import type { Caller } from "../../../model/cluster/access.ts";
+import type { Command } from "../../../model/cluster/command.ts";
 
 const now = Date.now();
 const root = createRoot(now, realRandom);

@@ -10,7 +10,7 @@ import { skein } from "../../../cli/test/session.ts";
 import { RemoteEndpoint, sha256 } from "../../../daemon/test/remote-endpoint.ts";
 import { freePort } from "../../../daemon/test/world.ts";
 import { sample } from "../../../manager/api/test/fake-manager.ts";
-import type { Labels } from "../../../model/meta.ts";
+import type { Labels } from "../../../model/cluster/meta.ts";
 import { viewingContainer } from "../../../worker/docker-socket.ts";
 import { until } from "../../tools/until.ts";
 import { fillCluster } from "./test/cluster.ts";

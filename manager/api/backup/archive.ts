@@ -2,7 +2,7 @@ import { pipeline, Readable } from "node:stream";
 import { createGunzip, createGzip } from "node:zlib";
 import { Decrypter, Encrypter } from "age-encryption";
 import { getErrorMessage, SkeinError } from "../../../base/error.ts";
-import type { BackupHeader } from "../../../model/backup.ts";
+import type { BackupHeader } from "../../../model/cluster/backup.ts";
 
 /*
  * The backup file: an age-encrypted gzip stream of one line of JSON (BackupHeader), followed by a snapshot of the store.

@@ -1,5 +1,5 @@
 import { formatWaitTime } from "../../../base/duration.ts";
-import type { Node } from "../../../model/node.ts";
+import type { Node } from "../../../model/node/node.ts";
 import { nameOf, type Report } from "./report.ts";
 
 export interface ClockReading {

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { skein } from "../../../cli/test/session.ts";
-import type { DoctorReport, DoctorStep, ProbeResult } from "../../../model/doctor.ts";
+import type { DoctorReport, DoctorStep, ProbeResult } from "../../../model/network/doctor.ts";
 import { FakeEndpoint } from "../test/fake-endpoint.ts";
 import { sample } from "../test/fake-manager.ts";
 

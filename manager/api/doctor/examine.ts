@@ -10,12 +10,12 @@ import {
   type ProbeResult,
   type ProbeStep,
   probeKinds,
-} from "../../../model/doctor.ts";
-import { formatFullDiskMessage } from "../../../model/full-disk.ts";
-import { splitHostPort } from "../../../model/host-port.ts";
-import type { Node } from "../../../model/node.ts";
+} from "../../../model/network/doctor.ts";
+import { splitHostPort } from "../../../model/network/host-port.ts";
+import { formatFullDiskMessage } from "../../../model/node/full-disk.ts";
+import type { Node } from "../../../model/node/node.ts";
 import { boundedString, choice, integer, list, objectSchema, readDocument } from "../../../model/parse/schema.ts";
-import { getDisabledControllers } from "../../../model/unsupported-limits.ts";
+import { getDisabledControllers } from "../../../model/service/unsupported-limits.ts";
 import type { ManagerPort } from "../port.ts";
 import { type ClockReading, judgeClocks } from "./clocks.ts";
 import { judgeProbes } from "./judge.ts";

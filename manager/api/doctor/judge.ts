@@ -1,8 +1,13 @@
 import { asId } from "../../../base/id.ts";
-import { type ProbeKind, type ProbeResult, probeKinds } from "../../../model/doctor.ts";
-import { getEncryption, getEncryptionProblem, isEncrypted, isMeshEncrypted } from "../../../model/encryption.ts";
-import type { Node } from "../../../model/node.ts";
-import type { View } from "../../../model/view.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { type ProbeKind, type ProbeResult, probeKinds } from "../../../model/network/doctor.ts";
+import {
+  getEncryption,
+  getEncryptionProblem,
+  isEncrypted,
+  isMeshEncrypted,
+} from "../../../model/network/encryption.ts";
+import type { Node } from "../../../model/node/node.ts";
 import { problemOf } from "./problems.ts";
 import { nameOf, type Problem, type Report } from "./report.ts";
 

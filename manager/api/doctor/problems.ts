@@ -1,4 +1,4 @@
-import { type ProbeKind, type ProbeResult, probeFailures } from "../../../model/doctor.ts";
+import { type ProbeKind, type ProbeResult, probeFailures } from "../../../model/network/doctor.ts";
 import type { Problem } from "./report.ts";
 
 /** The cause and the remedy if the probe has failed. `to` names the node that packets were sent to. */

@@ -1,6 +1,6 @@
 import { addToCount } from "../../../base/count.ts";
-import { type DoctorCheck, type DoctorReport, doctorChecks, type Finding } from "../../../model/doctor.ts";
-import type { Node } from "../../../model/node.ts";
+import { type DoctorCheck, type DoctorReport, doctorChecks, type Finding } from "../../../model/network/doctor.ts";
+import type { Node } from "../../../model/node/node.ts";
 import { hostnameOf } from "../rows.ts";
 
 export interface Problem {

@@ -1,11 +1,11 @@
 import type { Clock, Random } from "../../../base/clock.ts";
 import { SkeinError } from "../../../base/error.ts";
 import { isIpAddress } from "../../../base/ip/address.ts";
-import type { Destination } from "../../../model/doctor.ts";
-import { splitHostPort } from "../../../model/host-port.ts";
-import type { Node } from "../../../model/node.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import type { Destination } from "../../../model/network/doctor.ts";
+import { splitHostPort } from "../../../model/network/host-port.ts";
+import type { Node } from "../../../model/node/node.ts";
 import { list, objectSchema, readDocument, text } from "../../../model/parse/schema.ts";
-import type { View } from "../../../model/view.ts";
 import { type Answer, type Call, type ClusterRoute, json } from "../call.ts";
 import { readJson } from "../http/body.ts";
 import type { ManagerPort } from "../port.ts";

@@ -1,10 +1,10 @@
 import { SkeinError } from "../../../base/error.ts";
 import { limits } from "../../../base/limit.ts";
-import { attachmentLabel, defaultRouteOption } from "../../../model/attachment-label.ts";
-import type { ContainerNetworking, EngineAttachment } from "../../../model/dataplane.ts";
-import { localDrivers } from "../../../model/local-network.ts";
-import type { NetworkAttachmentConfig } from "../../../model/service-spec.ts";
-import { requestOption } from "../../../model/standalone.ts";
+import { attachmentLabel, defaultRouteOption } from "../../../model/labels/attachment.ts";
+import type { ContainerNetworking, EngineAttachment } from "../../../model/network/container-networking.ts";
+import { localDrivers } from "../../../model/network/local.ts";
+import type { NetworkAttachmentConfig } from "../../../model/service/spec.ts";
+import { requestOption } from "../../../model/task/standalone.ts";
 import { listOf, memberOf, objectOf, textOf } from "../json.ts";
 import { parseLabel } from "../standalone/port-bindings.ts";
 

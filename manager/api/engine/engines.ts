@@ -1,5 +1,5 @@
 import type { NodeId } from "../../../base/id.ts";
-import type { Caller } from "../../../model/access.ts";
+import type { Caller } from "../../../model/cluster/access.ts";
 import { attemptCluster } from "../attempt.ts";
 import type { Call, Here } from "../call.ts";
 import { memberOf, textOf } from "../json.ts";

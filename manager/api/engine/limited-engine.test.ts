@@ -1,8 +1,8 @@
 import { connect } from "node:net";
 import { text } from "node:stream/consumers";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import type { Caller } from "../../../model/access.ts";
-import type { ContainerSpec } from "../../../model/service-spec.ts";
+import type { Caller } from "../../../model/cluster/access.ts";
+import type { ContainerSpec } from "../../../model/service/spec.ts";
 import { FakeEndpoint, type Reply } from "../test/fake-endpoint.ts";
 import { sample } from "../test/fake-manager.ts";
 

@@ -1,5 +1,5 @@
 import { SkeinError } from "../../../base/error.ts";
-import type { Labels } from "../../../model/meta.ts";
+import type { Labels } from "../../../model/cluster/meta.ts";
 import { privilegesOfNetworks, privilegesOfTask } from "../../rights/privileges.ts";
 import { MissingRight } from "../../rights/route-right.ts";
 import { memberOf, objectOf, textOf } from "../json.ts";

@@ -1,6 +1,6 @@
 import { SkeinError } from "../../../base/error.ts";
-import { checkEngineSupport, formatEngineTooOld } from "../../../model/engine-api.ts";
-import type { Mount } from "../../../model/service-spec.ts";
+import { checkEngineSupport, formatEngineTooOld } from "../../../model/service/engine-api.ts";
+import type { Mount } from "../../../model/service/spec.ts";
 import { splitUrl } from "../http/api-version.ts";
 import { listOf, memberOf, objectOf, textOf } from "../json.ts";
 import { type Document, type Leg, legsOf } from "./container-legs.ts";

@@ -3,7 +3,7 @@ import type { Socket } from "node:net";
 import { type Duplex, pipeline } from "node:stream";
 import { SkeinError } from "../../../base/error.ts";
 import { times } from "../../../base/limit.ts";
-import type { Caller } from "../../../model/access.ts";
+import type { Caller } from "../../../model/cluster/access.ts";
 import type { Answer } from "../call.ts";
 import { checkVersion, splitUrl, splitVersion } from "../http/api-version.ts";
 import { commonHeaders, isCommon, writeAnswer } from "../http/write-answer.ts";

@@ -1,4 +1,4 @@
-import type { Labels } from "../../../model/meta.ts";
+import type { Labels } from "../../../model/cluster/meta.ts";
 import { listOf, memberOf, objectOf, textOf } from "../json.ts";
 import { namesIn, type VisibleObjects } from "./visible-objects.ts";
 

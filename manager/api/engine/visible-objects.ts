@@ -1,10 +1,10 @@
 import { asId } from "../../../base/id.ts";
-import type { Caller } from "../../../model/access.ts";
-import { stackLabel } from "../../../model/affinity.ts";
-import type { Labels } from "../../../model/meta.ts";
-import type { Network } from "../../../model/network.ts";
-import type { Task } from "../../../model/task.ts";
-import type { View } from "../../../model/view.ts";
+import type { Caller } from "../../../model/cluster/access.ts";
+import type { Labels } from "../../../model/cluster/meta.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { stackLabel } from "../../../model/labels/affinity.ts";
+import type { Network } from "../../../model/network/network.ts";
+import type { Task } from "../../../model/task/task.ts";
 import { isNamedAfter, stacksOf } from "../../rights/stack-name.ts";
 import { isOfOwnStack, isVisible, VisibleView } from "../../rights/visible-view.ts";
 import { listOf, memberOf, textOf } from "../json.ts";

@@ -6,7 +6,7 @@ import { assertPresent } from "../../../base/assert.ts";
 import { SkeinError } from "../../../base/error.ts";
 import { removeStaleSocket } from "../../../base/io/stale-socket.ts";
 import { limits } from "../../../base/limit.ts";
-import type { Caller } from "../../../model/access.ts";
+import type { Caller } from "../../../model/cluster/access.ts";
 import { requireEngineRole } from "../../rights/route-right.ts";
 import type { ApiLog } from "../api-log.ts";
 import { type Answer, type Call, json } from "../call.ts";

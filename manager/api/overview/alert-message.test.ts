@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { detectAlertFormat } from "../../../model/alert.ts";
-import type { Problem } from "../../../model/live.ts";
+import type { Problem } from "../../../model/api/live.ts";
+import { detectAlertFormat } from "../../../model/cluster/alert.ts";
 import { requestFor } from "./alert-message.ts";
 
 const problem: Problem = {

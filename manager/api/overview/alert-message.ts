@@ -1,5 +1,5 @@
-import type { Alert, NotifiedProblem } from "../../../model/alert.ts";
-import type { Problem } from "../../../model/live.ts";
+import type { Problem } from "../../../model/api/live.ts";
+import type { Alert, NotifiedProblem } from "../../../model/cluster/alert.ts";
 
 export type AlertMessage =
   | { readonly kind: "greeting" }

@@ -1,8 +1,8 @@
 import { X509Certificate } from "node:crypto";
 import type { Instant } from "../../../base/clock.ts";
-import type { Grant } from "../../../model/access.ts";
-import type { Problem } from "../../../model/live.ts";
-import type { View } from "../../../model/view.ts";
+import type { Problem } from "../../../model/api/live.ts";
+import type { Grant } from "../../../model/cluster/access.ts";
+import type { View } from "../../../model/cluster/view.ts";
 
 const dayMs = 24 * 3_600_000;
 const rootNoticeMs = 30 * dayMs;

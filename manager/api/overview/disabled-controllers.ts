@@ -1,7 +1,7 @@
-import { getHostname } from "../../../model/description.ts";
-import type { Problem } from "../../../model/live.ts";
-import type { Node } from "../../../model/node.ts";
-import { getDisabledControllers } from "../../../model/unsupported-limits.ts";
+import type { Problem } from "../../../model/api/live.ts";
+import { getHostname } from "../../../model/node/description.ts";
+import type { Node } from "../../../model/node/node.ts";
+import { getDisabledControllers } from "../../../model/service/unsupported-limits.ts";
 
 /** One problem for each cgroup controller that the node lacks. */
 export function controllerProblemsOf(node: Node): readonly Problem[] {

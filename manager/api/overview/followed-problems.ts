@@ -1,7 +1,7 @@
 import type { Instant } from "../../../base/clock.ts";
 import type { ServiceId } from "../../../base/id.ts";
-import type { Problem } from "../../../model/live.ts";
-import type { View } from "../../../model/view.ts";
+import type { Problem } from "../../../model/api/live.ts";
+import type { View } from "../../../model/cluster/view.ts";
 import type { CommittedChange } from "../port.ts";
 import { problemsOfNodes, problemsOfService, worstFirst } from "./problem.ts";
 

@@ -1,7 +1,7 @@
-import { getHostname } from "../../../model/description.ts";
-import { formatFullDiskMessage } from "../../../model/full-disk.ts";
-import type { Problem } from "../../../model/live.ts";
-import type { Node } from "../../../model/node.ts";
+import type { Problem } from "../../../model/api/live.ts";
+import { getHostname } from "../../../model/node/description.ts";
+import { formatFullDiskMessage } from "../../../model/node/full-disk.ts";
+import type { Node } from "../../../model/node/node.ts";
 
 /** The problems of a node whose disk is full or nearly full. They are separate, so that each sends its own alert. */
 export function fullDiskOf(node: Node): readonly Problem[] {

@@ -1,6 +1,6 @@
-import type { Problem } from "../../../model/live.ts";
-import type { Service } from "../../../model/service.ts";
-import type { Task } from "../../../model/task.ts";
+import type { Problem } from "../../../model/api/live.ts";
+import type { Service } from "../../../model/service/service.ts";
+import type { Task } from "../../../model/task/task.ts";
 
 /** A task of the job's current run that finds no node, or that has failed and was not made up for. */
 export function problemsOfJob({ id, spec, jobIteration, runs }: Service, tasks: readonly Task[]): readonly Problem[] {

@@ -1,6 +1,6 @@
-import { getHostname } from "../../../model/description.ts";
-import type { Problem } from "../../../model/live.ts";
-import type { Node } from "../../../model/node.ts";
+import type { Problem } from "../../../model/api/live.ts";
+import { getHostname } from "../../../model/node/description.ts";
+import type { Node } from "../../../model/node/node.ts";
 
 /** Replaces the error "node is down" for an entry whose hostname refers to another entry. */
 export function problemsOfPreviousEntry(node: Node): readonly Problem[] {

@@ -8,18 +8,25 @@ import {
   type ServiceId,
   type TaskId,
 } from "../../../base/id.ts";
-import { getHostname } from "../../../model/description.ts";
-import { formatStatusMessage, getExhaustedDirectories } from "../../../model/full-disk.ts";
-import type { LiveNetwork, LiveNode, LiveRow, LiveSecretOrConfig, LiveService, LiveTask } from "../../../model/live.ts";
-import type { Network } from "../../../model/network.ts";
-import { type Node, versionLabel } from "../../../model/node.ts";
-import { getCurrentRevision } from "../../../model/revision.ts";
-import { parseSchedule } from "../../../model/schedule.ts";
-import type { Config, Secret } from "../../../model/secret.ts";
-import { getMode, type Service } from "../../../model/service.ts";
-import { isStopped } from "../../../model/service-stop.ts";
-import { isDesiredAlive, isTerminal, type Task } from "../../../model/task.ts";
-import type { TableName, View } from "../../../model/view.ts";
+import type {
+  LiveNetwork,
+  LiveNode,
+  LiveRow,
+  LiveSecretOrConfig,
+  LiveService,
+  LiveTask,
+} from "../../../model/api/live.ts";
+import type { TableName, View } from "../../../model/cluster/view.ts";
+import { parseSchedule } from "../../../model/labels/schedule.ts";
+import { isStopped } from "../../../model/labels/stopped.ts";
+import type { Network } from "../../../model/network/network.ts";
+import { getHostname } from "../../../model/node/description.ts";
+import { formatStatusMessage, getExhaustedDirectories } from "../../../model/node/full-disk.ts";
+import { type Node, versionLabel } from "../../../model/node/node.ts";
+import { getCurrentRevision } from "../../../model/service/revision.ts";
+import type { Config, Secret } from "../../../model/service/secret.ts";
+import { getMode, type Service } from "../../../model/service/service.ts";
+import { isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
 import { stackOf } from "./problem.ts";
 
 /*

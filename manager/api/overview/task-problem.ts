@@ -1,10 +1,10 @@
 import type { Instant } from "../../../base/clock.ts";
 import { times } from "../../../base/limit.ts";
-import type { Problem } from "../../../model/live.ts";
-import { isSame } from "../../../model/same.ts";
-import type { Service } from "../../../model/service.ts";
-import { isAvailable, isDesiredAlive, isTerminal, type Task } from "../../../model/task.ts";
-import type { View } from "../../../model/view.ts";
+import type { Problem } from "../../../model/api/live.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import type { Service } from "../../../model/service/service.ts";
+import { isSame } from "../../../model/service/spec-equality.ts";
+import { isAvailable, isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
 import { countTasks } from "../convert-service.ts";
 
 /** How long a task may take to run before that is a problem, unless it says itself what is wrong. */

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { requestOption } from "../../../model/standalone.ts";
+import { requestOption } from "../../../model/task/standalone.ts";
 import { withRequestedEndpoints } from "./endpoint-view.ts";
 
 function inspect(request: object | undefined, Running: boolean): unknown {

@@ -1,4 +1,4 @@
-import { requestOption } from "../../../model/standalone.ts";
+import { requestOption } from "../../../model/task/standalone.ts";
 import type { Document } from "../engine/container-legs.ts";
 import { listOf, memberOf, objectOf } from "../json.ts";
 import { parseLabel } from "./port-bindings.ts";

@@ -2,7 +2,7 @@ import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { createServer, isIPv4 } from "node:net";
 import { SkeinError } from "../../../base/error.ts";
-import type { PortBinding } from "../../../model/standalone.ts";
+import type { PortBinding } from "../../../model/task/standalone.ts";
 
 /**
  * Throws Docker's error if a process on this host uses one of the ports, or if the host lacks the address. Skein publishes ports with NAT rules,

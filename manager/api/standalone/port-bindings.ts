@@ -1,7 +1,7 @@
 import { isIP } from "node:net";
 import { SkeinError } from "../../../base/error.ts";
 import { limits } from "../../../base/limit.ts";
-import type { PortBinding } from "../../../model/standalone.ts";
+import type { PortBinding } from "../../../model/task/standalone.ts";
 import type { Document } from "../engine/container-legs.ts";
 import { listOf, memberOf, objectOf, textOf } from "../json.ts";
 

@@ -1,4 +1,4 @@
-import type { PortConfig } from "../../../model/service-spec.ts";
+import type { PortConfig } from "../../../model/service/spec.ts";
 import type { Document } from "../engine/container-legs.ts";
 import { listOf, memberOf, objectOf, textOf } from "../json.ts";
 import { parsePortsLabel } from "./port-bindings.ts";

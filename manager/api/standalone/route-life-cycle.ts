@@ -1,10 +1,10 @@
 import { SkeinError } from "../../../base/error.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
 import { times } from "../../../base/limit.ts";
-import type { AttachedTask, StandaloneContainer } from "../../../model/attached-task.ts";
-import { attachmentLabel } from "../../../model/attachment-label.ts";
-import type { NetworkAttachmentConfig } from "../../../model/service-spec.ts";
-import type { PortBinding } from "../../../model/standalone.ts";
+import { attachmentLabel } from "../../../model/labels/attachment.ts";
+import type { NetworkAttachmentConfig } from "../../../model/service/spec.ts";
+import type { AttachedTask, StandaloneContainer } from "../../../model/task/attached-task.ts";
+import type { PortBinding } from "../../../model/task/standalone.ts";
 import { type Answer, type Call, type Here, type LocalRoute, whole } from "../call.ts";
 import type { Container } from "../connections.ts";
 import { originalRequestOf } from "../engine/container-legs.ts";

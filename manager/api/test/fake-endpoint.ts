@@ -2,7 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { request as httpRequest, type IncomingMessage } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Caller } from "../../../model/access.ts";
+import type { Caller } from "../../../model/cluster/access.ts";
 import { type Api, createApi } from "../api.ts";
 import { FakeEngine } from "./fake-engine.ts";
 import { FakeManager, sample } from "./fake-manager.ts";

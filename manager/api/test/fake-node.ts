@@ -1,8 +1,8 @@
 import type { Duplex } from "node:stream";
 import { SkeinError } from "../../../base/error.ts";
 import { asId, type NodeId, type ServiceId } from "../../../base/id.ts";
-import type { PortConfig } from "../../../model/service-spec.ts";
-import type { View } from "../../../model/view.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import type { PortConfig } from "../../../model/service/spec.ts";
 import type {
   Attachment,
   AttachmentRequest,

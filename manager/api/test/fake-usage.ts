@@ -1,8 +1,8 @@
 import type { Instant } from "../../../base/clock.ts";
 import type { NodeId } from "../../../base/id.ts";
-import type { CurrentUsage, HistoricalUsage, Usage } from "../../../model/usage.ts";
-import { minuteMs, UsageHistory } from "../../../model/usage-history.ts";
-import type { View } from "../../../model/view.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { minuteMs, UsageHistory } from "../../../model/usage/history.ts";
+import type { CurrentUsage, HistoricalUsage, Usage } from "../../../model/usage/usage.ts";
 import { UsageCollector } from "../../io/usage-collector.ts";
 
 const mib = 2 ** 20;

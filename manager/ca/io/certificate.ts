@@ -1,7 +1,7 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { noticeOrganization } from "../../../base/certificate-notice.ts";
 import type { Instant, Random } from "../../../base/clock.ts";
-import type { TlsDescription } from "../../../model/node.ts";
+import type { TlsDescription } from "../../../model/node/node.ts";
 import { commonServerName, unitOf, type WorkerIdentity } from "../identity.ts";
 import { rootValidity, type Validity } from "../renewal.ts";
 import { addressBytes } from "./address-bytes.ts";

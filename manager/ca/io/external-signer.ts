@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { getErrorMessage, SkeinError } from "../../../base/error.ts";
-import type { ExternalCa } from "../../../model/cluster.ts";
+import type { ExternalCa } from "../../../model/cluster/cluster.ts";
 import { commonServerName, unitOf, workerIdentityOf } from "../identity.ts";
 import { serverCommonName } from "./certificate.ts";
 import { boolean, encode, oids, sequence } from "./der.ts";

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { realClock, realRandom } from "../../../base/io/real.ts";
-import type { CaConfig, RootCa } from "../../../model/cluster.ts";
+import type { CaConfig, RootCa } from "../../../model/cluster/cluster.ts";
 import { defaultSwarmSpec } from "../../../model/parse/swarm-spec.ts";
 import { createRoot, Issuer } from "./certificate.ts";
 import { newKey, publicHalf } from "./key.ts";

@@ -1,8 +1,8 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { getErrorMessage, invalid, SkeinError } from "../../../base/error.ts";
 import { asId } from "../../../base/id.ts";
-import type { CaConfig, Cluster, NextRoot, RootCa } from "../../../model/cluster.ts";
-import { findExternalCas, isSamePem, type PreparedCa } from "../../../model/root.ts";
+import type { CaConfig, Cluster, NextRoot, RootCa } from "../../../model/cluster/cluster.ts";
+import { findExternalCas, isSamePem, type PreparedCa } from "../../../model/cluster/root-ca.ts";
 import { dayMs, nodeValidity } from "../renewal.ts";
 import { createRoot, Issuer } from "./certificate.ts";
 import { ExternalSigner } from "./external-signer.ts";

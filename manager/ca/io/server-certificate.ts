@@ -1,4 +1,4 @@
-import type { Cluster } from "../../../model/cluster.ts";
+import type { Cluster } from "../../../model/cluster/cluster.ts";
 import { apiChain } from "../api-chain.ts";
 import { nodeValidity, renewAt } from "../renewal.ts";
 import type { ServerSubject } from "./certificate.ts";

@@ -1,7 +1,7 @@
 import { createHash, X509Certificate } from "node:crypto";
 import { SkeinError } from "../../../base/error.ts";
-import type { Cluster } from "../../../model/cluster.ts";
-import type { CertificateRecord } from "../../../model/node.ts";
+import type { Cluster } from "../../../model/cluster/cluster.ts";
+import type { CertificateRecord } from "../../../model/node/node.ts";
 import { type Identity, identityOf } from "../identity.ts";
 import { signedAt, type Validity } from "../renewal.ts";
 

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
 import { realClock, realRandom } from "../../../base/io/real.ts";
-import type { Cluster, RootCa } from "../../../model/cluster.ts";
+import type { Cluster, RootCa } from "../../../model/cluster/cluster.ts";
 import { defaultSwarmSpec } from "../../../model/parse/swarm-spec.ts";
 import { apiChain } from "../api-chain.ts";
 import { nodeValidity } from "../renewal.ts";

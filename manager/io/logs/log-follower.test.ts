@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { asId } from "../../../base/id.ts";
-import type { Task, TaskState } from "../../../model/task.ts";
+import type { Task, TaskState } from "../../../model/task/task.ts";
 import { sampleNode, sampleTask } from "../../../scheduler/sample.ts";
 import type { CommittedChange, LogsRequest } from "../../api/port.ts";
 import { stateOf } from "../../store/state.ts";

@@ -1,9 +1,9 @@
 import type { Instant } from "../../../base/clock.ts";
 import type { NodeId } from "../../../base/id.ts";
 import type { TimedLine } from "../../../base/log-position.ts";
-import { getHostname } from "../../../model/description.ts";
-import { compareStates, type Task } from "../../../model/task.ts";
-import type { View } from "../../../model/view.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { getHostname } from "../../../model/node/description.ts";
+import { compareStates, type Task } from "../../../model/task/task.ts";
 import type { CommittedChange, LogRecord, LogsRequest } from "../../api/port.ts";
 import { AsyncQueue } from "../async-queue.ts";
 import type { Session } from "../session.ts";

@@ -11,7 +11,7 @@ import {
   type TimedLine,
   timestampNanos,
 } from "../../../base/log-position.ts";
-import { isTerminal } from "../../../model/task.ts";
+import { isTerminal } from "../../../model/task/task.ts";
 import type { LogsRequest } from "../../api/port.ts";
 import type { LogReader, LogSource, PlacedTask, RelayPort, SourceEnd } from "./log-source.ts";
 

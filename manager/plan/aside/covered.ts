@@ -1,4 +1,4 @@
-import type { Change, Rows, TableName } from "../../../model/view.ts";
+import type { Change, Rows, TableName } from "../../../model/cluster/view.ts";
 import type { Draft, Write } from "../../store/draft.ts";
 import type { IndexName } from "../../store/index.ts";
 import { type IndexedView, type IsHidden, Reads } from "../../store/reads.ts";

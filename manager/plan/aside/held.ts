@@ -1,4 +1,4 @@
-import { isAssigned, type Task } from "../../../model/task.ts";
+import { isAssigned, type Task } from "../../../model/task/task.ts";
 import { ServiceLoad } from "../../../scheduler/service-load.ts";
 import { createState } from "../../store/state.ts";
 import { ClusterIndex } from "../index/cluster-index.ts";

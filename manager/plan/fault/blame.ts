@@ -1,4 +1,4 @@
-import { findSchemaViolation } from "../../../model/misfit.ts";
+import { findSchemaViolation } from "../../../model/node/schema-check.ts";
 import { whyAside } from "../../../scheduler/stand-in.ts";
 import type { Draft } from "../../store/draft.ts";
 import { type Culprit, UnplannableError } from "./unplannable.ts";

@@ -1,7 +1,7 @@
 import type { ServiceId } from "../../../base/id.ts";
-import { getAntiAffinityNames } from "../../../model/affinity.ts";
-import type { Service } from "../../../model/service.ts";
-import { getServiceSettings } from "../../../model/service-settings.ts";
+import { getAntiAffinityNames } from "../../../model/labels/affinity.ts";
+import { getServiceSettings } from "../../../model/labels/settings.ts";
+import type { Service } from "../../../model/service/service.ts";
 
 /** Which services have affinity rules, so that all others can be placed without a look at their neighbours. */
 export class AffinityIndex {

@@ -1,7 +1,7 @@
 import { limits } from "../../../base/limit.ts";
-import type { Network } from "../../../model/network.ts";
-import type { Service } from "../../../model/service.ts";
-import type { Change } from "../../../model/view.ts";
+import type { Change } from "../../../model/cluster/view.ts";
+import type { Network } from "../../../model/network/network.ts";
+import type { Service } from "../../../model/service/service.ts";
 import { EntrySize, jsonBytes, type SizedTask } from "../../store/entry-size.ts";
 
 /**

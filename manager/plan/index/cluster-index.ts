@@ -1,9 +1,9 @@
 import { addToCount } from "../../../base/count.ts";
 import type { NetworkId, NodeId, ServiceId, TaskId } from "../../../base/id.ts";
-import type { Node } from "../../../model/node.ts";
-import type { Service } from "../../../model/service.ts";
-import { isAssigned, isTerminal, type Task, taskStates } from "../../../model/task.ts";
-import type { View } from "../../../model/view.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import type { Node } from "../../../model/node/node.ts";
+import type { Service } from "../../../model/service/service.ts";
+import { isAssigned, isTerminal, type Task, taskStates } from "../../../model/task/task.ts";
 import { Fleet } from "../../../scheduler/fleet.ts";
 import type { Host } from "../../../scheduler/host.ts";
 import { takesPart } from "../../../scheduler/load.ts";

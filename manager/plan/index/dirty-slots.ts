@@ -1,8 +1,8 @@
 import type { NodeId } from "../../../base/id.ts";
 import { omit } from "../../../base/omit.ts";
-import type { Node } from "../../../model/node.ts";
-import { getMode, type Service } from "../../../model/service.ts";
-import { isDesiredAlive, type Task } from "../../../model/task.ts";
+import type { Node } from "../../../model/node/node.ts";
+import { getMode, type Service } from "../../../model/service/service.ts";
+import { isDesiredAlive, type Task } from "../../../model/task/task.ts";
 import type { Draft } from "../../store/draft.ts";
 import type { ClusterIndex } from "./cluster-index.ts";
 import type { SlotKey } from "./slot-index.ts";

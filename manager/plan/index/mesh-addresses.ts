@@ -1,4 +1,4 @@
-import { isTerminal, type Task } from "../../../model/task.ts";
+import { isTerminal, type Task } from "../../../model/task/task.ts";
 import { freeGatewayHost, sliceGateway } from "../../../overlay-net/slice.ts";
 
 /** The mesh addresses that tasks on one node hold, by their last byte. */

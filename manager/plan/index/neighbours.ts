@@ -1,8 +1,8 @@
 import type { ServiceId } from "../../../base/id.ts";
-import type { Affinity, AffinityTerm } from "../../../model/affinity.ts";
-import type { Service } from "../../../model/service.ts";
-import { getServiceSettings } from "../../../model/service-settings.ts";
-import type { View } from "../../../model/view.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import type { Affinity, AffinityTerm } from "../../../model/labels/affinity.ts";
+import { getServiceSettings } from "../../../model/labels/settings.ts";
+import type { Service } from "../../../model/service/service.ts";
 import type { Neighbour, Neighbours } from "../../../scheduler/neighbours.ts";
 
 /** Where services and their tasks are looked up. */

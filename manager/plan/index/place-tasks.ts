@@ -1,5 +1,5 @@
-import type { Service } from "../../../model/service.ts";
-import type { Task } from "../../../model/task.ts";
+import type { Service } from "../../../model/service/service.ts";
+import type { Task } from "../../../model/task/task.ts";
 import type { Draft } from "../../store/draft.ts";
 import type { ClusterIndex } from "./cluster-index.ts";
 import { placeOf } from "./slot.ts";

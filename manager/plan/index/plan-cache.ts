@@ -1,6 +1,6 @@
 import type { Instant } from "../../../base/clock.ts";
 import { asId } from "../../../base/id.ts";
-import { isMeshEncrypted } from "../../../model/encryption.ts";
+import { isMeshEncrypted } from "../../../model/network/encryption.ts";
 import type { Draft, Write } from "../../store/draft.ts";
 import type { IndexedView } from "../../store/reads.ts";
 import { Mistakes } from "../fault/mistakes.ts";

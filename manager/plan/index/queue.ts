@@ -1,6 +1,6 @@
 import { Heap } from "../../../base/heap.ts";
 import type { NodeId, ServiceId, TaskId } from "../../../base/id.ts";
-import { isAssigned, isLive, type Task } from "../../../model/task.ts";
+import { isAssigned, isLive, type Task } from "../../../model/task/task.ts";
 import type { Host } from "../../../scheduler/host.ts";
 import type { Refusal } from "../../../scheduler/refusal.ts";
 import { byAge, groupKeyOf, isSameGroup, WaitingGroup, type WaitingTask, waitingTaskOf } from "./waiting-group.ts";

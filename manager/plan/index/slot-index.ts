@@ -1,5 +1,5 @@
 import type { NodeId, TaskId } from "../../../base/id.ts";
-import { isLive, isTerminal, type Task } from "../../../model/task.ts";
+import { isLive, isTerminal, type Task } from "../../../model/task/task.ts";
 
 /** A slot's number, or for global services its node. */
 export type SlotKey = number | NodeId;

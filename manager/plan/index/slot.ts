@@ -1,7 +1,7 @@
 import type { NodeId } from "../../../base/id.ts";
 import { limits } from "../../../base/limit.ts";
-import type { Service } from "../../../model/service.ts";
-import { isDesiredAlive, type Task } from "../../../model/task.ts";
+import type { Service } from "../../../model/service/service.ts";
+import { isDesiredAlive, type Task } from "../../../model/task/task.ts";
 
 /** The place that one task of a service fills: a number, or for global services a node. */
 export interface Slot {

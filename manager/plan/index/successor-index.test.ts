@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
-import type { Task } from "../../../model/task.ts";
+import type { Task } from "../../../model/task/task.ts";
 import { sampleNode, sampleSpec, sampleTask } from "../../../scheduler/sample.ts";
 import { createState } from "../../store/state.ts";
 import { ClusterIndex } from "./cluster-index.ts";

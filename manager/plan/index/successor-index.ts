@@ -1,5 +1,5 @@
 import type { ServiceId, TaskId } from "../../../base/id.ts";
-import { isSuccessor, isTerminal, type Task } from "../../../model/task.ts";
+import { isSuccessor, isTerminal, type Task } from "../../../model/task/task.ts";
 import type { Pair } from "../../../scheduler/service-load.ts";
 
 /**

@@ -1,5 +1,5 @@
 import type { ServiceId } from "../../../base/id.ts";
-import type { Service } from "../../../model/service.ts";
+import type { Service } from "../../../model/service/service.ts";
 import { networksOf } from "../../store/index.ts";
 
 /** Services that lack a virtual address on one of their networks, mostly because it was full. */

@@ -1,5 +1,5 @@
 import type { NodeId, ServiceId, TaskId } from "../../../base/id.ts";
-import { isSuccessor, type Task } from "../../../model/task.ts";
+import { isSuccessor, type Task } from "../../../model/task/task.ts";
 import type { Refusal } from "../../../scheduler/refusal.ts";
 
 /** What the order of waiting tasks depends on. The rest of a task's row may be written anew while the task waits. */

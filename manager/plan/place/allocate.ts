@@ -1,11 +1,11 @@
 import { SkeinError } from "../../../base/error.ts";
 import type { NetworkId } from "../../../base/id.ts";
 import { parseSubnet } from "../../../base/ip/ipv4.ts";
-import { hasManagedAddresses } from "../../../model/local-network.ts";
-import type { Network } from "../../../model/network.ts";
-import type { Service, VirtualIp } from "../../../model/service.ts";
-import type { PortConfig } from "../../../model/service-spec.ts";
-import { isTerminal, type NetworkAttachment, type Task } from "../../../model/task.ts";
+import { hasManagedAddresses } from "../../../model/network/local.ts";
+import type { Network } from "../../../model/network/network.ts";
+import type { Service, VirtualIp } from "../../../model/service/service.ts";
+import type { PortConfig } from "../../../model/service/spec.ts";
+import { isTerminal, type NetworkAttachment, type Task } from "../../../model/task/task.ts";
 import { ipv6AddressOf, nextAddress, poolAt } from "../../../overlay-net/network-address.ts";
 import { allocatePort } from "../../../overlay-net/published-port.ts";
 import type { Draft } from "../../store/draft.ts";

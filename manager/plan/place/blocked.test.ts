@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
-import type { Task, TaskStatus } from "../../../model/task.ts";
+import type { Task, TaskStatus } from "../../../model/task/task.ts";
 import { sampleTask } from "../../../scheduler/sample.ts";
 import { networkSpec } from "../scenario/spec.ts";
 import { isKeptOffBy, lacksAddressOn } from "./blocked.ts";

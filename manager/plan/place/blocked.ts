@@ -1,6 +1,6 @@
-import type { Network } from "../../../model/network.ts";
-import { isSame } from "../../../model/same.ts";
-import type { BlockedReason, Task } from "../../../model/task.ts";
+import type { Network } from "../../../model/network/network.ts";
+import { isSame } from "../../../model/service/spec-equality.ts";
+import type { BlockedReason, Task } from "../../../model/task/task.ts";
 
 /**
  * The task with the reason why it waits. The row stays as it is if it says so already, even if a former version wrote

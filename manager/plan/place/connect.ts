@@ -1,6 +1,6 @@
-import type { Service } from "../../../model/service.ts";
-import type { NetworkAttachmentConfig } from "../../../model/service-spec.ts";
-import type { Task } from "../../../model/task.ts";
+import type { Service } from "../../../model/service/service.ts";
+import type { NetworkAttachmentConfig } from "../../../model/service/spec.ts";
+import type { Task } from "../../../model/task/task.ts";
 import type { Draft } from "../../store/draft.ts";
 import { networksOf } from "../../store/index.ts";
 import { withAttachments } from "./allocate.ts";

@@ -1,4 +1,4 @@
-import { isLive, isSuccessor, type Task } from "../../../model/task.ts";
+import { isLive, isSuccessor, type Task } from "../../../model/task/task.ts";
 
 /**
  * For start-first updates: the service's old tasks that stop as soon as the new task in their slot runs. Old tasks for

@@ -1,9 +1,9 @@
 import { overlaps, parseSubnet } from "../../../base/ip/ipv4.ts";
-import { getIpv4Pools } from "../../../model/addressing.ts";
-import { getVni } from "../../../model/encryption.ts";
-import type { Network } from "../../../model/network.ts";
-import type { Service } from "../../../model/service.ts";
-import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../../../model/task.ts";
+import { getIpv4Pools } from "../../../model/network/addressing.ts";
+import { getVni } from "../../../model/network/encryption.ts";
+import type { Network } from "../../../model/network/network.ts";
+import type { Service } from "../../../model/service/service.ts";
+import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
 import type { Draft } from "../../store/draft.ts";
 import { networksOf } from "../../store/index.ts";
 

@@ -1,9 +1,9 @@
 import { assertPresent } from "../../../base/assert.ts";
 import type { ServiceId, TaskId } from "../../../base/id.ts";
-import { getNetworkRequirements } from "../../../model/network-needs.ts";
-import type { GenericResource, PortConfig } from "../../../model/service-spec.ts";
-import type { Task } from "../../../model/task.ts";
-import { hasNodeVolumes } from "../../../model/volume-affinity.ts";
+import { hasNodeVolumes } from "../../../model/labels/volume-affinity.ts";
+import { getNetworkRequirements } from "../../../model/network/requirements.ts";
+import type { GenericResource, PortConfig } from "../../../model/service/spec.ts";
+import type { Task } from "../../../model/task/task.ts";
 import { allocatePort } from "../../../overlay-net/published-port.ts";
 import { type Explanation, noAddressLeft } from "../../../scheduler/filter.ts";
 import { claimGeneric, nameOf } from "../../../scheduler/generic.ts";

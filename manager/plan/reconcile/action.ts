@@ -1,10 +1,10 @@
 import { type Instant, never } from "../../../base/clock.ts";
 import { minOf } from "../../../base/extremes.ts";
 import type { NodeId, TaskId } from "../../../base/id.ts";
-import type { JobRuns } from "../../../model/job-run.ts";
-import type { RebalanceStatus } from "../../../model/rebalance.ts";
-import type { UpdateStatus } from "../../../model/service.ts";
-import type { DesiredState, Task, TaskRestart } from "../../../model/task.ts";
+import type { JobRuns } from "../../../model/service/job-run.ts";
+import type { RebalanceStatus } from "../../../model/service/rebalance.ts";
+import type { UpdateStatus } from "../../../model/service/service.ts";
+import type { DesiredState, Task, TaskRestart } from "../../../model/task/task.ts";
 
 /**
  * What a reconciler wants done. Reconcilers decide from rows and time alone; `carryOut` mints ids and allocates

@@ -1,8 +1,8 @@
 import { never } from "../../../base/clock.ts";
-import { isSame } from "../../../model/same.ts";
-import type { Service } from "../../../model/service.ts";
-import { isAssigned, isLive } from "../../../model/task.ts";
-import type { View } from "../../../model/view.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import type { Service } from "../../../model/service/service.ts";
+import { isSame } from "../../../model/service/spec-equality.ts";
+import { isAssigned, isLive } from "../../../model/task/task.ts";
 import type { Verdict } from "./action.ts";
 
 /**

@@ -1,8 +1,8 @@
 import type { Instant } from "../../../base/clock.ts";
-import { clamp } from "../../../model/autoscale.ts";
-import { getMode, type Service } from "../../../model/service.ts";
-import { getServiceSettings } from "../../../model/service-settings.ts";
-import type { ServiceSpec } from "../../../model/service-spec.ts";
+import { clamp } from "../../../model/labels/autoscale.ts";
+import { getServiceSettings } from "../../../model/labels/settings.ts";
+import { getMode, type Service } from "../../../model/service/service.ts";
+import type { ServiceSpec } from "../../../model/service/spec.ts";
 
 /** The running tasks of a service and how much they use. */
 export interface Load {

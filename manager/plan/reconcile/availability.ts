@@ -1,6 +1,6 @@
-import type { Service } from "../../../model/service.ts";
-import { getServiceSettings } from "../../../model/service-settings.ts";
-import { isAvailable, type Task } from "../../../model/task.ts";
+import { getServiceSettings } from "../../../model/labels/settings.ts";
+import type { Service } from "../../../model/service/service.ts";
+import { isAvailable, type Task } from "../../../model/task/task.ts";
 import { type SlotKey, slotOf } from "../index/slot-index.ts";
 
 /**

@@ -1,8 +1,8 @@
 import type { Instant } from "../../../base/clock.ts";
-import type { Node } from "../../../model/node.ts";
-import type { Service } from "../../../model/service.ts";
-import { getServiceSettings } from "../../../model/service-settings.ts";
-import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../../../model/task.ts";
+import { getServiceSettings } from "../../../model/labels/settings.ts";
+import type { Node } from "../../../model/node/node.ts";
+import type { Service } from "../../../model/service/service.ts";
+import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
 import { placeOf } from "../index/slot.ts";
 import type { Action } from "./action.ts";
 

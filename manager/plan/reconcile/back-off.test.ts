@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
-import type { Task } from "../../../model/task.ts";
+import type { Task } from "../../../model/task/task.ts";
 import { apply } from "../../store/state.ts";
 import { Script } from "../scenario/script.ts";
 

@@ -1,10 +1,10 @@
 import { backoffDelay } from "../../../base/backoff.ts";
 import { type Instant, nanosPerMs } from "../../../base/clock.ts";
 import { times } from "../../../base/limit.ts";
-import type { Service } from "../../../model/service.ts";
-import { type BackOff, parseBackOff } from "../../../model/service-label.ts";
-import { getServiceSettings } from "../../../model/service-settings.ts";
-import type { Task, TaskRestart } from "../../../model/task.ts";
+import { type BackOff, parseBackOff } from "../../../model/labels/service.ts";
+import { getServiceSettings } from "../../../model/labels/settings.ts";
+import type { Service } from "../../../model/service/service.ts";
+import type { Task, TaskRestart } from "../../../model/task/task.ts";
 
 export interface NextRestart {
   readonly delayMs: number;

@@ -1,9 +1,9 @@
 import { minOf } from "../../../base/extremes.ts";
-import { getExhaustedDirectories } from "../../../model/full-disk.ts";
-import { isDownOrLocked, type Node } from "../../../model/node.ts";
-import type { Service } from "../../../model/service.ts";
-import { exitedOnItsOwn, isAssigned, isSuccessor, type Task } from "../../../model/task.ts";
-import type { View } from "../../../model/view.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { getExhaustedDirectories } from "../../../model/node/full-disk.ts";
+import { isDownOrLocked, type Node } from "../../../model/node/node.ts";
+import type { Service } from "../../../model/service/service.ts";
+import { exitedOnItsOwn, isAssigned, isSuccessor, type Task } from "../../../model/task/task.ts";
 import { constraintsOf, meets } from "../../../scheduler/constraint.ts";
 import { suitsPlatform } from "../../../scheduler/filter.ts";
 import { type Slot, slotsByNode } from "../index/slot.ts";

@@ -1,8 +1,8 @@
 import { never } from "../../../base/clock.ts";
 import { maxOf, minOf } from "../../../base/extremes.ts";
-import type { RunResult } from "../../../model/job-run.ts";
-import type { Node } from "../../../model/node.ts";
-import { isLive, type Task } from "../../../model/task.ts";
+import type { Node } from "../../../model/node/node.ts";
+import type { RunResult } from "../../../model/service/job-run.ts";
+import { isLive, type Task } from "../../../model/task/task.ts";
 import { lowestUnused, type Slot, slotsByNode, slotsByNumber } from "../index/slot.ts";
 import { type Action, merge, type Verdict, wantAll } from "./action.ts";
 import { isHeld } from "./away.ts";

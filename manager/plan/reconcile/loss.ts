@@ -1,9 +1,9 @@
 import { type Instant, never } from "../../../base/clock.ts";
-import { getEncryptionProblem, isOnEncryptedNetwork } from "../../../model/encryption.ts";
-import { isImmediateDrain, type Node } from "../../../model/node.ts";
-import type { Service } from "../../../model/service.ts";
-import { isAssigned, isTerminal, type Task } from "../../../model/task.ts";
-import type { View } from "../../../model/view.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { getEncryptionProblem, isOnEncryptedNetwork } from "../../../model/network/encryption.ts";
+import { isImmediateDrain, type Node } from "../../../model/node/node.ts";
+import type { Service } from "../../../model/service/service.ts";
+import { isAssigned, isTerminal, type Task } from "../../../model/task/task.ts";
 import { constraintsOf, meets } from "../../../scheduler/constraint.ts";
 import type { Slot } from "../index/slot.ts";
 import { isWaitingAtHome } from "../place/home.ts";

@@ -1,6 +1,6 @@
 import { type Instant, never } from "../../../base/clock.ts";
-import { startsReplacementFirst } from "../../../model/move-first.ts";
-import { exitedOnItsOwn, isAvailable, isLive, isRunning, type Task } from "../../../model/task.ts";
+import { startsReplacementFirst } from "../../../model/labels/update-order.ts";
+import { exitedOnItsOwn, isAvailable, isLive, isRunning, type Task } from "../../../model/task/task.ts";
 import type { Slot } from "../index/slot.ts";
 import { type Action, nothing, type Verdict, wantAll } from "./action.ts";
 import { isDisplaced, isLostAnyway, type Judged, type Moment } from "./loss.ts";

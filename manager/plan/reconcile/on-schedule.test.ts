@@ -1,8 +1,8 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { findActiveRun } from "../../../model/job-run.ts";
-import type { Service } from "../../../model/service.ts";
-import type { Task } from "../../../model/task.ts";
+import { findActiveRun } from "../../../model/service/job-run.ts";
+import type { Service } from "../../../model/service/service.ts";
+import type { Task } from "../../../model/task/task.ts";
 import type { AppliedChange } from "../../store/state.ts";
 import { Script } from "../scenario/script.ts";
 

@@ -1,10 +1,10 @@
 import { type Instant, never } from "../../../base/clock.ts";
 import { times } from "../../../base/limit.ts";
-import { appendRun, endActiveRun, findActiveRun, type JobRuns } from "../../../model/job-run.ts";
-import { type Schedule, scanDueTimes } from "../../../model/schedule.ts";
-import type { Service } from "../../../model/service.ts";
-import { getServiceSettings } from "../../../model/service-settings.ts";
-import type { View } from "../../../model/view.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { type Schedule, scanDueTimes } from "../../../model/labels/schedule.ts";
+import { getServiceSettings } from "../../../model/labels/settings.ts";
+import { appendRun, endActiveRun, findActiveRun, type JobRuns } from "../../../model/service/job-run.ts";
+import type { Service } from "../../../model/service/service.ts";
 import { merge, nothing, type Verdict } from "./action.ts";
 import type { JobVerdict } from "./job.ts";
 

@@ -1,8 +1,8 @@
-import { isSame } from "../../../model/same.ts";
-import type { Service } from "../../../model/service.ts";
-import type { PortConfig, TaskSpec } from "../../../model/service-spec.ts";
-import type { Task } from "../../../model/task.ts";
-import type { View } from "../../../model/view.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import type { Service } from "../../../model/service/service.ts";
+import type { PortConfig, TaskSpec } from "../../../model/service/spec.ts";
+import { isSame } from "../../../model/service/spec-equality.ts";
+import type { Task } from "../../../model/task/task.ts";
 import { constraintsOf, meets } from "../../../scheduler/constraint.ts";
 import { suitsPlatform } from "../../../scheduler/filter.ts";
 import { networksOf } from "../../store/index.ts";

@@ -1,7 +1,7 @@
 import { minOf } from "../../../base/extremes.ts";
 import type { NodeId } from "../../../base/id.ts";
-import type { Service } from "../../../model/service.ts";
-import type { Task } from "../../../model/task.ts";
+import type { Service } from "../../../model/service/service.ts";
+import type { Task } from "../../../model/task/task.ts";
 import type { OtherSlots } from "../index/dirty-slots.ts";
 import { lowestUnused, type Slot, slotsByNumber } from "../index/slot.ts";
 import { type Action, merge, nothing, type Verdict, wantAll } from "./action.ts";

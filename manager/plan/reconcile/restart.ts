@@ -1,7 +1,7 @@
 import { type Instant, nanosPerMs, never } from "../../../base/clock.ts";
 import { maxOf } from "../../../base/extremes.ts";
-import type { Service } from "../../../model/service.ts";
-import { isAssigned, isLive, isTerminal, type Task } from "../../../model/task.ts";
+import type { Service } from "../../../model/service/service.ts";
+import { isAssigned, isLive, isTerminal, type Task } from "../../../model/task/task.ts";
 import { placeOf, type Slot } from "../index/slot.ts";
 import { isAtHome } from "../place/home.ts";
 import { merge, nothing, type StartAction, type Verdict, wantAll } from "./action.ts";

@@ -1,7 +1,7 @@
 import { never } from "../../../base/clock.ts";
-import type { Service } from "../../../model/service.ts";
-import { getServiceSettings } from "../../../model/service-settings.ts";
-import { isDesiredAlive, type Task } from "../../../model/task.ts";
+import { getServiceSettings } from "../../../model/labels/settings.ts";
+import type { Service } from "../../../model/service/service.ts";
+import { isDesiredAlive, type Task } from "../../../model/task/task.ts";
 import { type Verdict, wantAll } from "./action.ts";
 
 /**

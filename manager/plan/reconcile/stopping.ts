@@ -1,10 +1,10 @@
 import { type Instant, nanosPerMs, never } from "../../../base/clock.ts";
 import type { NodeId } from "../../../base/id.ts";
 import { times } from "../../../base/limit.ts";
-import { getUpdateOrder } from "../../../model/move-first.ts";
-import type { Service } from "../../../model/service.ts";
-import { isDesiredAlive, isTerminal, type Task } from "../../../model/task.ts";
-import type { View } from "../../../model/view.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { getUpdateOrder } from "../../../model/labels/update-order.ts";
+import type { Service } from "../../../model/service/service.ts";
+import { isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
 import { givenUpAt, mayRun } from "./away.ts";
 
 /*

@@ -1,5 +1,5 @@
-import { compareStates, isAssigned, isSuccessor, isTerminal, type Task } from "../../../model/task.ts";
-import type { View } from "../../../model/view.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { compareStates, isAssigned, isSuccessor, isTerminal, type Task } from "../../../model/task/task.ts";
 import { addressesPerNode } from "../../../scheduler/filter.ts";
 import { demandOf, hostPortsOf, takesPart } from "../../../scheduler/load.ts";
 import { isKeptOffBy, lacksAddressOn } from "../place/blocked.ts";

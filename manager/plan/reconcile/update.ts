@@ -1,10 +1,11 @@
 import { type Instant, nanosPerMs, never } from "../../../base/clock.ts";
 import { maxOf } from "../../../base/extremes.ts";
 import { times } from "../../../base/limit.ts";
-import { getUpdateOrder } from "../../../model/move-first.ts";
-import type { Service, UpdateStatus } from "../../../model/service.ts";
-import { getServiceSettings } from "../../../model/service-settings.ts";
-import type { UpdateConfig } from "../../../model/service-spec.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { getServiceSettings } from "../../../model/labels/settings.ts";
+import { getUpdateOrder } from "../../../model/labels/update-order.ts";
+import type { Service, UpdateStatus } from "../../../model/service/service.ts";
+import type { UpdateConfig } from "../../../model/service/spec.ts";
 import {
   compareStates,
   exitedOnItsOwn,
@@ -13,8 +14,7 @@ import {
   isSuccessor,
   type Task,
   type TaskRestart,
-} from "../../../model/task.ts";
-import type { View } from "../../../model/view.ts";
+} from "../../../model/task/task.ts";
 import type { Slot } from "../index/slot.ts";
 import { type Action, merge, nothing, type StartAction, type Verdict, wantAll } from "./action.ts";
 import type { Allowance } from "./availability.ts";

@@ -1,6 +1,6 @@
 import { assertPresent } from "../../../base/assert.ts";
 import type { NodeId } from "../../../base/id.ts";
-import type { AssignmentItem, Assignments } from "../../../model/assignment.ts";
+import type { AssignmentItem, Assignments } from "../../../model/task/assignment.ts";
 import { Assigner, type Wanted } from "../../assign/assigner.ts";
 import type { State } from "../../store/state.ts";
 

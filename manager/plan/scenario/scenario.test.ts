@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { afterEach, expect, test, vi } from "vitest";
-import type { AssignmentItem } from "../../../model/assignment.ts";
-import type { Task } from "../../../model/task.ts";
-import type { Rows, TableName } from "../../../model/view.ts";
+import type { Rows, TableName } from "../../../model/cluster/view.ts";
+import type { AssignmentItem } from "../../../model/task/assignment.ts";
+import type { Task } from "../../../model/task/task.ts";
 import { filters } from "../../../scheduler/filter.ts";
 import { Assigner } from "../../assign/assigner.ts";
 import { type Cover, CoveredView } from "../aside/covered.ts";

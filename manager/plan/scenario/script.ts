@@ -1,9 +1,9 @@
 import { assertPresent } from "../../../base/assert.ts";
 import { SkeinError } from "../../../base/error.ts";
 import { asId, type NodeId } from "../../../base/id.ts";
-import type { Command } from "../../../model/command.ts";
-import type { NodeDescription, NodeSpec } from "../../../model/node.ts";
-import type { ServiceSpec } from "../../../model/service-spec.ts";
+import type { Command } from "../../../model/cluster/command.ts";
+import type { NodeDescription, NodeSpec } from "../../../model/node/node.ts";
+import type { ServiceSpec } from "../../../model/service/spec.ts";
 import {
   compareStates,
   isAssigned,
@@ -11,7 +11,7 @@ import {
   isTerminal,
   type Task,
   type TaskState,
-} from "../../../model/task.ts";
+} from "../../../model/task/task.ts";
 import { explainService } from "../explain.ts";
 import { outageOf } from "../outage.ts";
 import { movesNow } from "../reconcile/rebalance.ts";

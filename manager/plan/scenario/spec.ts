@@ -1,4 +1,4 @@
-import type { NetworkSpec } from "../../../model/network.ts";
+import type { NetworkSpec } from "../../../model/network/network.ts";
 import type {
   Mount,
   PortConfig,
@@ -6,7 +6,7 @@ import type {
   ServiceSpec,
   TaskSpec,
   UpdateConfig,
-} from "../../../model/service-spec.ts";
+} from "../../../model/service/spec.ts";
 
 /**
  * Changes a spec, or makes one, by words such as `replicas=3 image=web:2 port=8080:80 constraint=node.role==worker`.

@@ -1,8 +1,8 @@
 import { assertPresent } from "../../../base/assert.ts";
 import { asId } from "../../../base/id.ts";
-import type { Command } from "../../../model/command.ts";
-import type { Observation } from "../../../model/observation.ts";
-import { getVolumeStoreId, type VolumeContent, volumeStoreLabel } from "../../../model/volume.ts";
+import type { Command } from "../../../model/cluster/command.ts";
+import type { Observation } from "../../../model/cluster/observation.ts";
+import { getVolumeStoreId, type VolumeContent, volumeStoreLabel } from "../../../model/cluster/volume.ts";
 import type { World } from "./world.ts";
 
 /** The node opens a session as a version that reports volumes. */

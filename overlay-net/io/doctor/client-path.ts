@@ -1,6 +1,6 @@
 import { isIpv4 } from "../../../base/ip/address.ts";
-import type { PeerItem, SelfItem } from "../../../model/assignment.ts";
-import type { Destination } from "../../../model/doctor.ts";
+import type { Destination } from "../../../model/network/doctor.ts";
+import type { PeerItem, SelfItem } from "../../../model/task/assignment.ts";
 import { linkNames } from "../../link-name.ts";
 import { unusedAddress } from "../../reachability.ts";
 import { joined, script, word } from "../../script.ts";

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import type { ProbeResult } from "../../../model/doctor.ts";
+import type { ProbeResult } from "../../../model/network/doctor.ts";
 
 const fullShare = 0.8;
 

@@ -1,5 +1,5 @@
 import { randomInt } from "node:crypto";
-import type { ProbeResult } from "../../../model/doctor.ts";
+import type { ProbeResult } from "../../../model/network/doctor.ts";
 import type { Desired } from "../../desired.ts";
 import type { AttachmentStore } from "../attachment-store.ts";
 import { attempt, countAddresses, reach } from "./probes.ts";

@@ -1,8 +1,8 @@
 import { familyOf } from "../../../base/ip/address.ts";
-import type { PeerItem } from "../../../model/assignment.ts";
-import type { DoctorStep, ProbeResult, ProbeStep } from "../../../model/doctor.ts";
-import { isMeshEncrypted } from "../../../model/encryption.ts";
-import { joinHostPort } from "../../../model/host-port.ts";
+import type { DoctorStep, ProbeResult, ProbeStep } from "../../../model/network/doctor.ts";
+import { isMeshEncrypted } from "../../../model/network/encryption.ts";
+import { joinHostPort } from "../../../model/network/host-port.ts";
+import type { PeerItem } from "../../../model/task/assignment.ts";
 import type { Desired } from "../../desired.ts";
 import { mtuForIpv6 } from "../../dual-stack.ts";
 import { unusedAddress } from "../../reachability.ts";

@@ -1,4 +1,4 @@
-import type { ProbeResult } from "../../../model/doctor.ts";
+import type { ProbeResult } from "../../../model/network/doctor.ts";
 import { run } from "../command.ts";
 
 /** The lowest gc_thresh3 that passes. It is enough for a full node whose tasks each talk to 30 others without subnet routes. */

@@ -3,8 +3,8 @@ import { networkInterfaces } from "node:os";
 import { assertPresent } from "../../../base/assert.ts";
 import { abortable } from "../../../base/io/abortable.ts";
 import { type IpFamily, isIpAddress, isIpv4, isIpv6 } from "../../../base/ip/address.ts";
-import type { Destination, ProbeResult } from "../../../model/doctor.ts";
-import { joinHostPort } from "../../../model/host-port.ts";
+import type { Destination, ProbeResult } from "../../../model/network/doctor.ts";
+import { joinHostPort } from "../../../model/network/host-port.ts";
 import { attempt, connectTo, countAddresses } from "./probes.ts";
 
 const lookupMs = 10_000;

@@ -1,6 +1,6 @@
-import type { PeerItem, SelfItem } from "../../../model/assignment.ts";
-import { type Destination, type ProbeResult, probeFailures } from "../../../model/doctor.ts";
-import { getEncryption } from "../../../model/encryption.ts";
+import { type Destination, type ProbeResult, probeFailures } from "../../../model/network/doctor.ts";
+import { getEncryption } from "../../../model/network/encryption.ts";
+import type { PeerItem, SelfItem } from "../../../model/task/assignment.ts";
 import { tunnelAddress, type VxlanSender, vxlanSource } from "../../wireguard.ts";
 import { publishedEndpointOf } from "./client-path.ts";
 import { attempt, connectTo, exchange, reach } from "./probes.ts";

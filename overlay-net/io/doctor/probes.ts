@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { createSocket, type Socket as Datagrams } from "node:dgram";
 import { Socket } from "node:net";
 import { getErrorMessage } from "../../../base/error.ts";
-import { type Destination, type ProbeResult, probeFailures } from "../../../model/doctor.ts";
+import { type Destination, type ProbeResult, probeFailures } from "../../../model/network/doctor.ts";
 import { headerBytes, recordTypes } from "../../dns-message.ts";
 import { boundSocket, inside } from "../kernel/foreign.ts";
 

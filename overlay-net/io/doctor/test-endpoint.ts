@@ -1,7 +1,7 @@
 import { createServer } from "node:net";
 import { bareAddress } from "../../../base/ip/ipv4.ts";
-import type { SelfItem } from "../../../model/assignment.ts";
-import type { Destination } from "../../../model/doctor.ts";
+import type { Destination } from "../../../model/network/doctor.ts";
+import type { SelfItem } from "../../../model/task/assignment.ts";
 import { gatewayEndpointLinks } from "../../endpoint-links.ts";
 import { gatewayMac, linkNames } from "../../link-name.ts";
 import { sliceGateway, sliceSubnet } from "../../slice.ts";

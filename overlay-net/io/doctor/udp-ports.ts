@@ -2,7 +2,7 @@ import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { setTimeout as pause } from "node:timers/promises";
 import { isIpv4 } from "../../../base/ip/address.ts";
-import { type Destination, probeFailures } from "../../../model/doctor.ts";
+import { type Destination, probeFailures } from "../../../model/network/doctor.ts";
 import { type Script, script, word } from "../../script.ts";
 import { NetworkStack } from "../kernel/network-stack.ts";
 import { createProcessTable } from "../process-table.ts";

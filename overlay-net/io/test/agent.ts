@@ -1,7 +1,7 @@
 import { createInterface } from "node:readline";
 import { getErrorMessage } from "../../../base/error.ts";
-import { type AssignmentItem, getItemKey } from "../../../model/assignment.ts";
-import type { DoctorStep, ProbeResult } from "../../../model/doctor.ts";
+import type { DoctorStep, ProbeResult } from "../../../model/network/doctor.ts";
+import { type AssignmentItem, getItemKey } from "../../../model/task/assignment.ts";
 import { createDataplane } from "../dataplane.ts";
 
 /* Runs only the data path, as a process on a lab host. Orders come as lines of JSON on stdin; each is answered with one line on stdout. */

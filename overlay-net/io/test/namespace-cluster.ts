@@ -1,7 +1,7 @@
 import { fileURLToPath } from "node:url";
 import { asId } from "../../../base/id.ts";
-import type { AssignmentItem, PeerItem } from "../../../model/assignment.ts";
-import type { DoctorStep, ProbeResult } from "../../../model/doctor.ts";
+import type { DoctorStep, ProbeResult } from "../../../model/network/doctor.ts";
+import type { AssignmentItem, PeerItem } from "../../../model/task/assignment.ts";
 import { Agent } from "./agent-process.ts";
 import { EngineClient } from "./engine-client.ts";
 import { Namespace } from "./namespace.ts";

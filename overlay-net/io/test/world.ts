@@ -5,15 +5,15 @@ import { priorityPrefix } from "../../../deploy/lab/daemons.ts";
 import { type Lab, startEngines } from "../../../deploy/lab/lab.ts";
 import { run } from "../../../deploy/tools/command.ts";
 import { until } from "../../../deploy/tools/until.ts";
+import type { EngineNetwork } from "../../../model/network/container-networking.ts";
+import type { PortConfig } from "../../../model/service/spec.ts";
 import {
   type AssignmentItem,
   type Assignments,
   getItemKey,
   type PeerItem,
   type TaskItem,
-} from "../../../model/assignment.ts";
-import type { EngineNetwork } from "../../../model/dataplane.ts";
-import type { PortConfig } from "../../../model/service-spec.ts";
+} from "../../../model/task/assignment.ts";
 import { containerNetworking } from "../../container-networking.ts";
 import { Agent } from "./agent-process.ts";
 

@@ -1,5 +1,5 @@
-import { type AssignmentItem, getItemKey } from "../../../model/assignment.ts";
-import type { AssignmentBucket } from "../../../model/shelf.ts";
+import { type AssignmentItem, getItemKey } from "../../../model/task/assignment.ts";
+import type { AssignmentBucket } from "../../../model/task/assignment-bucket.ts";
 import { shelvesOf } from "../../../worker/io/shelves.ts";
 
 /**

@@ -1,13 +1,13 @@
 import { asId, type Id } from "../../../base/id.ts";
 import { Store } from "../../../manager/io/store.ts";
 import { encodeEntry } from "../../../manager/store/codec.ts";
-import type { Cluster } from "../../../model/cluster.ts";
-import { newMeta } from "../../../model/meta.ts";
-import type { Node } from "../../../model/node.ts";
-import type { Service } from "../../../model/service.ts";
-import type { TaskSpec } from "../../../model/service-spec.ts";
-import type { Task } from "../../../model/task.ts";
-import type { Change } from "../../../model/view.ts";
+import type { Cluster } from "../../../model/cluster/cluster.ts";
+import { newMeta } from "../../../model/cluster/meta.ts";
+import type { Change } from "../../../model/cluster/view.ts";
+import type { Node } from "../../../model/node/node.ts";
+import type { Service } from "../../../model/service/service.ts";
+import type { TaskSpec } from "../../../model/service/spec.ts";
+import type { Task } from "../../../model/task/task.ts";
 
 /** The cluster with which a benchmark starts. */
 export interface Shape {

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { get, type IncomingMessage } from "node:http";
 import { createInterface } from "node:readline";
 import { until } from "../../../deploy/tools/until.ts";
-import type { Service, Task } from "../../../model/answer.ts";
+import type { Service, Task } from "../../../model/api/responses.ts";
 import { request, socket, withFilters } from "./socket-client.ts";
 
 /*

@@ -1,7 +1,7 @@
 import { type ReactNode, useMemo } from "react";
 import { useLocation } from "wouter";
 import { exportCompose } from "../../../cli/compose/export.ts";
-import type { Service } from "../../../model/answer.ts";
+import type { Service } from "../../../model/api/responses.ts";
 import { filtered } from "../data/api.ts";
 import { useAnswer } from "../data/asked.ts";
 import { useRole } from "../data/places.ts";

@@ -1,7 +1,7 @@
 import { structuredPatch } from "diff";
 import { type ReactNode, useMemo } from "react";
 import { exportCompose } from "../../../cli/compose/export.ts";
-import type { ServiceSpec } from "../../../model/service-spec.ts";
+import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { Waiting } from "../parts/common.tsx";
 import { useNetworks } from "./networks.ts";
 

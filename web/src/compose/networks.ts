@@ -1,7 +1,7 @@
 import { useEffect, useState } from "react";
 import { networksOf } from "../../../cli/stack/networks.ts";
-import type { Network } from "../../../model/answer.ts";
-import type { ServiceSpec } from "../../../model/service-spec.ts";
+import type { Network } from "../../../model/api/responses.ts";
+import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { messageOf } from "../data/api.ts";
 import type { Asked } from "../data/asked.ts";
 import { browserContext } from "./context.ts";

@@ -1,4 +1,4 @@
-import type { LiveNode, LiveService, LiveTask } from "../../../model/live.ts";
+import type { LiveNode, LiveService, LiveTask } from "../../../model/api/live.ts";
 import type { Cluster } from "./live.ts";
 
 /** A service with its tasks, as lists show it. */

@@ -1,6 +1,6 @@
 import { useSyncExternalStore } from "react";
-import type { Caller } from "../../../model/access.ts";
-import type { LiveLine, LiveManager, LiveRows, Problem } from "../../../model/live.ts";
+import type { LiveLine, LiveManager, LiveRows, Problem } from "../../../model/api/live.ts";
+import type { Caller } from "../../../model/cluster/access.ts";
 import { jsonLines, messageOf } from "./api.ts";
 import { follow } from "./follow.ts";
 import { authorization } from "./session.ts";

@@ -1,4 +1,4 @@
-import { type AccessRole, isAtLeast } from "../../../model/access.ts";
+import { type AccessRole, isAtLeast } from "../../../model/cluster/access.ts";
 import { usePart } from "./live.ts";
 
 /** The pages in the header. */

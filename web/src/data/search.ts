@@ -1,4 +1,4 @@
-import type { Grant } from "../../../model/answer.ts";
+import type { Grant } from "../../../model/api/responses.ts";
 import { pairs } from "../parts/text.ts";
 import { isJob, stackNames } from "./derive.ts";
 import type { Cluster } from "./live.ts";

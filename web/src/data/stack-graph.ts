@@ -1,4 +1,4 @@
-import type { LiveService } from "../../../model/live.ts";
+import type { LiveService } from "../../../model/api/live.ts";
 import type { ServiceRow } from "./derive.ts";
 import type { Cluster } from "./live.ts";
 

@@ -1,5 +1,5 @@
 import { type ReactNode, useState } from "react";
-import type { Grant, Whoami } from "../../../model/answer.ts";
+import type { Grant, Whoami } from "../../../model/api/responses.ts";
 import { ask } from "../data/api.ts";
 import { useAnswer } from "../data/asked.ts";
 import { useEvents } from "../data/events.ts";

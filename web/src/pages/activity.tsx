@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import type { AuditedChange } from "../../../model/answer.ts";
+import type { AuditedChange } from "../../../model/api/responses.ts";
 import { useAnswer } from "../data/asked.ts";
 import { keyOf, type SwarmEvent, useEvents } from "../data/events.ts";
 import { useRole } from "../data/places.ts";

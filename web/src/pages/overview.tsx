@@ -1,6 +1,6 @@
 import { type ReactNode, useState } from "react";
 import { Link } from "wouter";
-import type { Problem } from "../../../model/live.ts";
+import type { Problem } from "../../../model/api/live.ts";
 import { serviceRows } from "../data/derive.ts";
 import { type Cluster, useCluster, usePart } from "../data/live.ts";
 import { Ago, CommandLine } from "../parts/common.tsx";

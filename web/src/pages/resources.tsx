@@ -1,7 +1,7 @@
 import type { ReactNode } from "react";
 import { Link, useLocation } from "wouter";
-import type { Network } from "../../../model/answer.ts";
-import type { LiveNetwork, LiveSecretOrConfig, LiveService } from "../../../model/live.ts";
+import type { LiveNetwork, LiveSecretOrConfig, LiveService } from "../../../model/api/live.ts";
+import type { Network } from "../../../model/api/responses.ts";
 import { ask } from "../data/api.ts";
 import { useAnswer } from "../data/asked.ts";
 import { compare, serviceRows } from "../data/derive.ts";

@@ -1,6 +1,6 @@
 import { type ReactNode, useState } from "react";
 import { useLocation } from "wouter";
-import type { LiveService } from "../../../model/live.ts";
+import type { LiveService } from "../../../model/api/live.ts";
 import { ComposeText } from "../compose/lazy.ts";
 import { ask } from "../data/api.ts";
 import { useAnswer } from "../data/asked.ts";

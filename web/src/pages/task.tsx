@@ -1,6 +1,6 @@
 import { lazy, type ReactNode, Suspense } from "react";
 import { Link } from "wouter";
-import type { Task } from "../../../model/answer.ts";
+import type { Task } from "../../../model/api/responses.ts";
 import { useAnswer } from "../data/asked.ts";
 import { versionOf } from "../data/derive.ts";
 import { useCluster } from "../data/live.ts";

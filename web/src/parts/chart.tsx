@@ -1,7 +1,7 @@
 import { type ReactNode, useEffect, useRef, useState, useSyncExternalStore } from "react";
 import Plot from "uplot";
 import "uplot/dist/uPlot.min.css";
-import type { Usage, UsageChart } from "../../../model/usage.ts";
+import type { Usage, UsageChart } from "../../../model/usage/usage.ts";
 import { bytes, percent } from "./amount.ts";
 
 export interface ChartKind {

@@ -1,7 +1,7 @@
 import { type ReactNode, useState } from "react";
 import { Link } from "wouter";
-import type { Task } from "../../../model/answer.ts";
-import type { LiveTask } from "../../../model/live.ts";
+import type { LiveTask } from "../../../model/api/live.ts";
+import type { Task } from "../../../model/api/responses.ts";
 import { usePart } from "../data/live.ts";
 import { stackPath } from "../data/places.ts";
 import { useSpan } from "../data/time.ts";

@@ -1,7 +1,7 @@
 import type { ReactNode } from "react";
 import { Link } from "wouter";
-import type { Task } from "../../../model/answer.ts";
-import type { LiveNode, LiveTask } from "../../../model/live.ts";
+import type { LiveNode, LiveTask } from "../../../model/api/live.ts";
+import type { Task } from "../../../model/api/responses.ts";
 import { filtered } from "../data/api.ts";
 import { useAnswer } from "../data/asked.ts";
 import { isRunning, tasksBy } from "../data/derive.ts";

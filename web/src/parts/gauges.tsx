@@ -1,6 +1,6 @@
 import type { ReactNode } from "react";
-import type { LiveNode } from "../../../model/live.ts";
-import type { NodeUsageSummary } from "../../../model/usage.ts";
+import type { LiveNode } from "../../../model/api/live.ts";
+import type { NodeUsageSummary } from "../../../model/usage/usage.ts";
 import { bytes, percent } from "./amount.ts";
 import "./usage.css";
 

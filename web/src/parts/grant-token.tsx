@@ -1,6 +1,6 @@
 import { type ReactNode, useState } from "react";
-import { accessRoles } from "../../../model/access.ts";
-import type { Warnings } from "../../../model/answer.ts";
+import type { Warnings } from "../../../model/api/responses.ts";
+import { accessRoles } from "../../../model/cluster/access.ts";
 import { ask } from "../data/api.ts";
 import { Action } from "./action.tsx";
 import { Field } from "./field.tsx";

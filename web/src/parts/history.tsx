@@ -1,6 +1,6 @@
 import type { ReactNode } from "react";
-import type { Revision } from "../../../model/answer.ts";
-import type { LiveService } from "../../../model/live.ts";
+import type { LiveService } from "../../../model/api/live.ts";
+import type { Revision } from "../../../model/api/responses.ts";
 import { Difference } from "../compose/lazy.ts";
 import { ask } from "../data/api.ts";
 import { useAnswer } from "../data/asked.ts";

@@ -1,7 +1,7 @@
 import { type ReactNode, useState } from "react";
-import type { Node } from "../../../model/answer.ts";
-import type { LiveNode } from "../../../model/live.ts";
-import type { NodeSpec } from "../../../model/node.ts";
+import type { LiveNode } from "../../../model/api/live.ts";
+import type { Node } from "../../../model/api/responses.ts";
+import type { NodeSpec } from "../../../model/node/node.ts";
 import { ask } from "../data/api.ts";
 import { Action } from "./action.tsx";
 import { Check, Field } from "./field.tsx";

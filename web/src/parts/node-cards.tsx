@@ -1,6 +1,6 @@
 import { memo, type ReactNode } from "react";
-import type { LiveNode, LiveTask } from "../../../model/live.ts";
-import type { NodeUsageSummary } from "../../../model/usage.ts";
+import type { LiveNode, LiveTask } from "../../../model/api/live.ts";
+import type { NodeUsageSummary } from "../../../model/usage/usage.ts";
 import { isRunning, sortedNodes, tasksBy } from "../data/derive.ts";
 import { useCluster } from "../data/live.ts";
 import { usePolled } from "../data/polled.ts";

@@ -1,6 +1,6 @@
 import { type ReactNode, useState } from "react";
-import type { Outage as Answer, ServiceOutage } from "../../../model/answer.ts";
-import type { LiveNode } from "../../../model/live.ts";
+import type { LiveNode } from "../../../model/api/live.ts";
+import type { Outage as Answer, ServiceOutage } from "../../../model/api/responses.ts";
 import { useAnswer } from "../data/asked.ts";
 import { useCluster } from "../data/live.ts";
 import { CommandLine } from "./common.tsx";

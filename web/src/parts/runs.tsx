@@ -1,6 +1,6 @@
 import type { ReactNode } from "react";
-import type { JobRun } from "../../../model/answer.ts";
-import type { LiveService } from "../../../model/live.ts";
+import type { LiveService } from "../../../model/api/live.ts";
+import type { JobRun } from "../../../model/api/responses.ts";
 import { ask } from "../data/api.ts";
 import { type Asked, useAnswer } from "../data/asked.ts";
 import { Action } from "./action.tsx";

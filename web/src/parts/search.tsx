@@ -1,6 +1,6 @@
 import { type KeyboardEvent, type ReactNode, useCallback, useEffect, useMemo, useRef, useState } from "react";
 import { useLocation } from "wouter";
-import type { Grant } from "../../../model/answer.ts";
+import type { Grant } from "../../../model/api/responses.ts";
 import { ask } from "../data/api.ts";
 import { usePart } from "../data/live.ts";
 import { useRole } from "../data/places.ts";

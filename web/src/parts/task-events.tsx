@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import type { Task } from "../../../model/answer.ts";
+import type { Task } from "../../../model/api/responses.ts";
 import { usePolled } from "../data/polled.ts";
 import { Badge, type Tone, toneOf } from "./common.tsx";
 import "./task-events.css";

@@ -1,6 +1,6 @@
 import type { ReactNode } from "react";
 import { Link } from "wouter";
-import type { Task } from "../../../model/answer.ts";
+import type { Task } from "../../../model/api/responses.ts";
 import { filtered } from "../data/api.ts";
 import { useAnswer } from "../data/asked.ts";
 import { usePart } from "../data/live.ts";

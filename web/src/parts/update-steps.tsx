@@ -1,7 +1,7 @@
 import type { ReactNode } from "react";
 import { Link } from "wouter";
-import type { Service, Task } from "../../../model/answer.ts";
-import type { LiveService, LiveTask } from "../../../model/live.ts";
+import type { LiveService, LiveTask } from "../../../model/api/live.ts";
+import type { Service, Task } from "../../../model/api/responses.ts";
 import { ask, filtered } from "../data/api.ts";
 import { useAnswer } from "../data/asked.ts";
 import { isRunning, type ServiceRow } from "../data/derive.ts";

@@ -1,6 +1,6 @@
 import { lazy, type ReactNode, Suspense } from "react";
 import { Link, useLocation, useSearch } from "wouter";
-import type { Span, UsageChart } from "../../../model/usage.ts";
+import type { Span, UsageChart } from "../../../model/usage/usage.ts";
 import { usePolled } from "../data/polled.ts";
 import type { ChartKind } from "./chart.tsx";
 import "./usage.css";

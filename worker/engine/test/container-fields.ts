@@ -1,4 +1,4 @@
-import type { ContainerSpec, Mount, TaskSpec } from "../../../model/service-spec.ts";
+import type { ContainerSpec, Mount, TaskSpec } from "../../../model/service/spec.ts";
 
 /*
  * For each field of a container spec, the part of the create request that it becomes. Two tests use this table: one

@@ -1,4 +1,4 @@
-import type { ContainerSpec, Mount, TaskSpec } from "../../../model/service-spec.ts";
+import type { ContainerSpec, Mount, TaskSpec } from "../../../model/service/spec.ts";
 
 /*
  * For each field, values that every engine accepts and values that every engine refuses. The managers' checks must

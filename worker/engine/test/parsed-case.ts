@@ -1,5 +1,5 @@
 import { parseServiceSpec } from "../../../model/parse/service-spec.ts";
-import type { ServiceSpec } from "../../../model/service-spec.ts";
+import type { ServiceSpec } from "../../../model/service/spec.ts";
 import type { BoundCase } from "./field-bounds.ts";
 
 /** The service spec with the fields of the case, parsed as if a client had sent it. */

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { EngineError } from "../../../base/docker/error.ts";
 import { abortable } from "../../../base/io/abortable.ts";
-import type { TaskItem } from "../../../model/assignment.ts";
+import type { TaskItem } from "../../../model/task/assignment.ts";
 import { findRegistryDigest } from "../../engine/docker-images.ts";
 import type { PullRequest } from "../../engine/engine.ts";
 import { MemoryEngine } from "../../engine/memory.ts";

@@ -1,7 +1,7 @@
-import type { TaskItem } from "../../../model/assignment.ts";
-import { getRegistry } from "../../../model/registry-auth.ts";
-import { isSame } from "../../../model/same.ts";
-import type { TaskSpec } from "../../../model/service-spec.ts";
+import { getRegistry } from "../../../model/service/registry-auth.ts";
+import type { TaskSpec } from "../../../model/service/spec.ts";
+import { isSame } from "../../../model/service/spec-equality.ts";
+import type { TaskItem } from "../../../model/task/assignment.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { type Backoff, RateLimits } from "./rate-limits.ts";
 import { SharedPull, type Waiter } from "./shared-pull.ts";

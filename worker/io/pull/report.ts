@@ -1,4 +1,4 @@
-import type { TaskReport } from "../../../model/assignment.ts";
+import type { TaskReport } from "../../../model/task/assignment.ts";
 import type { NewReport } from "../../step.ts";
 import type { PullStatus } from "../images.ts";
 

@@ -1,6 +1,6 @@
 import { getErrorMessage } from "../../../base/error.ts";
 import { waitCoalesced } from "../../../base/io/coalesced-wait.ts";
-import type { NodeDescription } from "../../../model/node.ts";
+import type { NodeDescription } from "../../../model/node/node.ts";
 import type { Log } from "../log.ts";
 import { diskSpaceOf, isExhausted } from "./disk-space.ts";
 

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import type { Counters } from "../../../model/usage.ts";
+import type { Counters } from "../../../model/usage/usage.ts";
 
 /** Counters and bytes in use at one moment. */
 export interface Reading {

@@ -3,9 +3,9 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { parsePastUsage } from "../../../model/parse/usage-message.ts";
-import type { Usage } from "../../../model/usage.ts";
-import { getStepAt, minuteMs, UsageHistory } from "../../../model/usage-history.ts";
-import { buildUsage } from "../../../model/usage-track.ts";
+import { getStepAt, minuteMs, UsageHistory } from "../../../model/usage/history.ts";
+import { buildUsage } from "../../../model/usage/track.ts";
+import type { Usage } from "../../../model/usage/usage.ts";
 import { UsageRecorder } from "./recorder.ts";
 
 let root: string;

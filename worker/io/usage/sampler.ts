@@ -1,5 +1,5 @@
 import { setImmediate } from "node:timers/promises";
-import type { Counters, Usage } from "../../../model/usage.ts";
+import type { Counters, Usage } from "../../../model/usage/usage.ts";
 import type { TaskRecord } from "../task-record.ts";
 import { type ContainerMeter, containerMeter, type KernelFolders } from "./container-meter.ts";
 import { kernelText, numberIn, type Reading } from "./kernel-files.ts";

@@ -1,6 +1,6 @@
 import { asId } from "../../../../base/id.ts";
 import { type FakeManager, sample } from "../../../../manager/api/test/fake-manager.ts";
-import type { Labels } from "../../../../model/meta.ts";
+import type { Labels } from "../../../../model/cluster/meta.ts";
 
 /**
  * Puts a manager and a service for each of these labels into the rows. Each service has a task that runs and one that has

@@ -1,0 +1,138 @@
+import type { Instant } from "../../base/clock.ts";
+import type { Caller } from "../cluster/access.ts";
+import type { Availability, NodeStatus, Role } from "../node/node.ts";
+import type { Mode, UpdateStatus } from "../service/service.ts";
+import type { DesiredState, TaskState } from "../task/task.ts";
+
+/*
+ * Types for the `GET /skein/v1/live` stream: compact summaries of cluster objects for the dashboard's lists and maps.
+ * The dashboard keeps all of them in memory.
+ */
+
+export interface LiveNode {
+  readonly id: string;
+  readonly name: string;
+  /** The desired role. `isManager` reflects the current role. */
+  readonly role: Role;
+  readonly isManager: boolean;
+  readonly availability: Availability;
+  readonly state: NodeStatus["state"];
+  readonly message: string;
+  readonly isDiskFull?: true;
+  readonly address: string;
+  readonly downSince?: Instant | undefined;
+  readonly cpus: number;
+  readonly memory: number;
+  readonly engine: string;
+  readonly skein: string;
+  readonly labels: Readonly<Record<string, string>>;
+}
+
+export interface LiveNetwork {
+  readonly id: string;
+  readonly name: string;
+  readonly stack: string;
+  readonly subnet: string;
+  readonly isInternal: boolean;
+  readonly isIngress: boolean;
+}
+
+/** A secret or a config. */
+export interface LiveSecretOrConfig {
+  readonly id: string;
+  readonly name: string;
+  readonly stack: string;
+  readonly createdAt: Instant;
+}
+
+export interface LiveService {
+  readonly id: string;
+  readonly name: string;
+  /** Empty if the service is not part of a stack. */
+  readonly stack: string;
+  readonly image: string;
+  readonly mode: Mode["kind"];
+  readonly replicas?: number | undefined;
+  readonly isStopped: boolean;
+  readonly isScheduled: boolean;
+  /** The value of the `skein.schedule` label. */
+  readonly schedule?: string | undefined;
+  /** The next run time of a scheduled job. */
+  readonly nextRun?: Instant | undefined;
+  readonly update?:
+    | { readonly state: UpdateStatus["state"]; readonly message: string; readonly at: Instant }
+    | undefined;
+  /** Formatted like "8080→80/tcp". */
+  readonly ports: readonly string[];
+  readonly networks: readonly string[];
+  readonly secrets: readonly string[];
+  readonly configs: readonly string[];
+  readonly volumes: readonly string[];
+  readonly revision: number;
+  readonly updatedAt: Instant;
+}
+
+export interface LiveTask {
+  readonly id: string;
+  readonly service: string;
+  readonly slot: number;
+  readonly node?: string | undefined;
+  readonly state: TaskState;
+  readonly desired: DesiredState;
+  readonly at: Instant;
+  readonly error?: string | undefined;
+  /** The task's node is down, so the task's state is unknown. */
+  readonly isAway: boolean;
+}
+
+export interface LiveRows {
+  readonly node: LiveNode;
+  readonly network: LiveNetwork;
+  readonly secret: LiveSecretOrConfig;
+  readonly config: LiveSecretOrConfig;
+  readonly service: LiveService;
+  readonly task: LiveTask;
+}
+
+export type LiveRow = LiveRows[keyof LiveRows];
+
+/** A current problem, with its cause and a suggested command. */
+export interface Problem {
+  /** Stable for as long as the problem lasts. */
+  readonly id: string;
+  readonly level: "error" | "warning";
+  readonly about: { readonly kind: "service" | "node" | "swarm"; readonly id: string; readonly name: string };
+  readonly title: string;
+  readonly cause: string;
+  readonly since: Instant;
+  readonly command: string;
+}
+
+export interface LiveManager {
+  readonly NodeID: string;
+  readonly Leader: boolean;
+  readonly Reachable: boolean;
+}
+
+export type LiveLine =
+  | { readonly kind: "caller"; readonly caller: Caller; readonly version: string }
+  /** The client must discard all rows. The full state follows, ending with `complete`. */
+  | { readonly kind: "reset" }
+  | { readonly kind: "complete" }
+  | {
+      readonly kind: "rows";
+      readonly table: keyof LiveRows;
+      readonly put: readonly LiveRow[];
+      readonly drop: readonly string[];
+    }
+  | { readonly kind: "problems"; readonly problems: readonly Problem[] }
+  /**
+   * A heartbeat sent every ten seconds so that the client can detect stale data. Includes the reason if there is no
+   * leader.
+   */
+  | {
+      readonly kind: "alive";
+      readonly now: Instant;
+      readonly managers?: readonly LiveManager[];
+      readonly leaderless?: string;
+    };

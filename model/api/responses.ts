@@ -1,0 +1,386 @@
+import type { AccessRole } from "../cluster/access.ts";
+import type { SwarmSpec } from "../cluster/cluster.ts";
+import type { Labels } from "../cluster/meta.ts";
+import type { NetworkSpec } from "../network/network.ts";
+import type { NodeSpec, Node as StoredNode } from "../node/node.ts";
+import type { JobRun as StoredRun } from "../service/job-run.ts";
+import type { RebalanceStatus } from "../service/rebalance.ts";
+import type { SecretOrConfigSpec } from "../service/secret.ts";
+import type { Service as StoredService } from "../service/service.ts";
+import type { EndpointSpec, GenericResource, PortConfig, ServiceSpec, TaskSpec } from "../service/spec.ts";
+import type { DesiredState, TaskState } from "../task/task.ts";
+
+/*
+ * JSON response types of the API. The managers (manager/api) and the CLI (cli) share them, so the compiler catches any
+ * renamed or removed field. Timestamps are RFC 3339.
+ */
+
+interface Version {
+  readonly Index: number;
+}
+
+/** The fields common to all swarm objects. */
+export interface Meta {
+  readonly ID: string;
+  readonly Version: Version;
+  readonly CreatedAt: string;
+  readonly UpdatedAt: string;
+}
+
+export interface Service extends Meta {
+  readonly Spec: ServiceSpec;
+  readonly PreviousSpec?: ServiceSpec;
+  readonly Endpoint: {
+    readonly Spec: EndpointSpec;
+    /** The ports from the spec, including the published ports that the managers allocated. */
+    readonly Ports?: readonly PortConfig[];
+    readonly VirtualIPs?: readonly { readonly NetworkID: string; readonly Addr: string; readonly IPv6Addr?: string }[];
+  };
+  readonly UpdateStatus?: UpdateStatus;
+  /** The reason for the autoscaler's last change. Skein extension. */
+  readonly AutoscaleStatus?: { readonly ChangedAt: string; readonly Message: string };
+  /** Included only when a list request sets `status`. */
+  readonly ServiceStatus?: TaskCounts;
+  readonly JobStatus?: JobStatus;
+}
+
+export interface UpdateStatus {
+  readonly State: NonNullable<StoredService["updateStatus"]>["state"];
+  readonly StartedAt?: string;
+  readonly CompletedAt?: string;
+  readonly Message: string;
+}
+
+export interface TaskCounts {
+  readonly RunningTasks: number;
+  readonly DesiredTasks: number;
+  readonly CompletedTasks: number;
+}
+
+export interface JobStatus {
+  readonly JobIteration: Version;
+  readonly LastExecution: string;
+  /** The next run time of a scheduled job. Skein extension. */
+  readonly NextExecution?: string;
+}
+
+export interface Task extends Meta {
+  readonly Labels: Labels;
+  readonly Spec: TaskSpec;
+  readonly ServiceID: string;
+  /** Absent for tasks of global services. */
+  readonly Slot?: number;
+  readonly NodeID?: string;
+  readonly Status: TaskStatus;
+  readonly DesiredState: DesiredState;
+  readonly NetworksAttachments?: readonly {
+    readonly Network: AttachedNetwork;
+    readonly Addresses?: readonly string[];
+    /** Skein extension. Kept separate from `Addresses`, because proxies connect to every address listed there. */
+    readonly IPv6Addresses?: readonly string[];
+  }[];
+  readonly GenericResources?: readonly GenericResource[];
+  readonly JobIteration?: Version;
+}
+
+export interface TaskStatus {
+  readonly Timestamp: string;
+  readonly State: TaskState;
+  readonly Message: string;
+  readonly Err?: string;
+  /** Skein extension. Also copied to `Err` if the task has no error. */
+  readonly ImageWarning?: string;
+  readonly ContainerStatus?: { readonly ContainerID: string; readonly PID: number; readonly ExitCode: number };
+  readonly PortStatus: { readonly Ports?: readonly PortConfig[] };
+}
+
+/** A network as embedded in a task response. Docker uses a different format here than in network lists. */
+export interface AttachedNetwork extends Meta {
+  readonly Spec: {
+    readonly Name: string;
+    readonly Labels: Labels;
+    readonly DriverConfiguration: { readonly Name: string; readonly Options?: Labels };
+    readonly Ingress?: true;
+    readonly Attachable?: true;
+    readonly Internal?: true;
+    readonly IPv6Enabled?: true;
+    readonly IPAMOptions: AttachedNetwork["IPAMOptions"];
+    readonly Scope: "swarm";
+  };
+  readonly DriverState: { readonly Name: string; readonly Options?: Labels };
+  readonly IPAMOptions: {
+    readonly Driver: { readonly Name: string };
+    readonly Configs?: readonly { readonly Subnet: string; readonly Range?: string; readonly Gateway: string }[];
+  };
+}
+
+export interface Node extends Meta {
+  readonly Spec: NodeSpec;
+  /** Empty until the node has sent its description, which requires a running Docker Engine. */
+  readonly Description: Partial<NodeDescription>;
+  readonly Status: { readonly State: StoredNode["status"]["state"]; readonly Message?: string; readonly Addr: string };
+  readonly ManagerStatus?: ManagerStatus;
+}
+
+export interface ManagerStatus {
+  readonly Leader?: true;
+  readonly Reachability: "unknown" | "reachable" | "unreachable";
+  readonly Addr: string;
+}
+
+export interface NodeDescription {
+  readonly Hostname: string;
+  readonly Platform: { readonly Architecture: string; readonly OS: string };
+  readonly Resources: {
+    readonly NanoCPUs: number;
+    readonly MemoryBytes: number;
+    readonly GenericResources?: readonly GenericResource[];
+  };
+  readonly Engine: {
+    readonly EngineVersion: string;
+    readonly Labels?: Labels;
+    readonly Plugins: readonly { readonly Type: string; readonly Name: string }[];
+  };
+  readonly TLSInfo: Partial<TlsInfo>;
+}
+
+export interface TlsInfo {
+  readonly TrustRoot: string;
+  readonly CertIssuerSubject: string;
+  readonly CertIssuerPublicKey: string;
+}
+
+export interface Network {
+  readonly Name: string;
+  readonly Id: string;
+  readonly Created: string;
+  /** Usually "swarm". Network lists also include the responding node's engine networks, which have other scopes. */
+  readonly Scope: string;
+  readonly Driver: string;
+  readonly EnableIPv4: boolean;
+  readonly EnableIPv6: boolean;
+  readonly IPAM: {
+    readonly Driver: string;
+    readonly Options: Labels | null;
+    readonly Config: NetworkSpec["IPAM"]["Config"];
+  };
+  readonly Internal: boolean;
+  readonly Attachable: boolean;
+  readonly Ingress: boolean;
+  readonly ConfigFrom: { readonly Network: string };
+  readonly ConfigOnly: boolean;
+  /** The containers on the responding node, as reported by its Docker Engine. */
+  readonly Containers: unknown;
+  readonly Options: Labels;
+  readonly Labels: Labels;
+}
+
+/** A config, or a secret without its data. */
+export interface SecretOrConfig extends Meta {
+  readonly Spec: SecretOrConfigSpec;
+}
+
+/** The swarm object in the `/info` response. */
+export interface Cluster extends Meta {
+  readonly Spec: SwarmSpec;
+  readonly TLSInfo: Partial<TlsInfo>;
+  readonly RootRotationInProgress: boolean;
+  readonly DefaultAddrPool: readonly string[];
+  readonly SubnetSize: number;
+  readonly DataPathPort: number;
+}
+
+export interface Swarm extends Cluster {
+  readonly JoinTokens: { readonly Worker: string; readonly Manager: string };
+}
+
+/** The responding node's Docker Engine information and swarm membership. */
+export interface Info {
+  readonly ID?: string;
+  readonly Name?: string;
+  readonly ServerVersion?: string;
+  readonly OperatingSystem?: string;
+  readonly OSType?: string;
+  readonly Architecture?: string;
+  readonly KernelVersion?: string;
+  readonly NCPU?: number;
+  readonly MemTotal?: number;
+  readonly Containers?: number;
+  readonly ContainersRunning?: number;
+  readonly Images?: number;
+  readonly Warnings?: readonly string[] | null;
+  readonly Swarm: SwarmInfo;
+}
+
+/** Includes `ClusterInfo` if the node is a manager that can reach the leader. */
+export interface SwarmInfo extends Partial<ClusterInfo> {
+  readonly NodeID: string;
+  readonly NodeAddr: string;
+  readonly LocalNodeState: string;
+  readonly ControlAvailable: boolean;
+  readonly Error: string;
+  readonly RemoteManagers: readonly { readonly NodeID: string; readonly Addr: string }[] | null;
+}
+
+export interface ClusterInfo {
+  readonly Nodes: number;
+  readonly Managers: number;
+  readonly Cluster?: Cluster;
+  readonly Warnings?: readonly string[];
+}
+
+/** `POST /secrets/create` and `POST /configs/create`. */
+export interface CreateResponse {
+  readonly ID: string;
+}
+
+/** `POST /services/create`. */
+export interface ServiceCreateResponse extends CreateResponse, Warnings {}
+
+/** `POST /networks/create`. */
+export interface NetworkCreateResponse {
+  readonly Id: string;
+  /** "" if there is no warning. */
+  readonly Warning: string;
+}
+
+/** `GET /swarm/unlockkey`. */
+export interface UnlockKey {
+  readonly UnlockKey: string;
+}
+
+/** The response to a service change. As in Docker, `Warnings` is null if there are none. */
+export interface Warnings {
+  readonly Warnings: readonly string[] | null;
+}
+
+export interface ServiceUpdateResponse extends Warnings {
+  /** Skein extension: the pinned image that the service kept because the requested tag could not be resolved. */
+  readonly KeptImage?: string;
+}
+
+/** `GET /skein/v1/services/{id}/runs`: one run of a scheduled job. */
+export interface JobRun {
+  readonly Due: string;
+  readonly JobIteration?: Version;
+  readonly StartedAt?: string;
+  readonly EndedAt?: string;
+  readonly Outcome: StoredRun["outcome"] | "queued";
+  readonly Err?: string;
+}
+
+/** `GET /skein/v1/services/{id}/history`: a previous or current spec of the service. */
+export interface Revision {
+  readonly Revision: number;
+  readonly CreatedAt: string;
+  /** Absent if the user is unknown or the managers created the revision automatically. */
+  readonly By?: string;
+  readonly Running: boolean;
+  readonly Changes: readonly string[];
+  readonly Spec: ServiceSpec;
+}
+
+/** `GET /skein/v1/audit`: an audit log entry. */
+export interface AuditedChange {
+  readonly Time: string;
+  readonly By: string;
+  readonly From?: string;
+  /** The requested operation, such as "service update shop_web". */
+  readonly Asked: string;
+  /** A summary of the change, such as "image web:1 → web:2, env TOKEN". */
+  readonly Details: string;
+  /** The reason the request was rejected. Absent if it succeeded. */
+  readonly Error?: string;
+  /** The number of rejections since `First`. `Time` is the most recent rejection. */
+  readonly Count?: number;
+  readonly First?: string;
+}
+
+/** `GET /skein/v1/alerts`: an alert webhook. */
+export interface Alert {
+  readonly ID: string;
+  readonly URL: string;
+  readonly Format: string;
+  /** The unresolved problems already sent to the webhook. */
+  readonly Open: readonly string[];
+  readonly Arrives: boolean;
+  /** The error from the last failed delivery. */
+  readonly Error?: string;
+}
+
+/** `GET /skein/v1/services/{id}/explain`. */
+export interface Explanation {
+  readonly ServiceID: string;
+  readonly ServiceName: string;
+  readonly Nodes: readonly NodeEligibility[];
+}
+
+export interface NodeEligibility {
+  readonly NodeID: string;
+  readonly Hostname: string;
+  readonly Fits: boolean;
+  readonly Tasks: number;
+  readonly Reasons: readonly string[];
+}
+
+/** `GET /skein/v1/nodes/{id}/outage`. */
+export interface Outage {
+  readonly NodeID: string;
+  readonly Hostname: string;
+  /** Whether the remaining managers would still have quorum. */
+  readonly KeepsMajority: boolean;
+  /** The other managers that currently do not count towards quorum, each with the reason. */
+  readonly UnhealthyManagers?: readonly string[];
+  /** Set if a drain was simulated. Older leaders always simulate a failure, regardless of the request. */
+  readonly Drain?: true;
+  readonly Services: readonly ServiceOutage[];
+}
+
+export interface ServiceOutage {
+  readonly ServiceID: string;
+  readonly ServiceName: string;
+  readonly Tasks: number;
+  readonly Moves: readonly { readonly NodeID: string; readonly Hostname: string; readonly Tasks: number }[];
+  readonly Reasons: readonly string[];
+}
+
+/** `GET /skein/v1/services/{id}/rebalance`. */
+export interface Rebalance {
+  /** Absent if the service has never been rebalanced. */
+  readonly Status?: {
+    readonly State: RebalanceStatus["state"];
+    readonly StartedAt: string;
+    readonly EndedAt?: string;
+    readonly Message: string;
+    readonly Auto: boolean;
+  };
+  readonly Moves: readonly Move[];
+}
+
+export interface Move {
+  readonly TaskID: string;
+  readonly Slot: number;
+  readonly From: string;
+  readonly To: string;
+}
+
+/** `GET /skein/v1/access`: the permissions of a remote API client. */
+export interface Grant {
+  readonly ID: string;
+  readonly Name: string;
+  readonly Role: AccessRole;
+  /** Absent if the grant applies to all stacks. */
+  readonly Stacks?: readonly string[];
+  readonly Privileged?: true;
+  readonly Credential: CredentialKind;
+  readonly CreatedAt: string;
+  readonly ExpiresAt?: string;
+  /** Determined by the managers' clock. */
+  readonly Expired?: true;
+}
+
+export type CredentialKind = "certificate" | "token";
+
+/** `GET /skein/v1/access/whoami`. On the local socket, `Name` is the Unix user and `Credential` is absent. */
+export type Whoami = Pick<Grant, "Name" | "Role" | "Stacks" | "Privileged" | "ExpiresAt"> &
+  Partial<Pick<Grant, "Credential">>;

@@ -1,0 +1,39 @@
+import type { Instant } from "../../base/clock.ts";
+import type { GrantId } from "../../base/id.ts";
+import type { Meta } from "./meta.ts";
+
+/** Ordered from least to most privileged. Each role includes the permissions of the roles before it. */
+export const accessRoles = ["view", "deploy", "admin"] as const;
+export type AccessRole = (typeof accessRoles)[number];
+
+export interface Permissions {
+  readonly role: AccessRole;
+  /** If set, the permissions apply only to these stacks. */
+  readonly stacks?: readonly string[];
+  /** For the "deploy" role: allows service settings that give root access to a node, such as host mounts. */
+  readonly privileged?: boolean;
+}
+
+/** The authenticated sender of an API request. */
+export interface Caller extends Permissions {
+  /** The grant's name, or the Unix user on the local socket. */
+  readonly name: string;
+  /** The origin of the request, such as the client's IP address. */
+  readonly from?: string;
+  /** Absent on the local socket and for client certificates signed by an external CA. */
+  readonly grantId?: GrantId;
+}
+
+/** Permissions granted to a remote API client. */
+export interface Grant extends Permissions {
+  readonly id: GrantId;
+  readonly meta: Meta;
+  readonly name: string;
+  /** Identifies the caller by certificate public key or by token. Only the hex-encoded SHA-256 digest is stored. */
+  readonly credential: { readonly kind: "key" | "token"; readonly digest: string };
+  readonly expiresAt?: Instant;
+}
+
+export function isAtLeast(role: AccessRole, required: AccessRole): boolean {
+  return accessRoles.indexOf(role) >= accessRoles.indexOf(required);
+}

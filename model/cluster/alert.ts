@@ -1,0 +1,34 @@
+import type { AlertId } from "../../base/id.ts";
+import type { Meta } from "./meta.ts";
+
+export const alertFormats = ["json", "slack", "discord", "ntfy"] as const;
+export type AlertFormat = (typeof alertFormats)[number];
+
+/** A webhook that is notified of cluster problems. */
+export interface Alert {
+  readonly id: AlertId;
+  readonly meta: Meta;
+  /** Visible only to admins, because anyone who has the URL can post to the webhook. */
+  readonly url: string;
+  readonly format: AlertFormat;
+  /** The unresolved problems already sent to the webhook. Stored so that a new leader does not send duplicates. */
+  readonly told: readonly NotifiedProblem[];
+  /** Whether the initial test message was delivered. */
+  readonly isGreeted: boolean;
+  /** The error from the last failed delivery. */
+  readonly failure?: string;
+}
+
+export interface NotifiedProblem {
+  readonly id: string;
+  readonly title: string;
+  readonly since: number;
+}
+
+/** Infers the message format from the webhook's hostname. */
+export function detectAlertFormat(url: string): AlertFormat {
+  const { hostname } = new URL(url);
+  if (hostname === "hooks.slack.com") return "slack";
+  if (hostname === "discord.com" || hostname === "discordapp.com") return "discord";
+  return hostname.startsWith("ntfy.") ? "ntfy" : "json";
+}

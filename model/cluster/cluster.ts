@@ -1,0 +1,107 @@
+import type { Instant } from "../../base/clock.ts";
+import type { ClusterId, NodeId } from "../../base/id.ts";
+import type { ClusterEncryption } from "../network/encryption.ts";
+import type { Labels, Meta } from "./meta.ts";
+
+/** The singleton object that holds cluster-wide settings and state. */
+export interface Cluster {
+  readonly id: ClusterId;
+  readonly meta: Meta;
+  readonly spec: SwarmSpec;
+  readonly rootCa: RootCa;
+  /** The new root CA during a CA rotation. */
+  readonly nextRoot?: NextRoot;
+  /** Previous root CAs that nodes or clients may still trust, oldest first. */
+  readonly formerRoots?: readonly PreviousRoot[];
+  /** The window over which nodes spread their certificate renewals. Set by the first CA rotation. */
+  readonly rootMoveMs?: number;
+  readonly joinTokens: { readonly worker: string; readonly manager: string };
+  readonly defaultAddressPool: readonly string[];
+  readonly subnetSize: number;
+  readonly dataPathPort: number;
+  /**
+   * Each node gets a /24 from this /16 for its gateway network. When the /16 is full, the following /16 blocks are
+   * used.
+   */
+  readonly meshPool: string;
+  readonly encryption?: ClusterEncryption;
+  /**
+   * The latest expiry of the certificates issued before the certificate lifetime was shortened. Absent if it was never
+   * shortened.
+   */
+  readonly olderCertificatesUntil?: Instant;
+  /**
+   * Unlock keys, newest first. Previous keys are kept, even with autolock off, for managers that were offline during a
+   * rotation.
+   */
+  readonly unlockKeys?: readonly string[];
+  /**
+   * The newest unlock key that was shown to a user. Managers never encrypt their state with a key that no user has
+   * seen, because it would be unrecoverable after a power failure. Empty after autolock is disabled.
+   */
+  readonly toldUnlockKey?: string;
+  /**
+   * Set by a restore until a user resumes the schedules. Scheduled jobs are suspended so that a test restore has no
+   * side effects.
+   */
+  readonly schedulesSuspendedAt?: Instant;
+  /** Removed nodes. Their certificates are rejected until they expire. */
+  readonly removedNodes: readonly { readonly id: NodeId; readonly until: Instant }[];
+}
+
+/** A root CA certificate and key in PEM format. The key is empty if it is held by an external CA. */
+export interface RootCa {
+  readonly certificate: string;
+  readonly key: string;
+}
+
+export interface NextRoot extends RootCa {
+  /**
+   * The new root's certificate cross-signed by the current root, for nodes and clients that trust only the current
+   * root.
+   */
+  readonly crossSigned: string;
+}
+
+interface PreviousRoot {
+  readonly certificate: string;
+  /** The next root's certificate, cross-signed by this root. */
+  readonly successor: string;
+}
+
+/** User-configurable cluster settings, using Docker's field names. Durations are in nanoseconds. */
+export interface SwarmSpec {
+  readonly Name: string;
+  readonly Labels: Labels;
+  readonly Orchestration: { readonly TaskHistoryRetentionLimit: number };
+  readonly Raft: {
+    readonly SnapshotInterval: number;
+    readonly KeepOldSnapshots: number;
+    readonly LogEntriesForSlowFollowers: number;
+    readonly ElectionTick: number;
+    readonly HeartbeatTick: number;
+  };
+  readonly Dispatcher: { readonly HeartbeatPeriod: number };
+  readonly CAConfig: CaConfig;
+  readonly TaskDefaults: { readonly LogDriver?: { readonly Name?: string; readonly Options?: Labels } };
+  readonly EncryptionConfig: { readonly AutoLockManagers: boolean };
+}
+
+export interface CaConfig {
+  readonly NodeCertExpiry: number;
+  /** Changing this value triggers a CA rotation. */
+  readonly ForceRotate?: number;
+  readonly ExternalCAs?: readonly ExternalCa[];
+  /** A user-supplied root CA certificate and key. They appear only in requests and are never stored in the spec. */
+  readonly SigningCACert?: string;
+  readonly SigningCAKey?: string;
+}
+
+/** An external service that signs certificates on behalf of the managers. */
+export interface ExternalCa {
+  readonly Protocol: "cfssl";
+  readonly URL: string;
+  readonly Options?: Labels;
+  /** The root certificate that the external CA signs for. Defaults to the swarm's current root. */
+  readonly CACert?: string;
+}

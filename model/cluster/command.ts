@@ -1,0 +1,216 @@
+import type { AlertId, ClusterId, ConfigId, GrantId, NetworkId, NodeId, SecretId, ServiceId } from "../../base/id.ts";
+import type { NetworkSpec } from "../network/network.ts";
+import type { CertificateRecord, NodeDescription, NodeSpec, Role, TlsDescription } from "../node/node.ts";
+import type { SecretOrConfigSpec } from "../service/secret.ts";
+import type { NetworkAttachmentConfig, PortConfig, ServiceSpec } from "../service/spec.ts";
+import type { PortBinding } from "../task/standalone.ts";
+import type { Grant } from "./access.ts";
+import type { Alert } from "./alert.ts";
+import type { DeniedRequest } from "./audit.ts";
+import type { Cluster, SwarmSpec } from "./cluster.ts";
+import type { IdempotencyKey } from "./idempotency.ts";
+import type { Labels } from "./meta.ts";
+import type { RootChange } from "./root-ca.ts";
+import type { VolumeInventory } from "./volume.ts";
+
+/*
+ * A request to the leader from a user (through the API) or a node (joining or renewing a certificate). Specs are
+ * already parsed. Network and secret names are still unresolved wherever Docker resolves them on the server.
+ */
+
+export type Command = CommandKind & {
+  readonly key?: IdempotencyKey;
+  /** The name of the requesting user. Absent for commands that managers and nodes issue automatically. */
+  readonly by?: string;
+  /** The origin of the user's request, if known. */
+  readonly askedFrom?: string;
+};
+
+type CommandKind =
+  | {
+      readonly kind: "createService";
+      readonly spec: ServiceSpec;
+      readonly registryAuth?: string;
+      readonly overwrite?: boolean;
+    }
+  | {
+      readonly kind: "updateService";
+      readonly id: ServiceId;
+      readonly version: number;
+      readonly spec: ServiceSpec;
+      readonly registryAuth?: string;
+      readonly registryAuthFrom: "spec" | "previous-spec";
+      readonly rollback: boolean;
+      /**
+       * If false, the update fails when a concurrent deploy has changed the service, unless both deploys request the
+       * same spec.
+       */
+      readonly overwrite?: boolean;
+      /** Runs a job again even if its spec is unchanged. */
+      readonly rerunsJob?: boolean;
+    }
+  | { readonly kind: "removeService"; readonly id: ServiceId }
+  /** Sets or clears the label `skein.stopped`. */
+  | { readonly kind: "stopService"; readonly id: ServiceId; readonly stopped: boolean }
+  | { readonly kind: "rollBackService"; readonly id: ServiceId; readonly revision: number }
+  | { readonly kind: "rebalanceService"; readonly id: ServiceId }
+  | {
+      /** Sent by the autoscaler. Has no effect if the replica count is no longer `from`. */
+      readonly kind: "autoscaleService";
+      readonly id: ServiceId;
+      readonly from: number;
+      readonly replicas: number;
+      readonly reason: string;
+    }
+  | { readonly kind: "restartService"; readonly id: ServiceId }
+  | {
+      readonly kind: "attach";
+      /** An existing attachment on the node whose networks are replaced. Its ports are kept. */
+      readonly id?: ServiceId;
+      /** Set when attaching an existing container. */
+      readonly containerId?: string;
+      readonly nodeId: NodeId;
+      /** In the container's order, with its aliases on each network. */
+      readonly networks: readonly NetworkAttachmentConfig[];
+      /** Sent by older nodes, whose containers keep their ports while stopped. */
+      readonly ports: readonly PortConfig[];
+      /** Replaces `ports`. */
+      readonly bindings?: readonly PortBinding[];
+      /**
+       * "start": the container is about to start. "stopped": the container is not running, so conflicts are checked at
+       * its next start.
+       */
+      readonly phase?: "start" | "stopped";
+    }
+  | { readonly kind: "createNetwork"; readonly spec: NetworkSpec }
+  | { readonly kind: "removeNetwork"; readonly id: NetworkId }
+  | { readonly kind: "updateNode"; readonly id: NodeId; readonly version: number; readonly spec: NodeSpec }
+  | { readonly kind: "removeNode"; readonly id: NodeId; readonly force: boolean }
+  | {
+      readonly kind: "updateCluster";
+      readonly version: number;
+      readonly spec: SwarmSpec;
+      /**
+       * New join tokens, if the user requested a rotation. The caller generates them because commands must be
+       * deterministic.
+       */
+      readonly newTokens?: { readonly worker?: string; readonly manager?: string };
+      /** The unlock key to use if this command enables autolock or rotates the key. */
+      readonly newUnlockKey?: string;
+      readonly rotatesUnlockKey?: boolean;
+      readonly root?: RootChange;
+    }
+  | {
+      /**
+       * Completes a CA rotation by making the next root the only root. Has no effect if `certificate` is no longer the
+       * next root.
+       */
+      readonly kind: "finishRoot";
+      readonly certificate: string;
+      readonly joinTokens: Cluster["joinTokens"];
+    }
+  | {
+      /** Marks offline nodes that will receive a certificate from the current root CA when they reconnect. */
+      readonly kind: "expectOnRoot";
+      readonly nodes: readonly NodeId[];
+      readonly tls: TlsDescription;
+    }
+  /** Sent before the unlock key is shown to a user. */
+  | { readonly kind: "tellUnlockKey"; readonly unlockKey: string }
+  | { readonly kind: "createSecret"; readonly spec: SecretOrConfigSpec }
+  | {
+      readonly kind: "updateSecret";
+      readonly id: SecretId;
+      readonly version: number;
+      readonly spec: SecretOrConfigSpec;
+    }
+  | { readonly kind: "removeSecret"; readonly id: SecretId }
+  | { readonly kind: "createConfig"; readonly spec: SecretOrConfigSpec }
+  | {
+      readonly kind: "updateConfig";
+      readonly id: ConfigId;
+      readonly version: number;
+      readonly spec: SecretOrConfigSpec;
+    }
+  | { readonly kind: "removeConfig"; readonly id: ConfigId }
+  /** Sent by the leader with a node's reply. */
+  | { readonly kind: "reportVolumes"; readonly nodeId: NodeId; readonly inventory: VolumeInventory }
+  | { readonly kind: "useVolume"; readonly name: string; readonly nodeId: NodeId; readonly allowEmpty: boolean }
+  | { readonly kind: "forgetVolume"; readonly name: string; readonly nodeId: NodeId }
+  /** Creates the grant, or replaces the existing grant with the same name. */
+  | { readonly kind: "putGrant"; readonly grant: Omit<Grant, "id" | "meta"> }
+  | { readonly kind: "removeGrant"; readonly id: GrantId }
+  | { readonly kind: "addAlert"; readonly alert: Pick<Alert, "url" | "format"> }
+  | { readonly kind: "removeAlert"; readonly id: AlertId }
+  /** Records the result of a webhook delivery. */
+  | ({ readonly kind: "noteTold"; readonly id: AlertId } & Pick<Alert, "told" | "isGreeted" | "failure">)
+  /** Records a rejected command and the reason in the audit log, and changes nothing else. */
+  | { readonly kind: "noteRefusal"; readonly refused: Command; readonly reason: string }
+  | { readonly kind: "noteRefusedRequests"; readonly requests: readonly DeniedRequest[] }
+  /** Records a backup in the audit log, and changes nothing else. */
+  | { readonly kind: "noteBackup"; readonly recipients: readonly string[] }
+  /** Executed on the state from a backup, before the restored manager starts. */
+  | {
+      readonly kind: "restoreBackup";
+      readonly node: JoinCommand;
+      readonly manager: { readonly raftId: number; readonly address: string };
+      readonly backupCreatedAt: string;
+    }
+  | { readonly kind: "resumeSchedules" }
+  | JoinCommand
+  | SeedCommand
+  | {
+      readonly kind: "setManager";
+      readonly nodeId: NodeId;
+      readonly manager?: { readonly raftId: number; readonly address: string };
+    }
+  | {
+      /** Forces a new single-manager cluster after loss of quorum. The lost managers rejoin as workers. */
+      readonly kind: "takeOver";
+      readonly nodeId: NodeId;
+      readonly manager: { readonly raftId: number; readonly address: string };
+      readonly lost: readonly NodeId[];
+    }
+  | { readonly kind: "setRole"; readonly nodeId: NodeId; readonly role: Role; readonly issued?: IssuedCertificate };
+
+/**
+ * Creates the node object for a newly issued certificate, using the node id in the certificate. Idempotent for the same
+ * id.
+ */
+export interface JoinCommand {
+  readonly kind: "joinNode";
+  readonly nodeId: NodeId;
+  readonly role: Role;
+  readonly availability: NodeSpec["Availability"];
+  readonly dataPathAddress: string;
+  readonly description?: NodeDescription;
+  readonly labels?: Labels;
+  readonly issued?: IssuedCertificate;
+}
+
+/** The certificate issued to the node by this command. */
+export interface IssuedCertificate {
+  readonly record: CertificateRecord;
+  readonly tls: TlsDescription;
+}
+
+/** The first command of a new cluster. Creates the cluster object, the ingress network and the first node. */
+export interface SeedCommand {
+  readonly kind: "seedCluster";
+  readonly clusterId: ClusterId;
+  readonly spec: SwarmSpec;
+  readonly rootCa: { readonly certificate: string; readonly key: string };
+  readonly joinTokens: { readonly worker: string; readonly manager: string };
+  /** Set if autolock is enabled at init. */
+  readonly unlockKey?: string;
+  readonly defaultAddressPool: readonly string[];
+  readonly subnetSize: number;
+  readonly dataPathPort: number;
+  readonly node: JoinCommand & { readonly manager: { readonly raftId: number; readonly address: string } };
+}
+
+/** The result of a command: the id of the created object, and warnings for the user. */
+export interface CommandResult {
+  readonly id?: string;
+  readonly warnings: readonly string[];
+}

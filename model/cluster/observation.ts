@@ -1,0 +1,25 @@
+import type { NodeId } from "../../base/id.ts";
+import type { NodeDescription, NodeStatus } from "../node/node.ts";
+import type { TaskReport } from "../task/assignment.ts";
+
+/**
+ * An event that the leader derives from node reports or missed heartbeats. Observations and user commands are the
+ * inputs to planning.
+ */
+export type Observation =
+  | { readonly kind: "reports"; readonly nodeId: NodeId; readonly reports: readonly TaskReport[] }
+  /** A manager's Raft log disk in `fullDirectory` is full, or has free space again. */
+  | { readonly kind: "logDisk"; readonly nodeId: NodeId; readonly fullDirectory: string | undefined }
+  | {
+      /**
+       * `ready`: a session was opened. `disconnected`: a locked manager opened a session. `down`: the node's lease
+       * expired. `unknown`: the leader changed.
+       */
+      readonly kind: "nodeStatus";
+      readonly nodeId: NodeId;
+      readonly state: NodeStatus["state"];
+      readonly message: string;
+      readonly address?: string;
+      readonly dataPathAddress?: string;
+      readonly description?: NodeDescription;
+    };

@@ -1,0 +1,72 @@
+import type { ConfigId, NetworkId, NodeId, SecretId, ServiceId, TaskId } from "../../base/id.ts";
+import type { Network } from "../network/network.ts";
+import type { Node } from "../node/node.ts";
+import type { Config, Secret } from "../service/secret.ts";
+import type { Service } from "../service/service.ts";
+import type { Task } from "../task/task.ts";
+import type { Grant } from "./access.ts";
+import type { Alert } from "./alert.ts";
+import type { AuditBatch } from "./audit.ts";
+import type { Cluster } from "./cluster.ts";
+import type { IdempotencyRecord } from "./idempotency.ts";
+import type { Volume, VolumeReport } from "./volume.ts";
+
+/** The replicated tables by name. Every row has `id` and `meta`. */
+export interface Rows {
+  readonly cluster: Cluster;
+  readonly node: Node;
+  readonly service: Service;
+  readonly task: Task;
+  readonly network: Network;
+  readonly secret: Secret;
+  readonly config: Config;
+  readonly volume: Volume;
+  readonly volumeReport: VolumeReport;
+  readonly grant: Grant;
+  readonly alert: Alert;
+  /** The audit log of recent user requests. */
+  readonly audit: AuditBatch;
+  /** The results of idempotent requests, kept for a limited time so that clients can retry. */
+  readonly keyedChange: IdempotencyRecord;
+}
+export type TableName = keyof Rows;
+
+/** A change to one row. If `row` is absent, the row was deleted. */
+export type Change = {
+  readonly [Table in TableName]: { readonly table: Table; readonly id: string; readonly row?: Rows[Table] };
+}[TableName];
+
+/**
+ * Read access to the cluster state: either the committed state or a draft on top of it. Rows are immutable, so callers
+ * may keep references.
+ */
+export interface View {
+  /** Absent only before the first entry of a new cluster. */
+  cluster(): Cluster | undefined;
+  node(id: NodeId): Node | undefined;
+  nodes(): Iterable<Node>;
+  service(id: ServiceId): Service | undefined;
+  serviceByName(name: string): Service | undefined;
+  services(): Iterable<Service>;
+  task(id: TaskId): Task | undefined;
+  tasks(): Iterable<Task>;
+  tasksOfService(id: ServiceId): Iterable<Task>;
+  tasksOfNode(id: NodeId): Iterable<Task>;
+  network(id: NetworkId): Network | undefined;
+  networkByName(name: string): Network | undefined;
+  networks(): Iterable<Network>;
+  secret(id: SecretId): Secret | undefined;
+  secrets(): Iterable<Secret>;
+  config(id: ConfigId): Config | undefined;
+  configs(): Iterable<Config>;
+  volume(id: string): Volume | undefined;
+  volumes(): Iterable<Volume>;
+  volumesNamed(name: string): Iterable<Volume>;
+  volumeReport(id: NodeId): VolumeReport | undefined;
+  /** Returns the services that mount a local volume with this source. */
+  servicesMounting(source: string): Iterable<Service>;
+  grants(): Iterable<Grant>;
+  alerts(): Iterable<Alert>;
+  auditBatches(): Iterable<AuditBatch>;
+  keyedChange(id: string): IdempotencyRecord | undefined;
+}

@@ -1,0 +1,83 @@
+import type { NodeId } from "../../base/id.ts";
+import type { Node } from "../node/node.ts";
+import type { Meta } from "./meta.ts";
+
+/** One node's copy of a named volume. docs/guides/volumes.md explains how placement follows the copies. */
+export interface Volume extends ReportedVolume {
+  /** See `volumeId`. */
+  readonly id: string;
+  readonly meta: Meta;
+  /** The row is kept after the node is removed, so that no task starts with an empty volume on another node. */
+  readonly nodeId: NodeId;
+  readonly hostname: string;
+  /** The volume store that held the copy when it was last reported. Absent if the node has never reported volumes. */
+  readonly storeId?: string;
+  /** The ids that the same host had before it left and joined again, newest first. */
+  readonly formerNodeIds?: readonly NodeId[];
+  /** A user has abandoned this copy. Placement ignores the copy. */
+  readonly isStale?: boolean;
+  /** A user has chosen this copy, which may be empty or not exist yet. Cleared when a task runs on the copy. */
+  readonly isChosen?: boolean;
+}
+
+export interface ReportedVolume {
+  readonly name: string;
+  readonly content: VolumeContent;
+  /** The volume's stack label. */
+  readonly stack?: string;
+}
+
+/**
+ * `mounted`: the volume has no files yet, but a running container may write to it at any time. `remote`: the data is
+ * stored by a plugin or a file server.
+ */
+export type VolumeContent = "data" | "mounted" | "empty" | "remote";
+
+/** The named volumes of one engine. */
+export interface VolumeInventory {
+  /** Identifies the engine's data directory. It survives leaving the swarm, but not a new disk or another host. */
+  readonly storeId: string;
+  readonly volumes: readonly ReportedVolume[];
+  /** The engine has more than `volumesPerNodeMax` named volumes. */
+  readonly isPartial?: boolean;
+}
+
+/** Records that a node has reported its volumes. */
+export interface VolumeReport extends Omit<VolumeInventory, "volumes"> {
+  readonly id: NodeId;
+  readonly meta: Meta;
+}
+
+/** Keeps a node's first report within one Raft entry. */
+export const volumesPerNodeMax = 5_000;
+
+/** The engine label with the `storeId`. Each node that reports volumes adds the label to its description. */
+export const volumeStoreLabel = "skein.volume-store";
+
+/** Undefined for a node of a version that does not report volumes. */
+export function getVolumeStoreId(node: Node | undefined): string | undefined {
+  return node?.description?.engineLabels?.[volumeStoreLabel];
+}
+
+export function volumeId(nodeId: NodeId, name: string): string {
+  return `${nodeId}/${name}`;
+}
+
+/** Engines name anonymous volumes with 64 hexadecimal digits. Nodes do not report anonymous volumes. */
+export function isAnonymousName(name: string): boolean {
+  return /^[0-9a-f]{64}$/.test(name);
+}
+
+/** Returns whether the copy may hold node-local data that has not been abandoned. */
+export function holdsData({ content, isStale, isChosen }: Volume): boolean {
+  return isStale !== true && (content === "data" || content === "mounted" || isChosen === true);
+}
+
+/** An entry in a node's reply about volume disk usage. */
+export interface VolumeUsage {
+  readonly name: string;
+  /** Absent if the node could not measure the volume in time. */
+  readonly bytes?: number;
+  /** The names of the containers that mount the volume, if requested. */
+  readonly containers?: readonly string[];
+}

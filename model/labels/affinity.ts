@@ -1,0 +1,71 @@
+import { invalid } from "../../base/error.ts";
+import { limits } from "../../base/limit.ts";
+import type { Labels } from "../cluster/meta.ts";
+import type { ServiceSpec } from "../service/spec.ts";
+
+/** A service's affinity and anti-affinity rules, parsed from its labels. */
+export interface Affinity {
+  /** Hard constraints that must be met to place a task. */
+  readonly needs: readonly AffinityTerm[];
+  /** Soft preferences, used to rank the eligible nodes. */
+  readonly prefers: readonly AffinityTerm[];
+  /** Rank nodes by the fraction of reserved resources first, then by task count. */
+  readonly byReserved: boolean;
+}
+
+/** `service==db` matches nodes that run a task of db. `service!=db` matches nodes that do not. */
+export interface AffinityTerm {
+  /** Candidate service names, most likely first. The stack prefix is optional within a stack. */
+  readonly names: readonly string[];
+  readonly isTogether: boolean;
+}
+
+/** Parses the affinity labels, if present. Throws INVALID with the name of the offending label. */
+export function parseAffinity(labels: Labels): Affinity | undefined {
+  if (affinityLabels.every((label) => labels[label] === undefined)) return undefined;
+  const rank = labels[rankLabel] ?? "tasks";
+  if (rank !== "tasks" && rank !== "reserved")
+    throw invalid(`label ${rankLabel}: '${rank}' must be one of tasks, reserved`);
+  return {
+    needs: parseTerms(labels, affinityLabel),
+    prefers: parseTerms(labels, preferLabel),
+    byReserved: rank === "reserved",
+  };
+}
+
+/** Throws INVALID with the name of the offending label if the affinity rules can never be satisfied. */
+export function validateAffinity({ Name, Labels }: Pick<ServiceSpec, "Name" | "Labels">): void {
+  const { needs = [], prefers = [] } = parseAffinity(Labels) ?? {};
+  if (Math.max(needs.length, prefers.length) > limits.affinityTermsMax) {
+    const label = needs.length > prefers.length ? affinityLabel : preferLabel;
+    throw invalid(`label ${label}: at most ${limits.affinityTermsMax} services can be listed`);
+  }
+  const selfReference = needs.find((term) => term.isTogether && term.names.includes(Name));
+  if (selfReference !== undefined)
+    throw invalid(
+      `label ${affinityLabel}: service==${Name} refers to the service itself, so its tasks could never be scheduled`,
+    );
+}
+
+/** Returns the names of the services that must not share a node with this service. */
+export function getAntiAffinityNames({ needs }: Affinity): readonly string[] {
+  return needs.filter(({ isTogether }) => !isTogether).flatMap(({ names }) => names);
+}
+
+const affinityLabel = "skein.affinity";
+const preferLabel = "skein.prefer";
+const rankLabel = "skein.rank";
+export const affinityLabels: readonly string[] = [affinityLabel, preferLabel, rankLabel];
+export const stackLabel = "com.docker.stack.namespace";
+const pattern = /^service(==|!=)([A-Za-z0-9][\w.-]*)$/;
+
+function parseTerms(labels: Labels, label: string): readonly AffinityTerm[] {
+  const stack = labels[stackLabel];
+  const entries = labels[label]?.split(",").map((text) => text.replaceAll(/\s/g, "")) ?? [];
+  return entries.map((text) => {
+    const [, operator, name = ""] = pattern.exec(text) ?? [];
+    if (operator === undefined)
+      throw invalid(`label ${label}: '${text}' must have the form service==NAME or service!=NAME`);
+    return { names: stack === undefined ? [name] : [`${stack}_${name}`, name], isTogether: operator === "==" };
+  });
+}

@@ -1,0 +1,35 @@
+import type { TaskSpec } from "../service/spec.ts";
+
+/** Label set on every container that a Skein worker manages. */
+export const managedLabel = "skein.managed";
+/**
+ * Label on a standalone container attached to swarm networks. The value is the id of the task that represents the
+ * container.
+ */
+export const attachmentLabel = "skein.attachment";
+/**
+ * Endpoint driver option for a network that provides outbound access. "false" means that another network provides the
+ * default route, so this network is used only to reach Skein's DNS server. "override" means that this network replaces
+ * another network's default route.
+ */
+export const defaultRouteOption = "skein.default-route";
+/**
+ * Driver option on endpoints created by `docker network connect`. Such a container may have been created without
+ * Skein's DNS server, and its namespace may already have nftables rules.
+ */
+export const connectedOption = "skein.connected";
+/**
+ * Driver option on an endpoint that replaces a running task's lost endpoint. The task's namespace already has nftables
+ * rules.
+ */
+export const reconnectedOption = "skein.reconnected";
+/**
+ * Label in an attachment task's spec. The value is the id of a container that was connected after creation and
+ * therefore has no Skein labels.
+ */
+export const containerLabel = "skein.container";
+
+/** Returns the container id if the task was created by `docker network connect`. */
+export function getConnectedContainerId({ Runtime, ContainerSpec }: TaskSpec): string | undefined {
+  return Runtime === "attachment" ? ContainerSpec.Labels?.[containerLabel] : undefined;
+}

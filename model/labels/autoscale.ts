@@ -1,0 +1,117 @@
+import type { Instant } from "../../base/clock.ts";
+import { parseDurationMs } from "../../base/duration.ts";
+import { invalid } from "../../base/error.ts";
+import { limits } from "../../base/limit.ts";
+import type { Labels } from "../cluster/meta.ts";
+import { getMode, type Service } from "../service/service.ts";
+import type { ServiceSpec } from "../service/spec.ts";
+
+/** Service label that sets the autoscaler's replica range, such as `2..10`. */
+const autoscaleLabel = "skein.autoscale";
+const cpuLabel = "skein.autoscale.cpu";
+const settleLabel = "skein.autoscale.settle";
+export const autoscaleLabels: readonly string[] = [autoscaleLabel, cpuLabel, settleLabel];
+
+/** A service's autoscaling settings. */
+export interface Autoscale {
+  readonly min: number;
+  readonly max: number;
+  /** Target CPU usage per task, as a fraction of its CPU reservation, its limit, or one core. Defaults to 0.8. */
+  readonly cpu: number;
+  /** How long the load must stay low before the service is scaled down. */
+  readonly settleMs: number;
+}
+
+/** Records how the replica count of an autoscaled service was set. Stored with the service. */
+export interface ScaleState {
+  /**
+   * The replica count that the user last requested. Requesting it again, such as by redeploying the same compose file,
+   * has no effect.
+   */
+  readonly asked: number;
+  /** The time and reason of the autoscaler's last change. */
+  readonly chosen?: { readonly at: Instant; readonly reason: string };
+}
+
+/** Undefined for services without autoscaling. */
+export function parseAutoscale({ Labels }: Pick<ServiceSpec, "Labels">): Autoscale | undefined {
+  const range = parseRange(Labels);
+  if (range === undefined) return undefined;
+  const cpu = Number((Labels[cpuLabel] ?? "80%").replace("%", "")) / 100;
+  return { ...range, cpu, settleMs: parseDurationMs(Labels[settleLabel]) ?? 300_000 };
+}
+
+/** Throws INVALID with the name of the offending label. */
+export function validateAutoscale(spec: Pick<ServiceSpec, "Labels" | "Mode">): void {
+  const [label, value] = Object.entries(spec.Labels).find(([name]) => autoscaleLabels.includes(name)) ?? [];
+  if (label === undefined) return;
+  if (getMode(spec.Mode).kind !== "replicated") {
+    throw invalid(`label ${label}: only replicated services can be autoscaled; remove the label`);
+  }
+  const { [autoscaleLabel]: range, [cpuLabel]: cpu = "80%", [settleLabel]: settle = "5m" } = spec.Labels;
+  if (range === undefined) throw invalid(`label ${label}=${value} requires the label ${autoscaleLabel}, such as 2..10`);
+  if (parseRange(spec.Labels) === undefined) {
+    throw invalid(
+      `label ${autoscaleLabel}: "${range}" is not a valid replica range; use values from 1 to ${limits.serviceTasksMax}, such as 2..10`,
+    );
+  }
+  if (!/^[1-9]\d{0,3}%$/.test(cpu)) throw invalid(`label ${cpuLabel}: "${cpu}" is not a percentage such as 80%`);
+  if (parseDurationMs(settle) === undefined)
+    throw invalid(`label ${settleLabel}: "${settle}" is not a duration such as 5m`);
+}
+
+/**
+ * Returns the requested spec with the effective replica count. For an autoscaled service, a requested count is ignored
+ * if it is missing or equals the previously requested or current count. `service` is the service being updated.
+ */
+export function applyRequestedReplicas(spec: ServiceSpec, service?: Service): Pick<Service, "spec" | "scale"> {
+  const range = parseAutoscale(spec);
+  const mode = getMode(spec.Mode);
+  if (mode.kind !== "replicated") return { spec };
+  if (range === undefined) return { spec: withReplicas(spec, mode.replicas) };
+  const before = service === undefined ? undefined : getMode(service.spec.Mode);
+  const current = before?.kind === "replicated" ? before.replicas : undefined;
+  // The service may have a stale `scale` from when it was last autoscaled.
+  const scale = service !== undefined && parseAutoscale(service.spec) !== undefined ? service.scale : undefined;
+  const requested = spec.Mode.Replicated?.Replicas;
+  const keepsCurrent =
+    current !== undefined && (requested === undefined || requested === scale?.asked || requested === current);
+  return {
+    spec: withReplicas(spec, clampUnlessZero(keepsCurrent ? current : mode.replicas, range)),
+    scale: keepsCurrent && scale !== undefined ? scale : { asked: mode.replicas },
+  };
+}
+
+/**
+ * Returns the spec to use for a rollback. An autoscaled service keeps its current replica count, because a rollback
+ * does not undo scaling.
+ */
+export function keepCurrentReplicas(spec: ServiceSpec, service: Service): ServiceSpec {
+  const range = parseAutoscale(spec);
+  const currentMode = getMode(service.spec.Mode);
+  return range === undefined || currentMode.kind !== "replicated"
+    ? spec
+    : withReplicas(spec, clampUnlessZero(currentMode.replicas, range));
+}
+
+export function withReplicas(spec: ServiceSpec, replicas: number): ServiceSpec {
+  return { ...spec, Mode: { ...spec.Mode, Replicated: { Replicas: replicas } } };
+}
+
+/**
+ * A count of 0 is kept regardless of the range until the user changes it, so that a service can be scaled to zero for a
+ * migration.
+ */
+function clampUnlessZero(replicas: number, range: Autoscale): number {
+  return replicas === 0 ? 0 : clamp(replicas, range);
+}
+
+export function clamp(replicas: number, { min, max }: Pick<Autoscale, "min" | "max">): number {
+  return Math.min(Math.max(replicas, min), max);
+}
+
+function parseRange(labels: Labels): Pick<Autoscale, "min" | "max"> | undefined {
+  const [, first, last] = /^([1-9]\d*)\.\.([1-9]\d*)$/.exec(labels[autoscaleLabel] ?? "") ?? [];
+  const [min, max] = [Number(first), Number(last)];
+  return min <= max && max <= limits.serviceTasksMax ? { min, max } : undefined;
+}

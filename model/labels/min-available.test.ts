@@ -1,0 +1,103 @@
+import { describe, expect, test } from "vitest";
+import type { ServiceSpec } from "../service/spec.ts";
+import { getMinAvailable, isValidMinAvailable, requiresAllReplicas } from "./min-available.ts";
+import { getUpdateOrder, startsReplacementFirst, validateMinAvailable } from "./update-order.ts";
+
+type Part = Partial<Omit<ServiceSpec, "Labels">> & { readonly label?: string; readonly onLost?: string };
+
+const volume = { Type: "volume", Source: "data", Target: "/data" } as const;
+const stateful = { ContainerSpec: { Image: "x", Mounts: [volume] }, ForceUpdate: 0, Runtime: "container" } as const;
+
+function makeSpec({ label, onLost, ...part }: Part): ServiceSpec {
+  return {
+    Name: "web",
+    Labels: {
+      ...(label === undefined ? {} : { "skein.min-available": label }),
+      ...(onLost === undefined ? {} : { "skein.on-lost": onLost }),
+    },
+    TaskTemplate: { ContainerSpec: { Image: "x" }, ForceUpdate: 0, Runtime: "container" },
+    Mode: { Replicated: { Replicas: 5 } },
+    ...part,
+  };
+}
+
+test.each(["0", "2", "100", "0%", "50%", "100%"])("accepts %s as a task count", (text) => {
+  expect(isValidMinAvailable(text)).toBe(true);
+});
+
+test.each(["", "half", "-1", "+1", "1.5", "50 %", "%", "101%", "1e3", "0x2", "9999999999"])(
+  "rejects %s as a task count",
+  (text) => {
+    expect(isValidMinAvailable(text)).toBe(false);
+  },
+);
+
+test.each<[string | undefined, number, number]>([
+  [undefined, 5, 0],
+  ["0", 5, 0],
+  ["2", 5, 2],
+  ["7", 5, 5],
+  ["50%", 5, 3],
+  ["50%", 4, 2],
+  ["1%", 5, 1],
+  ["14%", 50, 7],
+  ["100%", 5, 5],
+  ["3", 0, 0],
+])("label %s with %i replicas requires %i running tasks", (label, Replicas, needed) => {
+  const spec = makeSpec({ ...(label === undefined ? {} : { label }), Mode: { Replicated: { Replicas } } });
+  expect(getMinAvailable(spec)).toBe(needed);
+  expect(requiresAllReplicas(spec)).toBe(Replicas > 0 && needed === Replicas);
+});
+
+describe("update order (stop-first or start-first)", () => {
+  test.each<[string, Part, boolean, boolean]>([
+    ["as Docker", {}, false, false],
+    ["start-first", { UpdateConfig: { Order: "start-first" } }, true, true],
+    ["fewer than all", { label: "4" }, false, false],
+    ["all of them", { label: "5" }, true, true],
+    ["fenced", { UpdateConfig: { Order: "start-first" }, onLost: "fence" }, false, false],
+    ["with volume data", { UpdateConfig: { Order: "start-first" }, TaskTemplate: stateful }, true, false],
+    ["all of them, with volume data", { label: "100%", TaskTemplate: stateful }, false, false],
+    ["global", { UpdateConfig: { Order: "start-first" }, Mode: { Global: {} } }, true, false],
+  ])("%s", (_, part, updates, moves) => {
+    const spec = makeSpec(part);
+    expect(getUpdateOrder(spec, spec.UpdateConfig)).toBe(updates ? "start-first" : "stop-first");
+    expect(startsReplacementFirst(spec)).toBe(moves);
+  });
+});
+
+describe("rejects settings that can never be satisfied", () => {
+  test.each<[string, Part, string]>([
+    [
+      "global",
+      { label: "1", Mode: { Global: {} } },
+      "label skein.min-available: only supported for replicated services",
+    ],
+    [
+      "a job",
+      { label: "1", Mode: { ReplicatedJob: {} } },
+      "label skein.min-available: only supported for replicated services",
+    ],
+    [
+      "never two of a slot",
+      { label: "100%", onLost: "fence" },
+      "label skein.min-available: 100% keeps all replicas running, but label skein.on-lost=fence never runs two",
+    ],
+    [
+      "volume data, and nothing else started before",
+      { label: "5", TaskTemplate: stateful },
+      "label skein.min-available: 5 keeps all replicas running, but slots with volume data",
+    ],
+  ])("%s", (_, part, text) => {
+    expect(() => validateMinAvailable(makeSpec(part))).toThrow(text);
+  });
+
+  test.each<[string, Part]>([
+    ["no label", { onLost: "fence" }],
+    ["fewer than all, fenced", { label: "80%", onLost: "fence" }],
+    ["nothing to keep", { label: "1", onLost: "fence", Mode: { Replicated: { Replicas: 0 } } }],
+    ["volume data, side by side", { label: "5", TaskTemplate: stateful, UpdateConfig: { Order: "start-first" } }],
+  ])("accepts %s", (_, part) => {
+    expect(() => validateMinAvailable(makeSpec(part))).not.toThrow();
+  });
+});

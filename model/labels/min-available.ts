@@ -1,0 +1,45 @@
+import { getMode } from "../service/service.ts";
+import type { ServiceSpec } from "../service/spec.ts";
+
+/** Service label: the number of tasks that must keep running during planned disruptions, such as `2` or `50%`. */
+export const minAvailableLabel = "skein.min-available";
+
+/**
+ * Returns the required number of running tasks, or 0 without the label. Percentages are rounded up, and the result is
+ * capped at the replica count.
+ */
+export function getMinAvailable({ Labels, Mode }: Pick<ServiceSpec, "Labels" | "Mode">): number {
+  const mode = getMode(Mode);
+  const requested = parseAmount(Labels[minAvailableLabel] ?? "0");
+  if (mode.kind !== "replicated" || requested === undefined) return 0;
+  return Math.min(
+    mode.replicas,
+    requested.isShare ? Math.ceil((mode.replicas * requested.value) / 100) : requested.value,
+  );
+}
+
+/**
+ * Returns whether all replicas must stay available, so that a task can be stopped only after its replacement is
+ * running.
+ */
+export function requiresAllReplicas(spec: Pick<ServiceSpec, "Labels" | "Mode">): boolean {
+  const mode = getMode(spec.Mode);
+  return mode.kind === "replicated" && mode.replicas > 0 && getMinAvailable(spec) === mode.replicas;
+}
+
+export function isValidMinAvailable(text: string): boolean {
+  return parseAmount(text) !== undefined;
+}
+
+interface Amount {
+  readonly value: number;
+  /** Whether `value` is a percentage of the replicas. */
+  readonly isShare: boolean;
+}
+
+function parseAmount(text: string): Amount | undefined {
+  const [, digits, percent] = /^(\d{1,9})(%?)$/.exec(text) ?? [];
+  if (digits === undefined) return undefined;
+  const amount = { value: Number(digits), isShare: percent === "%" };
+  return amount.isShare && amount.value > 100 ? undefined : amount;
+}

@@ -1,0 +1,142 @@
+import { Cron } from "croner";
+import type { Instant } from "../../base/clock.ts";
+import { getErrorMessage, invalid } from "../../base/error.ts";
+import { limits } from "../../base/limit.ts";
+import type { Labels } from "../cluster/meta.ts";
+
+/** A job's schedule, parsed from its service labels. */
+export interface Schedule {
+  /** Five fields, or one of the short forms such as `@hourly`. */
+  readonly expression: string;
+  readonly timezone: string;
+  /** The policy for a run that is due while the previous run is still in progress. */
+  readonly overlap: "skip" | "queue" | "replace";
+  /** The policy for a run that was due while there was no leader. */
+  readonly misfire: "run" | "skip";
+  /** If true, no new runs are started. */
+  readonly suspend: boolean;
+}
+
+/** Parses the schedule labels, if present. Throws INVALID with the name of the offending label. */
+export function parseSchedule(labels: Labels): Schedule | undefined {
+  const expression = labels[scheduleLabel];
+  for (const label of Object.keys(labels)) {
+    if (!label.startsWith(`${scheduleLabel}.`)) continue;
+    if (!options.includes(label))
+      throw invalid(`label ${label} is unknown; the options for ${scheduleLabel} are ${options.join(", ")}`);
+    if (expression === undefined) throw invalid(`label ${label} requires the label ${scheduleLabel}`);
+  }
+  if (expression === undefined) return undefined;
+  return {
+    expression: expression.trim(),
+    timezone: labels[option.timezone] ?? "UTC",
+    overlap: parseEnumLabel(labels, option.overlap, ["skip", "queue", "replace"]),
+    misfire: parseEnumLabel(labels, option.misfire, ["run", "skip"]),
+    suspend: parseEnumLabel(labels, option.suspend, ["false", "true"]) === "true",
+  };
+}
+
+/** Throws INVALID with the name of the offending label if the schedule is invalid or would never run. */
+export function validateSchedule(labels: Labels, isJob: boolean): void {
+  const schedule = parseSchedule(labels);
+  if (schedule === undefined) return;
+  if (!isJob)
+    throw invalid(`label ${scheduleLabel}: only services in mode replicated-job or global-job can have a schedule`);
+  if (!isTimezone(schedule.timezone))
+    throw invalid(`label ${option.timezone}: '${schedule.timezone}' is not a valid time zone`);
+  const { expression } = schedule;
+  if (expression.length > limits.scheduleLengthMax) {
+    throw invalid(
+      `label ${scheduleLabel}: a schedule can have at most ${limits.scheduleLengthMax} characters; use ranges or steps`,
+    );
+  }
+  if (!expressionPattern.test(expression)) {
+    throw invalid(
+      `label ${scheduleLabel}: '${expression}' must have five fields or be one of @hourly, @daily, @weekly, …`,
+    );
+  }
+  if (hasNextRun(schedule)) return;
+  throw invalid(`label ${scheduleLabel}: '${expression}' does not match any date`);
+}
+
+/** Returns the first due time after `after`. The result depends only on the expression and the time zone. */
+export function getNextRun(schedule: Schedule, after: Instant): Instant | undefined {
+  return createCron(schedule).nextRun(new Date(after))?.getTime();
+}
+
+/**
+ * Scans the due times starting at `first`. `last` is the latest due time after `since` and up to `now`. `next` is the
+ * first due time after `now`.
+ */
+export function scanDueTimes(
+  schedule: Schedule,
+  { first, since, now }: { readonly first: Instant; readonly since: Instant; readonly now: Instant },
+): { readonly last: Instant | undefined; readonly next: Instant | undefined } {
+  const cron = createCron(schedule);
+  let last = first > since ? first : undefined;
+  let next = cron.nextRun(new Date(last ?? since));
+  for (; next !== null && next.getTime() <= now; next = cron.nextRun(next)) last = next.getTime();
+  return { last, next: next?.getTime() };
+}
+
+const scheduleLabel = "skein.schedule";
+const option = {
+  timezone: "skein.schedule.timezone",
+  overlap: "skein.schedule.overlap",
+  misfire: "skein.schedule.misfire",
+  suspend: "skein.schedule.suspend",
+} as const;
+const options: readonly string[] = Object.values(option);
+export const scheduleLabels: readonly string[] = [scheduleLabel, ...options];
+const expressionPattern = /^(\S+\s+\S+\s+\S+\s+\S+\s+\S+|@(hourly|daily|midnight|weekly|monthly|yearly|annually))$/i;
+
+/** The Cron object is paused and has no callback, so it only computes times. */
+function createCron({ expression, timezone }: Schedule): Cron {
+  return new Cron(withExplicitRanges(expression), { paused: true, mode: "5-part", timezone });
+}
+
+/** The highest minute, hour, day of the month, month and day of the week. */
+const fieldMax: readonly number[] = [59, 23, 31, 12, 6];
+
+/** Rewrites a step from a start value, `0/5`, as `0-59/5`. Most cron implementations accept both; croner needs the range. */
+function withExplicitRanges(expression: string): string {
+  const fields = expression.split(/\s+/).map((field, index) =>
+    field.replace(/(?<=^|,)(\d+|[a-z]{3})(?=\/)/gi, (start) => {
+      // Sunday can also be written as 7.
+      const end = Math.max(fieldMax[index] ?? 0, Number(start) || 0);
+      return `${start}-${end}`;
+    }),
+  );
+  return fields.join(" ");
+}
+
+/** The first allowed value is the default. */
+function parseEnumLabel<Word extends string>(
+  labels: Labels,
+  label: string,
+  allowedValues: readonly [Word, ...Word[]],
+): Word {
+  const value = labels[label];
+  if (value === undefined) return allowedValues[0];
+  const match = allowedValues.find((candidate) => candidate === value);
+  if (match === undefined) throw invalid(`label ${label}: '${value}' must be one of ${allowedValues.join(", ")}`);
+  return match;
+}
+
+function hasNextRun(schedule: Schedule): boolean {
+  try {
+    return getNextRun(schedule, 0) !== undefined;
+  } catch (error) {
+    throw invalid(
+      `label ${scheduleLabel}: '${schedule.expression}' is not a valid cron expression (${getErrorMessage(error)})`,
+    );
+  }
+}
+
+function isTimezone(timezone: string): boolean {
+  try {
+    return new Intl.DateTimeFormat("en", { timeZone: timezone }).resolvedOptions().timeZone !== "";
+  } catch {
+    return false; // Intl throws for an unknown zone.
+  }
+}

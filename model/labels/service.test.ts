@@ -1,0 +1,111 @@
+import { expect, test } from "vitest";
+import { validateServiceLabels } from "./service.ts";
+
+interface InvalidCase {
+  readonly what: string;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly text: string;
+}
+
+const invalidCases: readonly InvalidCase[] = [
+  {
+    what: "a back-off limit that is no duration",
+    labels: { "skein.restart.max-delay": "soon" },
+    text: 'label skein.restart.max-delay: "soon" is not a duration such as 30s or 5m',
+  },
+  {
+    what: "a duration of many digits",
+    labels: { "skein.lost-after": `${"9".repeat(2_000)}h` },
+    text: "label skein.lost-after is too long: 2001 characters (maximum: 64)",
+  },
+  {
+    what: "more addresses than there are nodes",
+    labels: { "skein.publish-on": "10.0.0.1,".repeat(10_000) },
+    text: "label skein.publish-on is too long: 90000 characters (maximum: 20000)",
+  },
+  {
+    what: "a negative stable time",
+    labels: { "skein.restart.stable-after": "-5s" },
+    text: 'label skein.restart.stable-after: "-5s" is not a duration such as 30s or 5m',
+  },
+  {
+    what: "a time beyond all times",
+    labels: { "skein.lost-after": "99999999999999h" },
+    text: 'label skein.lost-after: "99999999999999h" is not a duration such as 30s or 5m',
+  },
+  {
+    what: "a back-off that is neither on nor off",
+    labels: { "skein.restart.backoff": "maybe" },
+    text: 'label skein.restart.backoff: "maybe" is not one of on, off, true, false',
+  },
+  {
+    what: "a restart label that nobody knows",
+    labels: { "skein.restart.max": "5m" },
+    text: "label skein.restart.max is not known",
+  },
+  {
+    what: "a label of ours that nobody knows",
+    labels: { "skein.min-availabel": "2" },
+    text: "label skein.min-availabel is unknown; valid labels are skein.affinity, skein.autoscale, skein.autoscale.cpu,",
+  },
+  {
+    what: "a pull rule that nobody knows",
+    labels: { "skein.pull": "never" },
+    text: 'label skein.pull: "never" is not one of always, missing',
+  },
+  {
+    what: "an on-lost rule that nobody knows",
+    labels: { "skein.on-lost": "panic" },
+    text: 'label skein.on-lost: "panic" is not one of replace, keep, fence',
+  },
+  {
+    what: "a grace period that is no duration",
+    labels: { "skein.lost-after": "20" },
+    text: 'label skein.lost-after: "20" is not a duration such as 30s or 5m',
+  },
+  {
+    what: "a grace period where nothing is replaced",
+    labels: { "skein.on-lost": "keep", "skein.lost-after": "1m" },
+    text: "label skein.lost-after cannot be combined with skein.on-lost=keep",
+  },
+  {
+    what: "a node's address that is none",
+    labels: { "skein.publish-on": "127.0.0.1,eth1" },
+    text: 'label skein.publish-on: "127.0.0.1,eth1" is not a list of node addresses or subnets such as',
+  },
+  {
+    what: "a rule in place of an address",
+    labels: { "skein.publish-on": "10.0.0.1 accept" },
+    text: "is not addresses",
+  },
+  { what: "a subnet of 33 bits", labels: { "skein.publish-on": "10.0.0.0/33" }, text: "is not addresses" },
+  {
+    what: "a stop label that says neither",
+    labels: { "skein.stopped": "yes" },
+    text: 'label skein.stopped: "yes" is not one of true, false',
+  },
+  {
+    what: "a rebalance label that says neither",
+    labels: { "skein.rebalance": "always" },
+    text: 'label skein.rebalance: "always" is not one of auto, off',
+  },
+  {
+    what: "a number of tasks that is none",
+    labels: { "skein.min-available": "half" },
+    text: 'label skein.min-available: "half" is not a number of tasks such as 2, or a percentage such as 50%',
+  },
+  {
+    what: "moves start-first of a fenced service",
+    labels: { "skein.rebalance": "auto", "skein.on-lost": "fence" },
+    text: "label skein.rebalance: auto briefly runs two tasks of a slot, so it conflicts with skein.on-lost=fence",
+  },
+];
+
+test.each(invalidCases)("$what", ({ labels, text }) => {
+  expect(() => validateServiceLabels(labels)).toThrow(text);
+});
+
+test("accepts labels outside the skein namespace unchanged", () => {
+  expect(() => validateServiceLabels({ "com.example.tier": "web", "skein.on-lost": "keep", skein: "" })).not.toThrow();
+  expect(() => validateServiceLabels({ constructor: "acme" })).not.toThrow();
+});

@@ -1,0 +1,160 @@
+import { parseDurationMs } from "../../base/duration.ts";
+import { invalid } from "../../base/error.ts";
+import { limits, times } from "../../base/limit.ts";
+import type { Labels } from "../cluster/meta.ts";
+import { affinityLabels } from "./affinity.ts";
+import { autoscaleLabels } from "./autoscale.ts";
+import { isValidMinAvailable, minAvailableLabel } from "./min-available.ts";
+import { publishIpv6Label } from "./publish-ipv6.ts";
+import { isValidPublishOn, publishOnLabel } from "./publish-on.ts";
+import { scheduleLabels } from "./schedule.ts";
+import { stickyLabel } from "./sticky.ts";
+import { stoppedLabel } from "./stopped.ts";
+import { volumeAffinityLabel } from "./volume-affinity.ts";
+
+/*
+ * Service labels for settings that Docker's API lacks. They are always read from the current service, so a label change
+ * also applies to running tasks.
+ */
+
+/** Restart backoff settings for tasks that fail repeatedly. */
+export interface BackOff {
+  readonly isOn: boolean;
+  /** The upper bound of the restart delay. */
+  readonly maxDelayMs: number;
+  /**
+   * A task that ran this long is not in a crash loop. Defaults to the restart policy's window, or to a built-in value.
+   */
+  readonly stableAfterMs?: number;
+}
+
+export function parseBackOff(labels: Labels): BackOff {
+  const stableAfterMs = parseDurationMs(labels[labelNames.stableAfter]);
+  return {
+    isOn: !["off", "false"].includes(labels[labelNames.backOff] ?? "on"),
+    maxDelayMs: parseDurationMs(labels[labelNames.maxDelay]) ?? times.restartDelayMaxMs,
+    ...(stableAfterMs === undefined ? {} : { stableAfterMs }),
+  };
+}
+
+/** The policy for tasks whose node is down. */
+export type NodeLossPolicy =
+  /**
+   * Replace the task after `afterMs` (immediately by default). If the node returns with the task still running, the
+   * task is kept and its replacement is removed.
+   */
+  | { readonly kind: "replace"; readonly afterMs: number }
+  /** Do not replace the task until the node returns or is removed. */
+  | { readonly kind: "keep" }
+  /** Like `keep`, but a slot's next task also never starts until the previous task is confirmed to have stopped. */
+  | { readonly kind: "fence" };
+
+export function parseOnLost(labels: Labels): NodeLossPolicy {
+  const kind = labels[labelNames.onLost];
+  if (kind === "keep" || kind === "fence") return { kind };
+  return { kind: "replace", afterMs: parseDurationMs(labels[labelNames.lostAfter]) ?? 0 };
+}
+
+/** Service label: `auto` rebalances the tasks when a node joins or returns. */
+export const rebalanceLabel = "skein.rebalance";
+
+/**
+ * Service label: `always` pulls the image tag for every task, as Docker Swarm does. `missing` pulls only if the image
+ * is not on the node. By default, each node pulls the tag once per service version.
+ */
+export const pullLabel = "skein.pull";
+
+/** Service label: `true` publishes the ports even on nodes where a host process is listening on them. */
+export const takePortsLabel = "skein.take-ports";
+
+/** Returns whether the label is a Skein service label. */
+export function isServiceLabel(label: string): boolean {
+  return rules.has(label) || checkedElsewhere.includes(label);
+}
+
+/** Throws INVALID for a `skein.*` label with an unknown name or an invalid value. */
+export function validateServiceLabels(labels: Labels): void {
+  for (const [label, value] of Object.entries(labels)) {
+    const rule = rules.get(label);
+    if (label.startsWith(skeinLabelPrefix)) validateLabelLength(`label ${label}`, value, rule?.lengthMax);
+    if (rule !== undefined && !rule.accepts(value)) throw invalid(`label ${label}: "${value}" is not ${rule.expected}`);
+    if (rule !== undefined || !label.startsWith(skeinLabelPrefix) || checkedElsewhere.includes(label)) continue;
+    const names = [...rules.keys(), ...checkedElsewhere].sort();
+    throw invalid(`label ${label} is unknown; valid labels are ${names.join(", ")}`);
+  }
+  const onLost = labels[labelNames.onLost];
+  if (labels[labelNames.lostAfter] !== undefined && (onLost === "keep" || onLost === "fence")) {
+    throw invalid(`label ${labelNames.lostAfter} cannot be combined with ${labelNames.onLost}=${onLost}`);
+  }
+  if (labels[labelNames.rebalance] === "auto" && onLost === "fence") {
+    throw invalid(
+      `label ${labelNames.rebalance}: auto briefly runs two tasks of a slot, so it conflicts with ${labelNames.onLost}=fence`,
+    );
+  }
+}
+
+/** Throws INVALID if a label value is too long. Called before the value is parsed. */
+export function validateLabelLength(subject: string, value: string, lengthMax: number = limits.labelLengthMax): void {
+  if (value.length > lengthMax) {
+    throw invalid(`${subject} is too long: ${value.length} characters (maximum: ${lengthMax})`);
+  }
+}
+
+const labelNames = {
+  rebalance: rebalanceLabel,
+  backOff: "skein.restart.backoff",
+  maxDelay: "skein.restart.max-delay",
+  stableAfter: "skein.restart.stable-after",
+  onLost: "skein.on-lost",
+  lostAfter: "skein.lost-after",
+} as const;
+
+interface Rule {
+  readonly expected: string;
+  readonly lengthMax?: number;
+  readonly accepts: (value: string) => boolean;
+}
+
+const oneOf = (...allowedValues: readonly string[]): Rule => ({
+  expected: `one of ${allowedValues.join(", ")}`,
+  accepts: (value) => allowedValues.includes(value),
+});
+const duration: Rule = {
+  expected: "a duration such as 30s or 5m",
+  lengthMax: limits.quantityLengthMax,
+  accepts: (value) => parseDurationMs(value) !== undefined,
+};
+
+const rules: ReadonlyMap<string, Rule> = new Map(
+  Object.entries({
+    [labelNames.rebalance]: oneOf("auto", "off"),
+    [pullLabel]: oneOf("always", "missing"),
+    [labelNames.backOff]: oneOf("on", "off", "true", "false"),
+    [labelNames.maxDelay]: duration,
+    [labelNames.stableAfter]: duration,
+    [labelNames.onLost]: oneOf("replace", "keep", "fence"),
+    [labelNames.lostAfter]: duration,
+    [stoppedLabel]: oneOf("true", "false"),
+    [stickyLabel]: oneOf("client-ip", "off"),
+    [publishIpv6Label]: oneOf("auto", "relay"),
+    [takePortsLabel]: oneOf("true", "false"),
+    [publishOnLabel]: {
+      expected: "a list of node addresses or subnets such as 127.0.0.1,10.0.0.0/8",
+      accepts: isValidPublishOn,
+    },
+    [minAvailableLabel]: {
+      expected: "a number of tasks such as 2, or a percentage such as 50%",
+      accepts: isValidMinAvailable,
+    },
+  }),
+);
+
+/** The prefix reserved for Skein's labels. An unknown label with this prefix is treated as a typo. */
+export const skeinLabelPrefix = "skein.";
+/** Labels that are validated elsewhere, because their valid values depend on other parts of the spec. */
+const checkedElsewhere: readonly string[] = [
+  ...affinityLabels,
+  ...autoscaleLabels,
+  ...scheduleLabels,
+  volumeAffinityLabel,
+];

@@ -1,0 +1,83 @@
+import type { ServiceSpec } from "../service/spec.ts";
+import { type Affinity, parseAffinity } from "./affinity.ts";
+import { type Autoscale, parseAutoscale } from "./autoscale.ts";
+import { getMinAvailable, requiresAllReplicas } from "./min-available.ts";
+import { isRelayed } from "./publish-ipv6.ts";
+import { parsePublishOn } from "./publish-on.ts";
+import { parseSchedule, type Schedule } from "./schedule.ts";
+import { type BackOff, type NodeLossPolicy, parseBackOff, parseOnLost, rebalanceLabel } from "./service.ts";
+import { isSticky } from "./sticky.ts";
+import { isStopped } from "./stopped.ts";
+import { keepsVolumes } from "./volume-affinity.ts";
+
+/**
+ * Returns the settings in a service's labels. Specs are immutable, so each label is parsed lazily and cached per spec.
+ * Reading a setting throws INVALID if its stored label is invalid.
+ */
+export function getServiceSettings(spec: ServiceSpec): ServiceSettings {
+  const cached = settings.get(spec);
+  if (cached !== undefined) return cached;
+  const created = new ServiceSettings(spec);
+  settings.set(spec, created);
+  return created;
+}
+
+const settings = new WeakMap<ServiceSpec, ServiceSettings>();
+
+class ServiceSettings {
+  readonly #spec: ServiceSpec;
+
+  constructor(spec: ServiceSpec) {
+    this.#spec = spec;
+  }
+
+  get affinity(): Affinity | undefined {
+    return this.#memoize("affinity", parseAffinity(this.#spec.Labels));
+  }
+  get autoscale(): Autoscale | undefined {
+    return this.#memoize("autoscale", parseAutoscale(this.#spec));
+  }
+  get backOff(): BackOff {
+    return this.#memoize("backOff", parseBackOff(this.#spec.Labels));
+  }
+  /** Whether all replicas must stay available during planned disruptions. */
+  get isAllNeeded(): boolean {
+    return this.#memoize("isAllNeeded", requiresAllReplicas(this.#spec));
+  }
+  /** Whether the service is rebalanced automatically when a node joins or returns. */
+  get isRebalancedAlone(): boolean {
+    return this.#memoize("isRebalancedAlone", this.#spec.Labels[rebalanceLabel] === "auto");
+  }
+  get isRelayed(): boolean {
+    return this.#memoize("isRelayed", isRelayed(this.#spec.Labels));
+  }
+  get isSticky(): boolean {
+    return this.#memoize("isSticky", isSticky(this.#spec.Labels));
+  }
+  get isStopped(): boolean {
+    return this.#memoize("isStopped", isStopped(this.#spec));
+  }
+  get keepsVolumes(): boolean {
+    return this.#memoize("keepsVolumes", keepsVolumes(this.#spec));
+  }
+  /** The number of tasks that must keep running during planned disruptions. */
+  get minAvailable(): number {
+    return this.#memoize("minAvailable", getMinAvailable(this.#spec));
+  }
+  get onLost(): NodeLossPolicy {
+    return this.#memoize("onLost", parseOnLost(this.#spec.Labels));
+  }
+  /** The node addresses on which the service's ports are published, or undefined for all nodes. */
+  get publishOn(): readonly string[] | undefined {
+    return this.#memoize("publishOn", parsePublishOn(this.#spec.Labels));
+  }
+  get schedule(): Schedule | undefined {
+    return this.#memoize("schedule", parseSchedule(this.#spec.Labels));
+  }
+
+  /** Caches the value by replacing the getter. */
+  #memoize<Value>(name: keyof ServiceSettings, value: Value): Value {
+    Object.defineProperty(this, name, { value });
+    return value;
+  }
+}

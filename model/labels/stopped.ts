@@ -1,0 +1,20 @@
+import type { Instant } from "../../base/clock.ts";
+import type { ServiceSpec } from "../service/spec.ts";
+
+/** Service label: `true` stops the tasks but keeps the spec, including the replica count. */
+export const stoppedLabel = "skein.stopped";
+
+export function isStopped({ Labels }: Pick<ServiceSpec, "Labels">): boolean {
+  return Labels[stoppedLabel] === "true";
+}
+
+/** Returns the spec with the `skein.stopped` label set or removed. */
+export function withStopped(spec: ServiceSpec, stopped: boolean): ServiceSpec {
+  const { [stoppedLabel]: _, ...otherLabels } = spec.Labels;
+  return { ...spec, Labels: stopped ? { ...otherLabels, [stoppedLabel]: "true" } : otherLabels };
+}
+
+/** Returns the new `startedAt` field if this spec change starts a stopped service. */
+export function getStartedAt(before: ServiceSpec, after: ServiceSpec, now: Instant): { readonly startedAt?: Instant } {
+  return isStopped(before) && !isStopped(after) ? { startedAt: now } : {};
+}

@@ -1,0 +1,51 @@
+import { invalid } from "../../base/error.ts";
+import { getMode } from "../service/service.ts";
+import type { ServiceSpec, UpdateConfig } from "../service/spec.ts";
+import { minAvailableLabel } from "./min-available.ts";
+import { getServiceSettings } from "./settings.ts";
+
+/**
+ * Returns the effective update order. The configured order is overridden in two cases to avoid a deadlock: start-first
+ * if all replicas must stay available, and stop-first if two tasks of a slot must never overlap.
+ */
+export function getUpdateOrder(
+  spec: ServiceSpec,
+  config: UpdateConfig | undefined,
+): NonNullable<UpdateConfig["Order"]> {
+  const settings = getServiceSettings(spec);
+  if (settings.onLost.kind === "fence") return "stop-first";
+  if (config?.Order === "start-first" || (settings.isAllNeeded && !settings.keepsVolumes)) return "start-first";
+  return "stop-first";
+}
+
+/**
+ * Returns whether a task that is being moved off its node keeps running until its replacement is running. This is false
+ * for tasks with local volume data, which cannot be replaced on another node.
+ */
+export function startsReplacementFirst(spec: ServiceSpec): boolean {
+  const isReplicated = getMode(spec.Mode).kind === "replicated";
+  return (
+    isReplicated && !getServiceSettings(spec).keepsVolumes && getUpdateOrder(spec, spec.UpdateConfig) === "start-first"
+  );
+}
+
+/** Throws INVALID if the label does not apply to the service or would block all updates. */
+export function validateMinAvailable(spec: ServiceSpec): void {
+  const text = spec.Labels[minAvailableLabel];
+  if (text === undefined) return;
+  const label = `label ${minAvailableLabel}`;
+  if (getMode(spec.Mode).kind !== "replicated") {
+    throw invalid(`${label}: only supported for replicated services; remove the label`);
+  }
+  const { isAllNeeded, onLost, keepsVolumes } = getServiceSettings(spec);
+  if (!isAllNeeded) return;
+  const prefix = `${label}: ${text} keeps all replicas running`;
+  if (onLost.kind === "fence") {
+    throw invalid(`${prefix}, but label skein.on-lost=fence never runs two tasks of a slot at once; use a lower value`);
+  }
+  if (keepsVolumes && spec.UpdateConfig?.Order !== "start-first") {
+    const reason =
+      "slots with volume data (label skein.volume-affinity) stop the old task before starting the new task";
+    throw invalid(`${prefix}, but ${reason}; use a lower value, or set UpdateConfig.Order to start-first`);
+  }
+}

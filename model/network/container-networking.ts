@@ -1,0 +1,63 @@
+import type { Labels } from "../cluster/meta.ts";
+import type { ExtraSubnets } from "./addressing.ts";
+
+/** A network that must exist on this node's engine before a container can be attached to it. */
+export interface EngineNetwork extends ExtraSubnets {
+  readonly name: string;
+  readonly driver: string;
+  readonly ipamDriver: string;
+  readonly options: Labels;
+  readonly labels: Labels;
+  readonly subnet: string;
+  readonly gateway: string;
+  readonly internal: boolean;
+  /** The config-only network on this engine that provides the subnets and options. */
+  readonly configFrom?: string;
+}
+
+/**
+ * A container's attachment to one network. The container is created with its first attachment, and the rest are
+ * connected before it starts.
+ */
+export interface EngineAttachment {
+  readonly network: EngineNetwork;
+  /** Without prefix length. */
+  readonly address: string;
+  readonly ipv6Address?: string;
+  /** The user's options for the network's driver. */
+  readonly driverOptions?: Labels;
+  /** DNS aliases for the container that the engine resolves. */
+  readonly aliases?: readonly string[];
+}
+
+/** The network configuration to pass to the engine for a task's container. */
+export interface ContainerNetworking {
+  readonly attachments: readonly EngineAttachment[];
+  /** The address that the container's hostname resolves to, if it differs from the first attachment's address. */
+  readonly ownAddress?: string;
+  /** DNS servers for HostConfig.Dns. */
+  readonly dns: readonly string[];
+  /** Options for HostConfig.DnsOptions. They precede the user's options. */
+  readonly dnsOptions?: readonly string[];
+  /**
+   * Set for a container that uses only engine networks. The container needs this attachment if it publishes a port or
+   * the engine has no bridge.
+   */
+  readonly gateway?: EngineAttachment;
+}
+
+/** The state of a container's network namespace, as reported by the kernel. */
+export interface SandboxState {
+  readonly interfaces: readonly SandboxInterface[];
+  readonly hasDefaultRoute: boolean;
+}
+
+interface SandboxInterface {
+  readonly name: string;
+  /** Such as "veth". */
+  readonly kind: string;
+  readonly isUp: boolean;
+  readonly hasCarrier: boolean;
+  /** The IPv4 addresses, and the broadcast addresses of their subnets. */
+  readonly addresses: readonly string[];
+}

@@ -1,0 +1,115 @@
+import { asId, type NodeId } from "../../base/id.ts";
+import { familyOf } from "../../base/ip/address.ts";
+import type { View } from "../cluster/view.ts";
+import type { Node } from "../node/node.ts";
+import { connectsThroughNat, findFallbackManager, getUnreachableReason } from "../node/reachability.ts";
+import type { PortConfig, TaskSpec } from "../service/spec.ts";
+import { hasMultipleSubnets, ipv6MtuMin } from "./addressing.ts";
+import { getEncryptionProblem, isEncrypted, isMeshEncrypted, needsEncryption } from "./encryption.ts";
+import { lacksLocalNetworks, needsLocalNetworks } from "./local.ts";
+import type { Network } from "./network.ts";
+
+interface Requirement {
+  concerns(spec: TaskSpec, view: View, ports: readonly PortConfig[]): boolean;
+  /** Returns the reason shown by `service explain` if the node does not meet the requirement, otherwise undefined. */
+  lack(node: Node): string | undefined;
+}
+
+/**
+ * The kernel does not fragment VXLAN packets over IPv6, so the path must also fit 70 bytes of headers. Inside
+ * WireGuard, VXLAN runs over IPv4.
+ */
+const ipv6PathMin = ipv6MtuMin + 70;
+
+/** Network requirements that not every node meets. */
+const requirements = {
+  subnets: {
+    concerns: ({ Networks = [] }, view) =>
+      Networks.some(({ Target }) => hasMultipleSubnets(view.network(asId(Target)))),
+    lack: ({ description }) =>
+      description?.hasIpv6 === undefined
+        ? "its Skein version does not support networks with IPv6 or multiple subnets; upgrade the node"
+        : undefined,
+  },
+  ipv6: {
+    concerns: ({ Networks = [] }, view) =>
+      Networks.some(({ Target }) => view.network(asId(Target))?.ipv6 !== undefined),
+    lack: ({ description }) =>
+      description?.hasIpv6 === false
+        ? "IPv6 is disabled in its kernel; boot the node without ipv6.disable=1"
+        : undefined,
+  },
+  widePath: {
+    concerns: ({ Networks = [] }, view) =>
+      Networks.some(({ Target }) => {
+        const network = view.network(asId(Target));
+        return network?.ipv6 !== undefined && !(isEncrypted(network) && isMeshEncrypted(view.cluster()));
+      }),
+    lack({ dataPathAddress, description }) {
+      const mtu = description?.pathMtu ?? ipv6PathMin;
+      if (familyOf(dataPathAddress) === 4 || mtu >= ipv6PathMin) return undefined;
+      return `its path MTU is ${mtu}, but dual-stack networks over IPv6 need ${ipv6PathMin}; raise the MTU, or encrypt the swarm and the network`;
+    },
+  },
+  encryption: {
+    concerns: needsEncryption,
+    lack(node) {
+      const problem = getEncryptionProblem(node);
+      return problem && `cannot encrypt: ${problem}`;
+    },
+  },
+  reachability: {
+    // Probes use the routing mesh, so they apply to an encrypted network only if the mesh is encrypted too.
+    concerns: (spec, view, ports) =>
+      ports.some(({ PublishMode }) => PublishMode === "ingress") ||
+      getOverlays(spec, view).some((network) => !isEncrypted(network) || isMeshEncrypted(view.cluster())),
+    lack: getUnreachableReason,
+  },
+  unencryptedPath: {
+    concerns: (spec, view) =>
+      getOverlays(spec, view).some((network) => !isEncrypted(network)) && isMeshEncrypted(view.cluster()),
+    lack: (node) =>
+      connectsThroughNat(node) && node.description?.localAddress === undefined
+        ? `it is behind NAT (${node.status.address}) and can only use encrypted networks; recreate the network with encryption`
+        : undefined,
+  },
+  localNetworks: {
+    concerns: needsLocalNetworks,
+    lack: (node) =>
+      lacksLocalNetworks(node)
+        ? "its Skein version cannot attach tasks to these networks; upgrade the node"
+        : undefined,
+  },
+} as const satisfies Record<string, Requirement>;
+
+function getOverlays({ Networks = [] }: TaskSpec, view: View): readonly Network[] {
+  return Networks.flatMap(({ Target }) => view.network(asId(Target)) ?? []).filter(({ kind }) => kind === "overlay");
+}
+
+type RequirementName = keyof typeof requirements;
+/** The object form is the `reachability` requirement with one node exempted. */
+export type NetworkRequirement = RequirementName | { readonly reachableOr: NodeId };
+const names = Object.keys(requirements) as readonly RequirementName[]; // Object.keys returns exactly these keys.
+
+/** `nodes` lets the planner pass its index, because listing the nodes of a modified draft copies all of them. */
+export function getNetworkRequirements(
+  spec: TaskSpec,
+  view: View,
+  ports: readonly PortConfig[] = [],
+  nodes: () => Iterable<Node> = () => view.nodes(),
+): readonly NetworkRequirement[] {
+  return names
+    .filter((name) => requirements[name].concerns(spec, view, ports))
+    .map((name) => {
+      const fallback = name === "reachability" ? findFallbackManager(nodes()) : undefined;
+      return fallback === undefined ? name : { reachableOr: fallback.id };
+    });
+}
+
+/** Returns a reason for each requirement that the node does not meet. */
+export function findUnmetRequirements(required: readonly NetworkRequirement[], node: Node): readonly string[] {
+  return required.flatMap((requirement) => {
+    if (typeof requirement === "string") return requirements[requirement].lack(node) ?? [];
+    return requirement.reachableOr === node.id ? [] : (getUnreachableReason(node) ?? []);
+  });
+}

@@ -1,0 +1,156 @@
+import type { Instant } from "../../base/clock.ts";
+import type { NodeId } from "../../base/id.ts";
+import type { Labels, Meta } from "../cluster/meta.ts";
+import type { NodeEncryption } from "../network/encryption.ts";
+import type { GenericResource } from "../service/spec.ts";
+
+export type Role = "worker" | "manager";
+export type Availability = "active" | "pause" | "drain";
+
+import type { MeshReachability } from "./reachability.ts";
+
+/** A cluster host that runs `skeind` and a Docker Engine. */
+export interface Node {
+  readonly id: NodeId;
+  readonly meta: Meta;
+  readonly spec: NodeSpec;
+  /** The role in the node's certificate. `spec.Role` is the desired role. */
+  readonly role: Role;
+  readonly description?: NodeDescription;
+  readonly status: NodeStatus;
+  /** Present on managers that are Raft members. */
+  readonly manager?: { readonly raftId: number; readonly address: string };
+  /** The manager's Raft log directory, set while its disk is full. The leader sets and clears this field. */
+  readonly fullLogDirectory?: string;
+  /** The node index: unique and starting at 1. The node's /24 mesh subnet starts at the pool base plus index × 256. */
+  readonly slice: number;
+  /** Absent if all of the node's certificates were issued by an older version. */
+  readonly certificate?: CertificateRecord;
+  /** The node's underlay address for VXLAN traffic. */
+  readonly dataPathAddress: string;
+}
+
+/** User-configurable node settings, using Docker's field names. */
+export interface NodeSpec {
+  readonly Name?: string;
+  readonly Labels: Labels;
+  readonly Role: Role;
+  readonly Availability: Availability;
+}
+
+/** Node label: `now` makes a drain stop all tasks immediately, regardless of service settings. */
+export const drainLabel = "skein.drain";
+
+/** Node label: the disk usage above which unused images are removed, such as `85%`. */
+export const imageLimitLabel = "skein.image-limit";
+
+/**
+ * Engine label with the node's Skein version. Each node adds it to its description so that leaders of any version
+ * display it.
+ */
+export const versionLabel = "skein.version";
+
+/**
+ * Engine label with a manager's remote API addresses in order of preference, such as `tcp://192.0.2.10:2376`. Each node
+ * adds it to its description.
+ */
+export const apiLabel = "skein.api";
+
+/** Parses a percentage into a fraction. Returns undefined if it is invalid. */
+export function parsePercentage(text: string): number | undefined {
+  return /^([1-9]\d?|100)%$/.test(text) ? Number(text.slice(0, -1)) / 100 : undefined;
+}
+
+/** Returns whether the node's tasks must stop without waiting for their replacements. */
+export function isImmediateDrain({ spec }: Pick<Node, "spec">): boolean {
+  return spec.Availability === "drain" && spec.Labels[drainLabel] === "now";
+}
+
+/** Whether the node is down, or is a locked manager. Such a node neither votes nor renews its certificate. */
+export function isDownOrLocked({ status }: Pick<Node, "status">): boolean {
+  return status.state === "down" || status.state === "disconnected";
+}
+
+export interface NodeStatus {
+  /**
+   * `disconnected` is a locked manager whose worker still has a session. It keeps its tasks but receives no new tasks.
+   */
+  readonly state: "unknown" | "down" | "ready" | "disconnected";
+  readonly message: string;
+  /** The source address of the node's session. */
+  readonly address: string;
+  /** When the node was marked down. The timeout for orphaning its tasks starts here. */
+  readonly downSince?: Instant;
+}
+
+/** The details that a node reports about itself. */
+export interface NodeDescription {
+  readonly hostname: string;
+  readonly architecture: string;
+  readonly os: string;
+  readonly nanoCpus: number;
+  readonly memoryBytes: number;
+  readonly genericResources?: readonly GenericResource[];
+  readonly engineVersion: string;
+  readonly engineLabels: Labels;
+  readonly plugins: readonly { readonly type: string; readonly name: string }[];
+  /** TCP ports below 30000 on which host processes listen on a wildcard address. */
+  readonly listening?: readonly number[];
+  /**
+   * The host's IPv4 subnets, such as "10.0.5.0/24". Very large subnets are narrowed to the /16 that contains the host's
+   * address.
+   */
+  readonly networks?: readonly string[];
+  /** The smallest MTU of the node's interface and its paths to other nodes. Older versions do not measure it. */
+  readonly pathMtu?: number;
+  /** The host's local IPv4 address, if the data path address is not assigned to the host (1:1 NAT). */
+  readonly localAddress?: string;
+  /** Absent in versions that do not probe. */
+  readonly meshReach?: MeshReachability;
+  /** The engine's and skeind's data directories, if their disk is nearly full. */
+  readonly fullDisks?: readonly string[];
+  /**
+   * The engine's and skeind's data directories, if their disk has no space or inodes left. Such a node accepts no new
+   * tasks.
+   */
+  readonly exhaustedDisks?: readonly string[];
+  /** The resource settings that the kernel cannot enforce: see unsupported-limits.ts. */
+  readonly unsupportedLimits?: readonly string[];
+  /** Set by versions that support autolock. */
+  readonly canLock?: boolean;
+  /** Whether the kernel supports IPv6. Absent in versions that support only one subnet per network. */
+  readonly hasIpv6?: boolean;
+  /** Set by versions that support local networks and can attach tasks on engine networks to overlays and the mesh. */
+  readonly hasLocalNetworks?: boolean;
+  /** Absent in versions without encrypted networks. */
+  readonly encryption?: NodeEncryption;
+  /** From the node's certificate, for the TLS status in `node ls`. */
+  readonly tls?: TlsDescription;
+  /** Whether the node follows a CA rotation automatically. Older versions do not. */
+  readonly followsRoot?: boolean;
+}
+
+/** The `pathMtu` of a node that has not measured a limit yet. */
+export const pathMtuMax = 65_535;
+
+/** Returns undefined only if the node is known to run an older version. */
+export function getPathMtu({ description }: Pick<Node, "description">): number | undefined {
+  return description === undefined ? pathMtuMax : description.pathMtu;
+}
+
+/**
+ * `trustRoot` holds the root CA certificates (PEM) that the node trusts. The first root issued the node's certificate.
+ */
+export interface TlsDescription {
+  readonly trustRoot: string;
+  /** Base64-encoded DER, as is `issuerPublicKey`. */
+  readonly issuerSubject: string;
+  readonly issuerPublicKey: string;
+}
+
+/** The managers' record of the last certificate issued to a node. */
+export interface CertificateRecord {
+  readonly issuedAt: Instant;
+  /** Digests of the node's accepted public keys: the new certificate's key and the key it presented before. */
+  readonly keys: readonly string[];
+}

@@ -1,0 +1,67 @@
+import { isIpv4 } from "../../base/ip/address.ts";
+import { getHostSubnets } from "./description.ts";
+import type { Node } from "./node.ts";
+
+/**
+ * The result of a node's probes over the routing mesh. `managers`: a manager responded, or there is no other manager.
+ * `workers`: only workers responded. `none`: no node responded. `probing`: there is no result yet.
+ */
+export const meshReachabilities = ["probing", "managers", "workers", "none"] as const;
+export type MeshReachability = (typeof meshReachabilities)[number];
+
+/**
+ * Returns whether the node is behind NAT: its session's source address is neither its data path address nor in any of
+ * the host's subnets.
+ */
+export function connectsThroughNat(node: Node): boolean {
+  const { address } = node.status;
+  if (!isIpv4(address) || address === node.dataPathAddress) return false;
+  const localSubnets = ["127.0.0.0/8", ...getHostSubnets(node).filter((network) => !network.includes(":"))];
+  return !localSubnets.some((network) => isInSubnet(address, network));
+}
+
+/** Returns the additional source addresses of the node's VXLAN packets when it is behind NAT. */
+export function getNatSourceAddresses(node: Node): readonly string[] {
+  const local: unknown = node.description?.localAddress;
+  return [...(typeof local === "string" ? [local] : []), ...(connectsThroughNat(node) ? [node.status.address] : [])];
+}
+
+/**
+ * Returns the reason the node is unreachable on the data plane, or undefined if it is reachable or too old to probe. A
+ * node behind NAT needs a response from a manager, because peers behind the same router prove nothing. Any other node
+ * is considered reachable until its probes fail.
+ */
+export function getUnreachableReason(node: Node): string | undefined {
+  const reach = node.description?.meshReach;
+  if (reach === undefined || reach === "managers") return undefined;
+  const { dataPathAddress, status } = node;
+  const isBehindNat = getNatSourceAddresses(node).length > 0;
+  if (reach === "probing") return isBehindNat ? "it is behind NAT, and is still probing the data plane" : undefined;
+  if (reach === "workers" && !isBehindNat) return undefined;
+  const fix = connectsThroughNat(node)
+    ? `it connects from ${status.address}, so join it with that --advertise-addr (1:1 NAT), or encrypt the swarm`
+    : "check the address and open the data plane's UDP port (`skein doctor` has details)";
+  return `overlay traffic cannot reach it at ${dataPathAddress}: ${fix}`;
+}
+
+/**
+ * Returns the manager that still accepts tasks when every node is unreachable. Without this fallback, a second manager
+ * with a closed UDP port would stop all scheduling. Tasks on a single node need no cross-node traffic.
+ */
+export function findFallbackManager(nodes: Iterable<Node>): Node | undefined {
+  let found: Node | undefined;
+  for (const node of nodes) {
+    if (node.status.state === "down") continue;
+    if (node.description?.meshReach !== "none") return undefined;
+    const isCandidate = node.manager !== undefined && node.spec.Availability === "active";
+    if (isCandidate && (found === undefined || node.slice < found.slice)) found = node;
+  }
+  return found;
+}
+
+function isInSubnet(address: string, subnet: string): boolean {
+  const [base = "", prefix = "32"] = subnet.split("/");
+  const blockOf = (text: string): number =>
+    Math.floor(text.split(".").reduce((sum, part) => sum * 256 + Number(part), 0) / 2 ** (32 - Number(prefix)));
+  return blockOf(address) === blockOf(base);
+}

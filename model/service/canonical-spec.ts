@@ -1,0 +1,151 @@
+import { nanosPerMs } from "../../base/clock.ts";
+import { times } from "../../base/limit.ts";
+import { getMode } from "./service.ts";
+import type { ContainerSpec, RestartPolicy, ServiceSpec, TaskSpec, UpdateConfig } from "./spec.ts";
+
+/** Returns whether two specs are semantically equal. `before` is the stored spec, and `after` comes from a client. */
+export function isSameSpec(before: ServiceSpec, after: ServiceSpec): boolean {
+  return (
+    hasSameTasks(before, after) &&
+    toCanonicalJson(normalizeServiceFields(before)) === toCanonicalJson(normalizeServiceFields(after))
+  );
+}
+
+/** Returns whether both specs produce identical tasks. Changes to other fields do not replace running tasks. */
+export function hasSameTasks(before: ServiceSpec, after: ServiceSpec): boolean {
+  return toCanonicalJson(normalizeTaskFields(before, before)) === toCanonicalJson(normalizeTaskFields(after, before));
+}
+
+/** Whether `image` is `pinned` without its digest. */
+export function isTagOf(image: string, pinned: string): boolean {
+  const [tag, pinnedName] = [normalizeImageName(image), normalizeImageName(pinned)];
+  return tag !== pinnedName && tag === pinnedName.split("@", 1)[0];
+}
+
+/** The parts of a spec that do not affect its tasks. */
+function normalizeServiceFields({ Name, Labels, Mode, UpdateConfig, RollbackConfig }: ServiceSpec): unknown {
+  return {
+    Name,
+    labels: sortKeys(Labels),
+    mode: getMode(Mode),
+    update: normalizeUpdateConfig(UpdateConfig),
+    rollback: normalizeUpdateConfig(RollbackConfig),
+  };
+}
+
+function normalizeTaskFields(spec: ServiceSpec, stored: ServiceSpec): unknown {
+  const { Ports, Mode = "vip" } = spec.EndpointSpec ?? {};
+  const networks = [...(spec.TaskTemplate.Networks ?? []), ...(spec.Networks ?? [])];
+  return {
+    ...normalizeTaskSpec(spec.TaskTemplate, stored.TaskTemplate),
+    RestartPolicy: normalizeRestartPolicy(spec),
+    Networks: sortList(networks.map((network) => ({ ...network, Aliases: sortList(network.Aliases) }))),
+    endpoint: { Mode, Ports: sortList(Ports?.map((port) => ({ ...port, PublishedPort: port.PublishedPort ?? 0 }))) },
+  };
+}
+
+function normalizeTaskSpec(spec: TaskSpec, stored: TaskSpec): object {
+  const { Image } = stored.ContainerSpec;
+  // A client that cannot reach the registry sends the image name without a digest. This must not unpin the image.
+  const isUnpinned = isTagOf(spec.ContainerSpec.Image, Image);
+  const Platforms = sortList(isUnpinned ? stored.Placement?.Platforms : spec.Placement?.Platforms);
+  const { Reservations } = spec.Resources ?? {};
+  return {
+    ...spec,
+    ContainerSpec: {
+      ...normalizeContainerSpec(spec.ContainerSpec),
+      Image: normalizeImageName(isUnpinned ? Image : spec.ContainerSpec.Image),
+    },
+    Placement: { ...spec.Placement, Constraints: sortList(spec.Placement?.Constraints), Platforms },
+    Resources: {
+      ...spec.Resources,
+      Reservations: { ...Reservations, GenericResources: sortList(Reservations?.GenericResources) },
+    },
+  };
+}
+
+function normalizeRestartPolicy({ TaskTemplate, Mode }: ServiceSpec): RestartPolicy {
+  const { Condition = "any", ...policy } = TaskTemplate.RestartPolicy ?? {};
+  // A job's task is never restarted after it succeeds, so `on-failure` and `any` are equivalent.
+  const isAny = Condition === "on-failure" && (Mode.ReplicatedJob ?? Mode.GlobalJob) !== undefined;
+  const defaults = { Delay: toNanos(times.restartDelayMs), MaxAttempts: 0, Window: 0 };
+  return { ...defaults, ...policy, Condition: isAny ? "any" : Condition };
+}
+
+/**
+ * Sorts the lists whose order is irrelevant. Arguments, addresses and hosts are order-sensitive and are left unsorted.
+ */
+function normalizeContainerSpec(spec: ContainerSpec): object {
+  const { Env = [], Mounts, Secrets, Configs, CapabilityAdd, CapabilityDrop, Groups, Ulimits } = spec;
+  return {
+    StopGracePeriod: toNanos(times.stopGraceMs),
+    ...spec,
+    // If an environment variable is set twice, the last value wins. A stable sort by name preserves that order.
+    Env: Env.toSorted((left, right) => compare(getEnvName(left), getEnvName(right))),
+    Mounts: sortList(Mounts),
+    Secrets: sortList(Secrets),
+    Configs: sortList(Configs?.map((config) => ({ ...config, Runtime: config.Runtime !== undefined }))),
+    CapabilityAdd: sortList(CapabilityAdd),
+    CapabilityDrop: sortList(CapabilityDrop),
+    Groups: sortList(Groups),
+    Ulimits: sortList(Ulimits),
+  };
+}
+
+function normalizeUpdateConfig(config: UpdateConfig | undefined): object {
+  return {
+    Parallelism: 1,
+    Delay: 0,
+    FailureAction: "pause",
+    Monitor: toNanos(times.updateMonitorMs),
+    MaxFailureRatio: 0,
+    Order: "stop-first",
+    ...config,
+  };
+}
+
+/** Expands Docker's short image names, such as "nginx" to docker.io/library/nginx:latest. */
+function normalizeImageName(image: string): string {
+  const [name = "", digest] = image.split("@");
+  const path = name.replace(/^(index\.)?docker\.io\//, "").replace(/^library\/(?=[^/]+$)/, "");
+  const colon = path.indexOf(":", path.lastIndexOf("/") + 1);
+  const hasTag = colon >= 0 && colon < path.length - 1;
+  const tagged = digest !== undefined || hasTag ? path : `${path}:latest`;
+  return digest === undefined ? tagged : `${tagged}@${digest}`;
+}
+
+function getEnvName(variable: string): string {
+  return variable.split("=", 1)[0] ?? "";
+}
+
+function sortList(items: readonly unknown[] = []): readonly unknown[] {
+  return items.toSorted((left, right) => compare(toCanonicalJson(left), toCanonicalJson(right)));
+}
+
+/**
+ * Serializes to JSON with sorted keys. Empty fields are omitted, because clients send empty objects for unset fields.
+ */
+function toCanonicalJson(value: unknown): string {
+  return JSON.stringify(sortKeys(value)) ?? "";
+}
+
+function sortKeys(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(sortKeys);
+  if (typeof value !== "object" || value === null) return value;
+  const fields = Object.entries(value)
+    .map(([key, field]: [string, unknown]) => [key, sortKeys(field)] as const)
+    .filter(([, field]) => !isEmpty(field));
+  return Object.fromEntries(fields.sort(([left], [right]) => compare(left, right)));
+}
+
+function isEmpty(value: unknown): boolean {
+  return value === undefined || (typeof value === "object" && value !== null && Object.keys(value).length === 0);
+}
+
+function compare(left: string, right: string): number {
+  return left < right ? -1 : left > right ? 1 : 0;
+}
+
+function toNanos(ms: number): number {
+  return ms * nanosPerMs;
+}

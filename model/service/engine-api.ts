@@ -1,0 +1,51 @@
+import type { ContainerSpec, Mount } from "./spec.ts";
+
+/*
+ * Fields that require a minimum Docker Engine API version. Older engines silently ignore them, so Skein reports an
+ * error instead.
+ */
+
+type Container = Pick<ContainerSpec, "Healthcheck" | "Mounts">;
+
+interface Field {
+  readonly name: string;
+  readonly minor: number;
+  isSet(container: Container): boolean;
+}
+
+const fields: readonly Field[] = [
+  { name: "Healthcheck.StartInterval", minor: 44, isSet: ({ Healthcheck }) => (Healthcheck?.StartInterval ?? 0) > 0 },
+  mountField("VolumeOptions.Subpath", 45, ({ VolumeOptions }) => (VolumeOptions?.Subpath ?? "") !== ""),
+  mountField("BindOptions.CreateMountpoint", 42, ({ BindOptions }) => BindOptions?.CreateMountpoint === true),
+  mountField(
+    "BindOptions.ReadOnlyForceRecursive",
+    44,
+    ({ BindOptions }) => BindOptions?.ReadOnlyForceRecursive === true,
+  ),
+];
+
+function mountField(name: string, minor: number, isSet: (mount: Mount) => boolean): Field {
+  return { name: `Mounts.${name}`, minor, isSet: ({ Mounts = [] }) => Mounts.some(isSet) };
+}
+
+/** Returns an error message if the engine's API version is too old for the container, otherwise undefined. */
+export function checkEngineSupport(container: Container, spoken: number): string | undefined {
+  const field = fields.find(({ minor, isSet }) => spoken < minor && isSet(container));
+  return field === undefined ? undefined : formatEngineTooOld(field.name, { minor: field.minor, spoken });
+}
+
+/** Maps each API minor version to the first Docker Engine release that supports it. */
+const releases: Readonly<Record<number, string>> = {
+  ...{ 42: "23", 43: "24", 44: "25", 45: "26", 46: "27", 47: "27.2" },
+  ...{ 48: "28", 49: "28.1", 50: "28.2", 52: "29" },
+};
+
+/** Formats the error for a feature that needs a newer API version than the node's engine supports. */
+export function formatEngineTooOld(
+  feature: string,
+  { minor, spoken }: { readonly minor: number; readonly spoken: number },
+): string {
+  const release = releases[minor];
+  const engine = release === undefined ? "" : ` (Docker Engine ${release})`;
+  return `${feature} needs engine API 1.${minor}${engine}; this node's engine supports 1.${spoken}`;
+}

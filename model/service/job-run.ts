@@ -1,0 +1,59 @@
+import type { Instant } from "../../base/clock.ts";
+import { limits } from "../../base/limit.ts";
+
+/** The state of a scheduled job. Stored with the service so that a new leader can resume the schedule. */
+export interface JobRuns {
+  /**
+   * The earliest due time that has not been handled, if any. Stored so that a run is neither missed nor started twice.
+   */
+  readonly due?: Instant;
+  /** The due time of the run that is queued behind the current run. */
+  readonly queued?: Instant;
+  /** Recent runs, oldest first. */
+  readonly history: readonly JobRun[];
+}
+
+/** A job run, or a record of why a due run did not start. */
+export interface JobRun {
+  readonly due: Instant;
+  /** The job iteration of the run's tasks. Absent if the run did not start. */
+  readonly iteration?: number;
+  readonly startedAt?: Instant;
+  readonly endedAt?: Instant;
+  readonly outcome: "running" | "complete" | "failed" | "replaced" | "skipped" | "missed";
+  /** The error of the first task that failed permanently, such as "task: non-zero exit (3)". */
+  readonly error?: string;
+}
+
+/** How a run ended. */
+export interface RunResult {
+  readonly outcome: "complete" | "failed" | "replaced";
+  readonly endedAt: Instant;
+  readonly error?: string;
+}
+
+/** The run in progress. A job has at most one. */
+export function findActiveRun(runs: JobRuns): JobRun | undefined {
+  return runs.history.findLast((run) => run.outcome === "running");
+}
+
+/**
+ * Returns the last finished run. A failed run takes precedence over runs that were skipped while it was in progress.
+ */
+export function findLastRun({ history }: JobRuns): JobRun | undefined {
+  const finished = history.filter(({ outcome }) => outcome !== "running");
+  const lastAttempt = finished.findLast(({ outcome }) => outcome !== "skipped");
+  return lastAttempt?.outcome === "failed" ? lastAttempt : finished.at(-1);
+}
+
+/** Appends a run. If the history is full, the oldest finished run is dropped. */
+export function appendRun(history: readonly JobRun[], run: JobRun): readonly JobRun[] {
+  const extended = [...history, run];
+  const oldest = extended.findIndex(({ outcome }) => outcome !== "running");
+  return extended.length <= limits.jobRunsMax ? extended : extended.toSpliced(oldest, 1);
+}
+
+/** Ends the run in progress. */
+export function endActiveRun(history: readonly JobRun[], end: RunResult): readonly JobRun[] {
+  return history.map((run) => (run.outcome === "running" ? { ...run, ...end } : run));
+}

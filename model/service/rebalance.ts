@@ -1,0 +1,39 @@
+import type { Instant } from "../../base/clock.ts";
+import type { NodeId } from "../../base/id.ts";
+import { getServiceSettings } from "../labels/settings.ts";
+import type { Task } from "../task/task.ts";
+import { getMode, type Service } from "./service.ts";
+
+/** A task that should move to another node. */
+export interface Move {
+  readonly task: Task;
+  readonly from: NodeId;
+  readonly to: NodeId;
+}
+
+/** The status of a service's current or most recent rebalance. Pending moves are not stored. */
+export interface RebalanceStatus {
+  readonly state: "running" | "completed" | "stopped";
+  readonly startedAt: Instant;
+  readonly endedAt?: Instant;
+  readonly message: string;
+  /** Set if the rebalance was triggered by the `skein.rebalance` label instead of a user. */
+  readonly auto?: true;
+}
+
+/** Returns the reason the service cannot be rebalanced now, or undefined if it can. */
+export function getRebalanceBlocker(service: Service): string | undefined {
+  if (getMode(service.spec.Mode).kind !== "replicated") return "is not replicated";
+  const settings = getServiceSettings(service.spec);
+  if (settings.isStopped) return "is stopped";
+  if (settings.onLost.kind === "fence") return "never runs two tasks of a slot (skein.on-lost=fence)";
+  if (settings.keepsVolumes) return "has local volume data on its nodes (skein.volume-affinity)";
+  const { affinity } = settings;
+  if ((affinity?.prefers.length ?? 0) > 0 || affinity?.byReserved === true) {
+    return "is not spread by number of tasks (skein.prefer, skein.rank)";
+  }
+  const state = service.updateStatus?.state;
+  // A moved task would get the new spec.
+  if (state === "paused" || state === "rollback_paused") return "has a paused update";
+  return state === "updating" || state === "rollback_started" ? "is being updated" : undefined;
+}

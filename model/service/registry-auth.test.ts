@@ -1,0 +1,40 @@
+import { expect, test } from "vitest";
+import { parseServiceSpec } from "../parse/service-spec.ts";
+import { bindAuth, getAuthForImage, isSameRegistry, withBoundAuth } from "./registry-auth.ts";
+import type { Service } from "./service.ts";
+
+const spec = (Image: string) => parseServiceSpec({ Name: "web", TaskTemplate: { ContainerSpec: { Image } } });
+
+test.each([
+  ["nginx", "docker.io/library/nginx:2", true],
+  ["team/app", "index.docker.io/team/app", true],
+  ["localhost/app", "app", false],
+  ["registry:5000/app", "app", false],
+  ["Registry/app", "app", false],
+])("compares the registries of %s and %s (same: %s)", (left, right, isSame) => {
+  expect(isSameRegistry(spec(left), spec(right))).toBe(isSame);
+});
+
+const encoded = (text: string) => Buffer.from(text).toString("base64url");
+
+test("uses credentials stored by an older version until the image changes, then only for their original registry", () => {
+  const stored = encoded('{"password":"p","serveraddress":"another.name"}\n');
+  expect(getAuthForImage(stored, "registry.corp/web")).toBe(stored);
+  const { registryAuth = "" } = withBoundAuth({ spec: spec("registry.corp/web"), registryAuth: stored } as Service);
+  expect(getAuthForImage(registryAuth, "registry.corp/web:2")).toBe(registryAuth);
+  expect(getAuthForImage(registryAuth, "elsewhere.example/web")).toBeUndefined();
+});
+
+test("encodes bound credentials as padded base64url and preserves escapes in the password", () => {
+  const bound = bindAuth(encoded(String.raw`{"password":"???>>>\u20ac"}`), spec("web"));
+  expect(bound).toMatch(/^[\w-]+={0,2}$/);
+  expect(bound.length % 4).toBe(0);
+  expect(JSON.parse(Buffer.from(bound, "base64url").toString()).password).toBe("???>>>€");
+});
+
+test.each(["", "no base64!", encoded("{ }"), encoded("null"), encoded('["a"]')])(
+  "leaves %j unchanged because it is not valid credentials",
+  (auth) => {
+    expect(bindAuth(auth, spec("web"))).toBe(auth);
+  },
+);

@@ -1,0 +1,95 @@
+import type { Service } from "./service.ts";
+import type { ServiceSpec } from "./spec.ts";
+
+/**
+ * Returns the service with the registry credentials to use after a rollback to `to`. The newest credentials are
+ * preferred because the registry still accepts them. If the image of `to` is in a different registry, the credentials
+ * sent with that image are used.
+ */
+export function withRollbackAuth(service: Service, to: ServiceSpec): Service {
+  const { registryAuth: newest, previousRegistryAuth: previous, ...rest } = withBoundAuth(service);
+  const { spec, previousSpec } = service;
+  const usesPrevious = !isSameRegistry(spec, to) && previousSpec !== undefined && isSameRegistry(previousSpec, to);
+  const auth = usesPrevious ? previous : newest;
+  return {
+    ...rest,
+    ...(auth === undefined ? {} : { registryAuth: auth }),
+    ...(newest === undefined ? {} : { previousRegistryAuth: newest }),
+  };
+}
+
+/** Whether the images of both specs are in the same registry, so that the same credentials work. */
+export function isSameRegistry(left: ServiceSpec, right: ServiceSpec): boolean {
+  const [leftRegistry, rightRegistry] = [left, right].map((spec) => getRegistry(spec.TaskTemplate.ContainerSpec.Image));
+  return leftRegistry === rightRegistry;
+}
+
+/*
+ * A service keeps its credentials when its image changes, and the engine sends them to the new image's registry. Anyone
+ * who can change the image could steal them that way. To prevent this, credentials are bound to their original registry
+ * through this field, which the engine ignores. `serveraddress` is not usable, because clients leave it empty or use a
+ * registry alias.
+ */
+const registryField = "skeinregistry";
+
+/** Binds the credentials to the registry of the spec's image. */
+export function bindAuth(auth: string, spec: ServiceSpec): string {
+  const credentials = decodeCredentials(auth);
+  if (credentials === undefined) return auth;
+  // Appends to the JSON instead of re-serializing it, to preserve the exact bytes of the password.
+  const suffix = `,"${registryField}":"${getRegistryBinding(spec.TaskTemplate.ContainerSpec.Image)}"}`;
+  return btoa(credentials.text.trimEnd().slice(0, -1) + suffix)
+    .replaceAll("+", "-")
+    .replaceAll("/", "_");
+}
+
+/** Binds credentials stored by an older version to their registry. Must be called before the service's spec changes. */
+export function withBoundAuth(service: Service): Service {
+  const { registryAuth, previousRegistryAuth, spec, previousSpec = spec } = service;
+  const bound = (auth: string, to: ServiceSpec): string =>
+    decodeCredentials(auth)?.registry === undefined ? bindAuth(auth, to) : auth;
+  return {
+    ...service,
+    ...(registryAuth !== undefined && { registryAuth: bound(registryAuth, spec) }),
+    ...(previousRegistryAuth !== undefined && { previousRegistryAuth: bound(previousRegistryAuth, previousSpec) }),
+  };
+}
+
+/** Returns the credentials, unless they are bound to a registry other than the image's. */
+export function getAuthForImage(auth: string, image: string): string | undefined {
+  const registry = decodeCredentials(auth)?.registry;
+  return registry === undefined || registry === getRegistryBinding(image) ? auth : undefined;
+}
+
+/** Returns undefined for empty or malformed credentials. `text` has one character per byte. */
+function decodeCredentials(auth: string): { readonly text: string; readonly registry: unknown } | undefined {
+  try {
+    const text = atob(auth.replaceAll("-", "+").replaceAll("_", "/"));
+    const credentials: Readonly<Record<string, unknown>> = JSON.parse(text);
+    return /^\s*\{\s*"/.test(text) ? { text, registry: credentials[registryField] } : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function getRegistryBinding(image: string): string {
+  return getRegistry(image).replace(/[^\w.:[\]-]/g, "?");
+}
+
+/** Returns a hint if the registry error is an authentication failure. The wording varies between registries. */
+export function getCredentialsHint(error: string): string | undefined {
+  const isDenied = /credentials|unauthorized|authentication required/i.test(error);
+  return isDenied ? "run docker login, then create or update the service with --with-registry-auth" : undefined;
+}
+
+export function getRegistry(image: string): string {
+  const [first = "", ...path] = image.split("/");
+  const isHost = path.length > 0 && (/[.:A-Z]/.test(first) || first === "localhost");
+  return isHost ? first.replace("index.docker.io", "docker.io") : "docker.io";
+}
+
+/** The image's name as the engine lists it: without tag, digest and Docker Hub's prefixes. */
+export function getRepository(image: string): string {
+  const name = (image.split("@", 1)[0] ?? "").replace(/:[^/]*$/, "");
+  return name.replace(/^(index\.)?docker\.io\//, "").replace(/^library\//, "");
+}

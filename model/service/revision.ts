@@ -1,0 +1,115 @@
+import type { Instant } from "../../base/clock.ts";
+import { limits } from "../../base/limit.ts";
+import { omit } from "../../base/omit.ts";
+import { parseAutoscale, withReplicas } from "../labels/autoscale.ts";
+import { withStopped } from "../labels/stopped.ts";
+import type { Service } from "./service.ts";
+import type { ServiceSpec } from "./spec.ts";
+import { isSame } from "./spec-equality.ts";
+
+/** A current or previous spec of a service. Revision numbers start at 1 and are never reused. */
+export interface Revision {
+  readonly number: number;
+  /** When the spec was submitted. */
+  readonly at: Instant;
+  /** The submitting user. Absent if the user is unknown or the managers made the change automatically. */
+  readonly by?: string;
+  readonly spec: ServiceSpec;
+  readonly specVersion: number;
+}
+
+/** The time and author of a change. */
+export interface Origin {
+  readonly now: Instant;
+  readonly by?: string | undefined;
+}
+
+type Target = Pick<Revision, "spec" | "specVersion">;
+type RevisionFields = Pick<Service, "spec" | "specVersion" | "revision" | "revisions">;
+
+/** Returns the service's current revision. */
+export function getCurrentRevision(service: Service): Revision {
+  const { spec, specVersion, meta, revision = { number: 1, at: meta.createdAt } } = service;
+  return { ...revision, spec, specVersion };
+}
+
+/** Returns all stored revisions of a service, including the current revision, sorted by number. */
+export function listRevisions(service: Service): readonly Revision[] {
+  return [...(service.revisions ?? []), getCurrentRevision(service)].sort((left, right) => left.number - right.number);
+}
+
+/**
+ * Returns the rollback target: the previous spec or, if the only changes since were restarts, the previous revision.
+ */
+export function getRollbackTarget(service: Service): Target | undefined {
+  const { previousSpec: spec, previousSpecVersion: specVersion = service.specVersion } = service;
+  if (spec === undefined) return undefined;
+  const { number } = getCurrentRevision(service);
+  const before = service.revisions?.findLast((revision) => revision.number < number);
+  return before !== undefined && isSame(withoutForceUpdate(service.spec), withoutForceUpdate(spec))
+    ? before
+    : { spec, specVersion };
+}
+
+/**
+ * Returns the revision fields after an update. Creates a new revision unless only unversioned fields changed (see
+ * `withoutUnversionedFields`).
+ */
+export function reviseForUpdate(service: Service, to: Target, origin: Origin): RevisionFields {
+  if (isSameRevision(service.spec, to.spec)) return keepRevision(service, to);
+  const last = Math.max(...listRevisions(service).map(({ number }) => number));
+  return {
+    ...to,
+    revision: newRevision(last + 1, origin),
+    revisions: archiveRevision(service.revisions ?? [], service),
+  };
+}
+
+/**
+ * Returns the revision fields after a rollback. Reuses the revision that had this spec if it is still in the history.
+ */
+export function reviseForRollback(service: Service, to: Target, origin: Origin): RevisionFields {
+  if (isSameRevision(service.spec, to.spec)) return keepRevision(service, to);
+  const { revisions = [] } = service;
+  const known = revisions.findLast((revision) => isSameRevision(revision.spec, to.spec));
+  if (known === undefined) return reviseForUpdate(service, to, origin);
+  const history = revisions.filter((revision) => revision !== known);
+  return { ...to, revision: omit(known, ["spec", "specVersion"]), revisions: archiveRevision(history, service) };
+}
+
+/** Returns the metadata that a service stores for its current revision. */
+export function newRevision(number: number, { now, by }: Origin): NonNullable<Service["revision"]> {
+  return { number, at: now, ...(by !== undefined && { by }) };
+}
+
+function keepRevision({ revision, revisions }: Service, to: Target): RevisionFields {
+  return { ...to, ...(revision && { revision }), ...(revisions && { revisions }) };
+}
+
+/**
+ * Adds the current revision to the history. The oldest revisions are dropped to stay within the count and size limits.
+ */
+function archiveRevision(history: readonly Revision[], service: Service): readonly Revision[] {
+  const all = [...history, getCurrentRevision(service)].sort((left, right) => left.number - right.number);
+  const sizes = all.map((revision) => JSON.stringify(revision).length);
+  let first = Math.max(0, all.length - limits.revisionsMax);
+  let size = sizes.slice(first).reduce((sum, bytes) => sum + bytes, 0);
+  for (; size > limits.revisionBytesMax; first += 1) size -= sizes[first] ?? size;
+  return all.slice(first);
+}
+
+function isSameRevision(left: ServiceSpec, right: ServiceSpec): boolean {
+  return isSame(withoutUnversionedFields(left), withoutUnversionedFields(right));
+}
+
+/**
+ * Strips the fields that do not create a new revision: restarts, stops and the replica count of an autoscaled service.
+ */
+function withoutUnversionedFields(spec: ServiceSpec): ServiceSpec {
+  const normalized = parseAutoscale(spec) === undefined ? spec : withReplicas(spec, 0);
+  return withStopped(withoutForceUpdate(normalized), false);
+}
+
+function withoutForceUpdate(spec: ServiceSpec): ServiceSpec {
+  return { ...spec, TaskTemplate: { ...spec.TaskTemplate, ForceUpdate: 0 } };
+}

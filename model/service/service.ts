@@ -1,0 +1,97 @@
+import type { Instant } from "../../base/clock.ts";
+import type { NetworkId, NodeId, ServiceId } from "../../base/id.ts";
+import type { Meta } from "../cluster/meta.ts";
+import type { ScaleState } from "../labels/autoscale.ts";
+import type { StandaloneState } from "../task/standalone.ts";
+import type { JobRuns } from "./job-run.ts";
+import type { RebalanceStatus } from "./rebalance.ts";
+import type { Revision } from "./revision.ts";
+import type { PortConfig, ServiceMode, ServiceSpec } from "./spec.ts";
+
+export interface Service {
+  readonly id: ServiceId;
+  readonly meta: Meta;
+  readonly spec: ServiceSpec;
+  /**
+   * Incremented when TaskTemplate or EndpointSpec changes, starting at 1. A task with an older version is out of date.
+   */
+  readonly specVersion: number;
+  readonly previousSpec?: ServiceSpec;
+  readonly previousSpecVersion?: number;
+  /**
+   * The current revision. Absent if the spec has never changed. `revisions` holds the most recent other revisions,
+   * sorted by number.
+   */
+  readonly revision?: Pick<Revision, "number" | "at" | "by">;
+  readonly revisions?: readonly Revision[];
+  readonly endpoint: ServiceEndpoint;
+  readonly updateStatus?: UpdateStatus;
+  /** Incremented for each job run. A run is started by an update or, for a scheduled job, at each due time. */
+  readonly jobIteration?: number;
+  readonly jobLastExecution?: Instant;
+  /** The run state of a scheduled job. */
+  readonly runs?: JobRuns;
+  /** For each slot without a task, the node that has the slot's volume data. */
+  readonly homes?: Readonly<Record<string, NodeId>>;
+  /** Registry credentials as the client sent them (X-Registry-Auth, base64url); never shown to clients. */
+  readonly registryAuth?: string;
+  /** The credentials of previousSpec, for `registryAuthFrom=previous-spec`. */
+  readonly previousRegistryAuth?: string;
+  /** When the service was last started after a stop. Older tasks are ignored. */
+  readonly startedAt?: Instant;
+  readonly rebalance?: RebalanceStatus;
+  /** The autoscaling state, if the service is autoscaled. */
+  readonly scale?: ScaleState;
+  /** Set if this service represents a standalone container on the given node. Such a service is hidden from clients. */
+  readonly attachedTo?: NodeId;
+  /** Set together with `attachedTo`, unless the container's node runs an older version. */
+  readonly standalone?: StandaloneState;
+  /**
+   * When a user removed the service. The service is hidden from clients while its tasks stop, and is deleted with its
+   * last task.
+   */
+  readonly removedAt?: Instant;
+}
+
+interface ServiceEndpoint {
+  /** The ports of the spec with published ports filled in. */
+  readonly ports: readonly PortConfig[];
+  readonly virtualIps: readonly VirtualIp[];
+}
+
+export interface VirtualIp {
+  readonly networkId: NetworkId;
+  /** With prefix length: "10.0.1.2/24". */
+  readonly address: string;
+  /** Set on dual-stack networks. Includes the prefix length. */
+  readonly ipv6Address?: string;
+}
+
+export interface UpdateStatus {
+  readonly state: "updating" | "paused" | "completed" | "rollback_started" | "rollback_paused" | "rollback_completed";
+  readonly startedAt: Instant;
+  readonly completedAt?: Instant;
+  readonly message: string;
+}
+
+export type Mode =
+  | { readonly kind: "replicated"; readonly replicas: number }
+  | { readonly kind: "global" }
+  | { readonly kind: "replicated-job"; readonly concurrent: number; readonly completions: number }
+  | { readonly kind: "global-job" };
+
+/** Converts the mode to a tagged union and fills in Docker's defaults. */
+export function getMode(mode: ServiceMode): Mode {
+  if (mode.Global !== undefined) return { kind: "global" };
+  if (mode.GlobalJob !== undefined) return { kind: "global-job" };
+  if (mode.ReplicatedJob !== undefined) {
+    const concurrent = mode.ReplicatedJob.MaxConcurrent ?? 1;
+    return { kind: "replicated-job", concurrent, completions: mode.ReplicatedJob.TotalCompletions ?? concurrent };
+  }
+  return { kind: "replicated", replicas: mode.Replicated?.Replicas ?? 1 };
+}
+
+/** Returns the task's display and container name: `web.3.<task>` or, for global services, `web.<node>.<task>`. */
+export function formatTaskName(serviceName: string, slot: number, nodeId: string | undefined, taskId: string): string {
+  return `${serviceName}.${slot === 0 ? (nodeId ?? "") : slot}.${taskId}`;
+}

@@ -1,0 +1,233 @@
+import type { NetworkId, NodeId, ServiceId, TaskId } from "../../base/id.ts";
+import type { Labels } from "../cluster/meta.ts";
+import type { ExtraSubnets } from "../network/addressing.ts";
+import type { ClusterEncryption, PeerEncryption } from "../network/encryption.ts";
+import type { GenericResource, PortConfig, TaskSpec } from "../service/spec.ts";
+import type { DesiredState, NetworkAttachment, TaskState } from "./task.ts";
+
+/*
+ * A worker's assignments are a set of small keyed items. Every change is sent as a delta: items to put and keys to
+ * drop. The leader computes the items from committed state (manager/assign/assigner.ts). The worker stores the latest
+ * set on disk and reconciles against it.
+ */
+
+export type AssignmentItem =
+  | SelfItem
+  | TaskItem
+  | PeerItem
+  | NetworkItem
+  | EndpointItem
+  | ServiceItem
+  | PortItem
+  | SecretOrConfigItem;
+
+/** The node's own settings. Key "self". */
+export interface SelfItem {
+  readonly kind: "self";
+  readonly nodeId: NodeId;
+  readonly hostname: string;
+  readonly slice: number;
+  readonly dataPathAddress: string;
+  readonly meshPool: string;
+  readonly dataPathPort: number;
+  readonly wantedRole: "worker" | "manager";
+  /** The disk usage fraction above which unused images are removed. Set by a node label. */
+  readonly imageLimit?: number;
+  readonly trust?: TrustItem;
+  /** Absent if the swarm has never used encryption or the leader runs an older version. */
+  readonly encryption?: ClusterEncryption & Pick<PeerEncryption, "translatedTo">;
+}
+
+/**
+ * The root CA certificates (PEM) that the node must trust. The node's certificate should be issued by the first root.
+ */
+export interface TrustItem {
+  readonly roots: string;
+  /** The node renews its certificate at a random time within this window, so that nodes do not all renew at once. */
+  readonly spreadMs: number;
+}
+
+/**
+ * A task assigned to this node. Key "task/<id>". The item remains until the task is deleted, at which point the worker
+ * removes the container.
+ */
+export interface TaskItem {
+  readonly kind: "task";
+  readonly id: TaskId;
+  readonly serviceId: ServiceId;
+  readonly serviceName: string;
+  readonly serviceLabels: Labels;
+  readonly slot: number;
+  readonly spec: TaskSpec;
+  readonly desiredState: DesiredState;
+  readonly attachments: readonly NetworkAttachment[];
+  readonly gatewayAddress: string;
+  /** Host-mode ports, which only this node needs. Ingress ports are sent as PortItem. */
+  readonly ports: readonly PortConfig[];
+  /** The generic resources assigned to the task. They are exposed to the container as environment variables. */
+  readonly genericResources?: readonly GenericResource[];
+  /** See `Task.volumeStoreId`. */
+  readonly volumeStoreId?: string;
+  /** The service's registry credentials (X-Registry-Auth), for pulls. */
+  readonly registryAuth?: string;
+  /** The task has to stop, but load balancers on other nodes may still use it. Older versions ignore this field. */
+  readonly isDraining?: true;
+}
+
+/**
+ * A cluster node that the other nodes reach over the routing mesh. Every node receives the same peer list, including
+ * its own entry. Key "peer/<nodeId>".
+ */
+export interface PeerItem {
+  readonly kind: "peer";
+  /** See NodeDescription. */
+  readonly pathMtu?: number;
+  readonly nodeId: NodeId;
+  readonly slice: number;
+  readonly dataPathAddress: string;
+  readonly wireguard?: PeerEncryption;
+  /** Additional source addresses of the node's VXLAN packets when it is behind NAT. */
+  readonly sourceAddresses?: readonly string[];
+  readonly isManager?: true;
+}
+
+/** A network on which this node has a task. Key "network/<id>". */
+export interface NetworkItem extends ExtraSubnets {
+  readonly kind: "network";
+  readonly id: NetworkId;
+  readonly name: string;
+  /** Negated if the network is encrypted: see `vniOf`. */
+  readonly vni: number;
+  readonly subnet: string;
+  readonly gateway: string;
+  readonly internal: boolean;
+  readonly labels: Labels;
+  /** Driver options, e.g. com.docker.network.driver.mtu. */
+  readonly options: Labels;
+  /** Set if the network uses a built-in Docker Engine driver. */
+  readonly local?: { readonly driver: string; readonly configFrom?: string };
+}
+
+/**
+ * The address of a local or remote task on a network that this node uses. The node installs neighbour and forwarding
+ * entries for it. Key "endpoint/<network>/<task>".
+ */
+export interface EndpointItem {
+  readonly kind: "endpoint";
+  readonly networkId: NetworkId;
+  readonly taskId: TaskId;
+  readonly nodeId: NodeId;
+  /** Without a prefix length, such as "10.0.1.3". The MAC address is 02:42 followed by these four bytes. */
+  readonly address: string;
+  readonly dataPathAddress: string;
+}
+
+/**
+ * The DNS names and load balancing data of a service on a network that this node uses. Key
+ * "service/<network>/<service>".
+ */
+export interface ServiceItem {
+  readonly kind: "service";
+  readonly networkId: NetworkId;
+  readonly serviceId: ServiceId;
+  /** The service's name and its aliases on this network, lower case. */
+  readonly names: readonly string[];
+  /** Without a prefix length. Absent in dnsrr endpoint mode, where the names resolve directly to the backends. */
+  readonly virtualIp?: string;
+  /** Connections from one client address always reach the same backend. */
+  readonly isSticky?: true;
+  /** Ready tasks only, sorted by address. */
+  readonly backends: readonly NamedTask[];
+  /** Tasks that have started but not opened their ports. They have DNS records only. Older versions ignore this field. */
+  readonly starting?: readonly NamedTask[];
+}
+
+export interface NamedTask {
+  readonly taskId: TaskId;
+  readonly address: string;
+  /** Reverse lookups return the first name. */
+  readonly names: readonly string[];
+}
+
+/**
+ * A port that this node publishes. Key "port/<protocol>/<published>". A host-mode port is sent only to the task's node.
+ */
+export interface PortItem {
+  readonly kind: "port";
+  readonly protocol: "tcp" | "udp" | "sctp";
+  readonly publishedPort: number;
+  readonly mode: "ingress" | "host";
+  readonly serviceId: ServiceId;
+  /** Restricts the port to these node addresses and subnets. If absent, the port is published on all nodes. */
+  readonly on?: readonly string[];
+  /** As in ServiceItem. */
+  readonly isSticky?: true;
+  /**
+   * How IPv6 clients reach the tasks: directly through the kernel, or through skeind's relay. Absent if the service
+   * uses neither.
+   */
+  readonly ipv6?: "direct" | "relay";
+  /** Ready tasks only, sorted, each with its address on the gateway network and its target port. */
+  readonly backends: readonly {
+    readonly taskId: TaskId;
+    readonly address: string;
+    readonly port: number;
+    readonly hasIpv6?: true;
+  }[];
+}
+
+/** A secret or config used by a task on this node. Key "secret/<id>" or "config/<id>". */
+export interface SecretOrConfigItem {
+  readonly kind: "secret" | "config";
+  readonly id: string;
+  readonly name: string;
+  /** Standard base64. */
+  readonly data: string;
+  /** The data is a template that the worker expands for each task. */
+  readonly template?: true;
+}
+
+/** The key of the item in the node's assignments. */
+export function getItemKey(item: AssignmentItem): string {
+  switch (item.kind) {
+    case "self":
+      return "self";
+    case "task":
+    case "network":
+    case "secret":
+    case "config":
+      return `${item.kind}/${item.id}`;
+    case "peer":
+      return `peer/${item.nodeId}`;
+    case "endpoint":
+      return `endpoint/${item.networkId}/${item.taskId}`;
+    case "service":
+      return `service/${item.networkId}/${item.serviceId}`;
+    case "port":
+      return `port/${item.protocol}/${item.publishedPort}`;
+  }
+}
+
+/** A node's assignments, by key. */
+export type Assignments = ReadonlyMap<string, AssignmentItem>;
+
+/** A worker's status report for a task. It is ignored unless it advances the task's state. */
+export interface TaskReport {
+  readonly taskId: TaskId;
+  readonly state: TaskState;
+  readonly timestamp: number;
+  readonly message: string;
+  readonly error?: string;
+  /** See TaskStatus. Must be repeated in every report, because a report without it clears the warning. */
+  readonly imageWarning?: string;
+  readonly containerId?: string;
+  readonly pid?: number;
+  readonly exitCode?: number;
+  readonly hostPorts?: readonly PortConfig[];
+  /** As in TaskStatus. These three fields may change while the state stays the same. */
+  readonly isStarted?: boolean;
+  readonly hostname?: string;
+  readonly containerName?: string;
+  /** Set for standalone containers only. */
+  readonly isStopped?: boolean;
+}

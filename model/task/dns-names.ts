@@ -1,0 +1,20 @@
+import { formatTaskName } from "../service/service.ts";
+import { isDesiredAlive, type Task } from "./task.ts";
+
+/** Docker's default hostname of a container. */
+export function shortContainerId(id: string): string {
+  return id.slice(0, 12);
+}
+
+/** Whether the task has DNS records but receives no load-balanced traffic yet, because it has not opened its ports. */
+export function isAwaitingPorts(task: Task): boolean {
+  const { state, isStarted } = task.status;
+  return state === "starting" && isStarted === true && isDesiredAlive(task) && task.away === undefined;
+}
+
+/** The DNS names of the task's container, as in Docker: its name, short id and hostname. Reverse lookups return the first name. */
+export function getContainerDnsNames(task: Task): readonly [string, ...string[]] {
+  const { containerId = "", containerName, hostname = "" } = task.status;
+  const name = containerName ?? formatTaskName(task.serviceName, task.slot, task.nodeId, task.id);
+  return [name, ...[shortContainerId(containerId), hostname].filter((other) => other !== "")];
+}

@@ -1,0 +1,228 @@
+import type { Instant } from "../../base/clock.ts";
+import type { NetworkId, NodeId, ServiceId, TaskId } from "../../base/id.ts";
+import type { Labels, Meta } from "../cluster/meta.ts";
+import type { GenericResource, PortConfig, TaskSpec } from "../service/spec.ts";
+
+/**
+ * One container of a service. The spec, service, slot and assigned node are immutable, so any change creates a new
+ * task. See docs/internals/tasks.md for the task lifecycle.
+ */
+export interface Task {
+  readonly id: TaskId;
+  readonly meta: Meta;
+  readonly serviceId: ServiceId;
+  readonly serviceName: string;
+  readonly serviceLabels: Labels;
+  /** Starts at 1 for replicated services. It is 0 for global services, whose tasks are identified by node. */
+  readonly slot: number;
+  readonly nodeId?: NodeId;
+  readonly spec: TaskSpec;
+  readonly specVersion: number;
+  readonly jobIteration?: number;
+  readonly desiredState: DesiredState;
+  readonly status: TaskStatus;
+  readonly attachments: readonly NetworkAttachment[];
+  /**
+   * The task's mesh address, such as "10.200.3.7". It is allocated from the node's mesh subnet when the task is placed.
+   */
+  readonly gatewayAddress?: string;
+  /** The generic resources assigned to the task when it is placed. */
+  readonly genericResources?: readonly GenericResource[];
+  /** The service's allocated ports at the time the task was created. */
+  readonly ports: readonly PortConfig[];
+  /** The earliest time at which a task with the desired state `ready` is promoted to `running`. */
+  readonly startAfter?: Instant;
+  /** Delays the promotion to `running` until this task has stopped, or its node is gone or cannot stop it. */
+  readonly startAfterTask?: TaskId;
+  /** When the managers requested that the task stop. */
+  readonly stoppingSince?: Instant;
+  /**
+   * The node that has the slot's volume data. The task is pinned to this node from creation, and waits for it if
+   * necessary.
+   */
+  readonly homeId?: NodeId;
+  /**
+   * The volume store of the task's node at placement. A worker with a different store rejects the task, because it
+   * would start with empty volumes.
+   */
+  readonly volumeStoreId?: string;
+  /** The restart attempt number and the last error, after repeated failures. */
+  readonly restart?: TaskRestart;
+  /**
+   * When the task's node went down, leaving the task's state unknown. Cleared by the task's next report, unless that
+   * report is terminal.
+   */
+  readonly away?: Instant;
+  /**
+   * Set if the node is overcommitted and older tasks have priority. The task keeps running until its replacement is
+   * running.
+   */
+  readonly crowded?: boolean;
+  /**
+   * Set if the task was abandoned before it was allowed to start. It is therefore not running, regardless of what its
+   * node reports.
+   */
+  readonly neverStarted?: boolean;
+  /**
+   * Set if the task was created by an update instead of a restart. Such tasks count towards the update's failure ratio.
+   */
+  readonly byUpdate?: boolean;
+  /** The task on another node that is stopped once this task is running. */
+  readonly replaces?: TaskId;
+  /**
+   * Set if the replaced task's node is no longer eligible. If that node becomes eligible again before this task is
+   * running, this task is withdrawn.
+   */
+  readonly evacuates?: boolean;
+}
+
+export interface TaskRestart {
+  /** 1 for the first restart. */
+  readonly attempt: number;
+  readonly error: string;
+}
+
+export interface NetworkAttachment {
+  readonly networkId: NetworkId;
+  /** With prefix length: "10.0.1.3/24". */
+  readonly address: string;
+  /** Set on dual-stack networks. Includes the prefix length. */
+  readonly ipv6Address?: string;
+  readonly aliases: readonly string[];
+  /** The user's network driver options for this endpoint. */
+  readonly driverOptions?: Labels;
+}
+
+export interface TaskStatus {
+  readonly state: TaskState;
+  readonly timestamp: Instant;
+  readonly message: string;
+  readonly error?: string;
+  /**
+   * The machine-readable form of `error`, for a task that is waiting for a node or an address. Absent in tasks stored
+   * by older versions.
+   */
+  readonly blocked?: BlockedReason;
+  /** A pull problem that does not fail the task: the pull is being retried, or the task uses the node's cached image. */
+  readonly imageWarning?: string;
+  readonly containerId?: string;
+  readonly pid?: number;
+  readonly exitCode?: number;
+  /** The host-mode ports that were actually bound. */
+  readonly hostPorts?: readonly PortConfig[];
+  /** In the state `starting`: the container runs, and the worker waits for the container to open its ports. */
+  readonly isStarted?: boolean;
+  /** The container's hostname with templates expanded, for DNS. Absent if the hostname is the container's short id. */
+  readonly hostname?: string;
+  /** The name of a standalone container, for DNS. */
+  readonly containerName?: string;
+  /** Whether a standalone container is created or stopped. Its task stays `running` for as long as the container exists. */
+  readonly isStopped?: boolean;
+  /** When the task was first seen running. Update monitoring and restart windows start at this time. */
+  readonly runningAt?: Instant;
+}
+
+/**
+ * The reason a task cannot be placed. Managers rely only on this value, so the user-facing message is free to change.
+ */
+export type BlockedReason = (
+  | { readonly kind: "noNode"; readonly filters: readonly FilterName[] }
+  | { readonly kind: "networkFull"; readonly networkId: NetworkId }
+) & {
+  /**
+   * A copy of the status's `error`. Older versions update `error` without updating `blocked`, so `blocked` is stale if
+   * the two differ.
+   */
+  readonly error: string;
+};
+
+/** The scheduler filters that can reject a node for a task. */
+export type FilterName =
+  | "availability"
+  | "resources"
+  | "plugins"
+  | "constraints"
+  | "platform"
+  | "hostPort"
+  | "maxReplicas"
+  | "address"
+  | "networks"
+  | "together"
+  | "apart"
+  | "viewSocket"
+  | "disk";
+
+/** Observed task states in lifecycle order. States only move forward. The numbers match Docker's swarmkit. */
+export const taskStates = {
+  new: 0,
+  pending: 64,
+  assigned: 192,
+  accepted: 256,
+  preparing: 320,
+  ready: 384,
+  starting: 448,
+  running: 512,
+  complete: 576,
+  shutdown: 640,
+  failed: 704,
+  rejected: 768,
+  remove: 800,
+  orphaned: 832,
+} as const;
+export type TaskState = keyof typeof taskStates;
+
+/** The desired task state, which only moves forward: ready → running → complete (jobs) → shutdown → remove. */
+export type DesiredState = "ready" | "running" | "complete" | "shutdown" | "remove";
+
+/** Comparator that orders states by lifecycle position. */
+export function compareStates(left: TaskState | DesiredState, right: TaskState | DesiredState): number {
+  return taskStates[left] - taskStates[right];
+}
+
+/**
+ * Returns whether the task has been placed on a node. A placed task is sent to the node and counts towards its load.
+ */
+export function isAssigned({ status }: Pick<Task, "status">): boolean {
+  return taskStates[status.state] >= taskStates.assigned;
+}
+
+/**
+ * Returns whether the task is in a terminal state: its container has stopped permanently or never ran, and no more
+ * reports will follow.
+ */
+export function isTerminal(task: Pick<Task, "status">): boolean {
+  return taskStates[task.status.state] > taskStates.running;
+}
+
+/** Returns whether the task completed or failed, as opposed to being stopped by the managers or orphaned. */
+export function exitedOnItsOwn({ status }: Pick<Task, "status">): boolean {
+  return status.state === "failed" || status.state === "rejected" || status.state === "complete";
+}
+
+/**
+ * Returns whether the task's desired state is before shutdown. Such a task occupies its slot and counts towards its
+ * node's load and reservations.
+ */
+export function isDesiredAlive(task: Task): boolean {
+  return taskStates[task.desiredState] <= taskStates.complete;
+}
+
+/** Returns whether the task was last reported as running and should keep running. */
+export function isRunning({ desiredState, status }: Task): boolean {
+  return desiredState === "running" && status.state === "running";
+}
+
+/** Returns whether the task is running on a reachable node. */
+export function isAvailable(task: Task): boolean {
+  return isRunning(task) && task.away === undefined;
+}
+
+/** Returns whether the task is neither shutting down nor terminal. */
+export function isLive(task: Task): boolean {
+  return isDesiredAlive(task) && !isTerminal(task);
+}
+
+/** Returns whether this is a prepared replacement task that will start once its predecessor has stopped. */
+export function isSuccessor(task: Task): task is Task & { readonly startAfterTask: TaskId } {
+  return task.desiredState === "ready" && task.startAfterTask !== undefined && !isTerminal(task);
+}

@@ -1,0 +1,92 @@
+import type { Instant } from "../../base/clock.ts";
+import { buildUsage, UsageTrack } from "./track.ts";
+import type { PackedSeries, Span, Usage } from "./usage.ts";
+
+export const minuteMs = 60_000;
+
+/** The last hour is stored at 1-minute resolution, and the last day at 15-minute resolution. */
+export const spans = {
+  hour: { stepMs: minuteMs, steps: 60 },
+  day: { stepMs: 15 * minuteMs, steps: 96 },
+} as const satisfies Record<Span, object>;
+const spanNames = ["hour", "day"] as const;
+
+/** The maximum number of tasks in a node's history. The tasks that exited earliest are evicted first. */
+export const seriesMax = 3_000;
+
+type Subject = Pick<PackedSeries, "task" | "service">;
+export type Series = Subject & Readonly<Record<Span, UsageTrack>>;
+
+/** One day of resource usage for a host and its tasks. The node stores the history, and the leader keeps a copy. */
+export class UsageHistory {
+  readonly #series = new Map<string, Series>();
+
+  series(): Iterable<Series> {
+    return this.#series.values();
+  }
+
+  /** Records the usage for the last complete minute before `now`. */
+  record(now: Instant, samples: readonly (Subject & { readonly usage: Usage })[]): void {
+    this.expire(now);
+    const minute = getStepAt("hour", now - minuteMs);
+    const quarter = getStepAt("day", now - minuteMs);
+    for (const entry of samples) {
+      const { hour, day } = this.#getOrCreateSeries(entry);
+      hour.set(minute, { usage: entry.usage, minutes: 1 });
+      const { usage: mean, minutes } = day.get(quarter) ?? { usage: entry.usage, minutes: 0 };
+      const usage = buildUsage((measure) => (mean[measure] * minutes + entry.usage[measure]) / (minutes + 1));
+      day.set(quarter, { usage, minutes: minutes + 1 });
+    }
+    this.#evictOldest();
+  }
+
+  /** Returns all samples that may have been recorded at or after `since`. */
+  pack(since: Instant): readonly PackedSeries[] {
+    const minute = getStepAt("hour", since - minuteMs);
+    const quarter = getStepAt("day", since - minuteMs);
+    return [...this.#series.values()]
+      .filter(({ day }) => day.end > quarter)
+      .map(({ task, service, hour, day }) => ({ task, service, hour: hour.pack(minute), day: day.pack(quarter) }));
+  }
+
+  merge(now: Instant, packed: readonly PackedSeries[]): void {
+    this.expire(now);
+    for (const entry of packed) {
+      const series = this.#getOrCreateSeries(entry);
+      for (const span of spanNames) series[span].merge(entry[span], ...getWindowAt(span, now));
+    }
+    this.#evictOldest();
+  }
+
+  /** Drops expired samples, and samples that are in the future because the clock was set back. */
+  expire(now: Instant): void {
+    const [hour, day] = [getWindowAt("hour", now), getWindowAt("day", now)];
+    for (const series of this.#series.values()) {
+      series.hour.trim(...hour);
+      series.day.trim(...day);
+      if (series.day.isEmpty) this.#series.delete(series.task);
+    }
+  }
+
+  #evictOldest(): void {
+    if (this.#series.size <= seriesMax) return;
+    const latestFirst = [...this.#series.values()].sort((left, right) => right.day.end - left.day.end);
+    for (const { task } of latestFirst.slice(seriesMax)) this.#series.delete(task);
+  }
+
+  #getOrCreateSeries({ task, service }: Subject): Series {
+    const series = this.#series.get(task) ?? { task, service, hour: new UsageTrack(), day: new UsageTrack() };
+    this.#series.set(task, series);
+    return series;
+  }
+}
+
+export function getStepAt(span: Span, at: Instant): number {
+  return Math.floor(at / spans[span].stepMs);
+}
+
+/** Returns the range of steps in the span, including the step in progress. */
+function getWindowAt(span: Span, now: Instant): [from: number, to: number] {
+  const step = getStepAt(span, now);
+  return [step - spans[span].steps, step + 1];
+}

@@ -1,0 +1,84 @@
+import type { Instant } from "../../base/clock.ts";
+
+/** Cumulative usage since a task or host started: CPU in core-seconds, and disk and network I/O in bytes. */
+export interface Counters {
+  readonly cpu: number;
+  readonly read: number;
+  readonly written: number;
+  readonly received: number;
+  readonly sent: number;
+}
+
+/** The per-second rates of the counters (so `cpu` is in cores), plus current memory and disk usage in bytes. */
+export interface Usage extends Counters {
+  /** Excludes reclaimable page cache. */
+  readonly memory: number;
+  /** Bytes used on the engine's disk. Always 0 for tasks. */
+  readonly disk: number;
+}
+
+export interface MachineUsage {
+  readonly usage: Usage;
+  readonly counters: Counters;
+  readonly diskSize: number;
+}
+
+export interface TaskUsage {
+  readonly id: string;
+  readonly usage: Usage;
+  readonly counters: Counters;
+  /** The number of processes killed by the OOM killer. */
+  readonly oomKills: number;
+}
+
+/** A node's reply on the `usage` topic: its resource usage over the last few seconds. */
+export interface CurrentUsage {
+  readonly machine: MachineUsage;
+  readonly tasks: readonly TaskUsage[];
+}
+
+/** A node's reply on the `usage-history` topic. The request carries the `now` of the previous reply, or 0. */
+export interface HistoricalUsage {
+  /** Uses the node's clock, as do the steps of the series. */
+  readonly now: Instant;
+  /** The host's usage in the last minute. */
+  readonly machine: MachineUsage;
+  readonly series: readonly PackedSeries[];
+}
+
+export type Span = "hour" | "day";
+
+/** One task's usage history in its wire and disk format. Both ids are "" for the host's own series. */
+export interface PackedSeries extends Readonly<Record<Span, PackedTrack>> {
+  readonly task: string;
+  readonly service: string;
+}
+
+export interface PackedTrack {
+  /** The step of the first sample, counted from the Unix epoch. */
+  readonly first: number;
+  /** Base64-encoded. */
+  readonly samples: string;
+}
+
+/** `GET /skein/v1/{nodes,services,tasks}/{id}/usage`. */
+export interface UsageChart {
+  /** When the first step began. */
+  readonly from: Instant;
+  readonly stepMs: number;
+  /** The mean of each step; null where nothing was measured. */
+  readonly steps: readonly (Usage | null)[];
+}
+
+/** An item of `GET /skein/v1/usage/nodes`. */
+export interface NodeUsageSummary extends Usage {
+  readonly id: string;
+  readonly diskSize: number;
+}
+
+/** An item of `GET /skein/v1/usage/tasks`. */
+export interface TaskUsageSummary extends Omit<Usage, "disk"> {
+  readonly id: string;
+  /** Defaults to the node's memory if the task has no limit. */
+  readonly memoryLimit: number;
+}
