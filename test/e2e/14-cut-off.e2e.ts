@@ -6,7 +6,10 @@ beforeAll(healthy);
 
 test("a node whose mesh cannot be put right is not ready, says why, and comes back with its mesh", async () => {
   const take = `ip link delete mesh0 && ip link add thief type vxlan id ${meshVni} dstport 4789`;
-  expect((await lab.exec("w2", ["sh", "-c", take])).stderr).toBe("");
+  // A running skeind could recreate mesh0 between the two commands.
+  await lab.freeze("w2");
+  const result = await lab.exec("w2", ["sh", "-c", take]).finally(() => lab.thaw("w2"));
+  expect(result.stderr).toBe("");
   const stateOfW2 = (): Promise<string> =>
     docker("m1", "node", "inspect", "w2", "--format", "{{.Status.State}} {{.Status.Message}}");
   await eventually("w2 to be missed", async () => (await stateOfW2()).startsWith("down"));
