@@ -1,0 +1,35 @@
+import { readFileSync } from "node:fs";
+import { expect, test } from "vitest";
+import { realClock, realRandom } from "../../base/io/real.ts";
+import { clusterRoutesWith, localRoutesWith } from "../../manager/api/api.ts";
+import { requireRole } from "../../manager/rights/route-right.ts";
+import { root } from "./code-blocks.ts";
+
+/** Returns the least privileged role that can call the route. */
+function findMinimumRole(route: { readonly method: string; readonly path: string }): string | undefined {
+  return (["view", "deploy", "admin"] as const).find((role) => {
+    try {
+      requireRole({ name: "alice", role }, route, route);
+      return true;
+    } catch {
+      return false;
+    }
+  });
+}
+
+test("documents every /skein/v1 route with its minimum role, and no other route", () => {
+  const log = { warn: () => undefined, error: () => undefined };
+  const routes = [
+    ...localRoutesWith({ clock: realClock, log }),
+    ...clusterRoutesWith({ clock: realClock, random: realRandom }),
+  ].filter(({ path }) => path.startsWith("/skein/v1/"));
+  const served = routes.map(
+    (route) => `${route.method} ${route.path.replace(/:(\w+)/g, "{$1}")} ${findMinimumRole(route)}`,
+  );
+  const page = readFileSync(`${root}/docs/reference/api.md`, "utf8");
+  const documented = [...page.matchAll(/^\| `([A-Z]+ \/\S+)` +\| `(\w+)`/gm)].map(
+    ([, route, role]) => `${route} ${role}`,
+  );
+  expect(served.length).toBeGreaterThan(30);
+  expect(documented.sort()).toEqual([...new Set(served)].sort());
+});

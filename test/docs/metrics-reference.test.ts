@@ -1,0 +1,17 @@
+import { readFileSync } from "node:fs";
+import { expect, onTestFinished, test } from "vitest";
+import { FakeEndpoint } from "../../manager/api/test/fake-endpoint.ts";
+import { root } from "./code-blocks.ts";
+
+test("documents every metric with its type, and no other metric", async () => {
+  const endpoint = await FakeEndpoint.start();
+  onTestFinished(() => endpoint.stop());
+  // Only the leader exports the resource usage metrics.
+  endpoint.node.presumed = { manager: endpoint.manager, confirm: async () => true };
+  const { text } = await endpoint.get("/skein/v1/metrics?usage=1");
+  const exported = [...text.matchAll(/^# TYPE (\w+ \w+)$/gm)].map(([, nameAndType]) => nameAndType);
+  const page = readFileSync(`${root}/docs/reference/metrics.md`, "utf8");
+  const documented = [...page.matchAll(/^\| `(\w+)` +\| (\w+)/gm)].map(([, name, type]) => `${name} ${type}`);
+  expect(exported).toContain("skein_task_memory_bytes gauge");
+  expect(documented.sort()).toEqual(exported.sort());
+});
