@@ -31,7 +31,7 @@ const look = () => clockFault([address], AbortSignal.timeout(5_000));
 test("a clock that is wrong by years is named, with the manager's", async () => {
   time = Date.parse("2019-04-02T10:20:30Z");
   expect(await look()).toMatch(
-    /^this machine's clock says 20\d\d-.*Z, the manager's 2019-04-02T10:20Z: set the one that is wrong$/,
+    /^the clock on this host is 20\d\d-.*Z, but the manager's clock is 2019-04-02T10:20Z: correct the wrong clock$/,
   );
 });
 

@@ -124,7 +124,10 @@ const impostors = {
   "an authority with another root": [{ root: forged, by: forged }, "remote CA does not match fingerprint. Expected: "],
   "one that shows the genuine root without having its key": [{ root: genuine, by: forged }, "not signed by"],
   "a worker of the genuine swarm": [{ root: genuine, by: genuine, role: "worker" }, "not a manager's"],
-  "one whose certificate is over": [{ root: genuine, by: genuine, until: now - 1_000 }, "not valid at this time"],
+  "one whose certificate is over": [
+    { root: genuine, by: genuine, until: now - 1_000 },
+    "has expired or is not yet valid",
+  ],
 } as const satisfies Record<string, readonly [Shown, string]>;
 
 test.each(Object.entries(impostors))("%s is refused before it sees the token", async (_, [shown, why]) => {
@@ -144,6 +147,6 @@ test.each([1, -1])(
 test("nobody at the address is said so", async () => {
   await expect(join("127.0.0.1:1")).rejects.toMatchObject({
     code: "UNAVAILABLE",
-    message: expect.stringContaining("could not connect to 127.0.0.1:1: connect ECONNREFUSED"),
+    message: expect.stringContaining("failed to connect to 127.0.0.1:1: connect ECONNREFUSED"),
   });
 });

@@ -125,7 +125,7 @@ test("a node that cannot be reached is named", async () => {
   await worker.stop();
   await until("the session's end", async () => {
     const { status, body } = await follower.ask("GET", "/containers/web.1/json");
-    return status === 503 && /^node \S+ is not reachable now$/.test(body.message);
+    return status === 503 && /^node \S+ is not reachable$/.test(body.message);
   });
 });
 

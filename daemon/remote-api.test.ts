@@ -108,7 +108,7 @@ describe("over TLS", () => {
 
   test.each([
     ["NO_LEADER", "The swarm does not have a leader"],
-    ["WORKER_ONLY", "this node is a worker, so it cannot tell who has access: connect to one of the swarm's managers"],
+    ["WORKER_ONLY", "this node is a worker and cannot authenticate clients: connect to a swarm manager"],
     ["NOT_MANAGER", "this node is in no swarm, so"],
   ] as const)("who cannot know whether a grant holds answers 503: %s", async (code, reason) => {
     const port = await endpoint.listen({});

@@ -36,7 +36,9 @@ test("all nodes move to a new root certificate, and none loses its session", asy
   const after = (await first.ask("GET", "/swarm")).body;
   expect(after.TLSInfo.TrustRoot).not.toBe(before.TLSInfo.TrustRoot);
   await allAreOn(after.TLSInfo.TrustRoot, machines);
-  expect(world.logs.split("-- rotate")[1]).not.toMatch(/no session with the leader|is down|leads no longer/);
+  expect(world.logs.split("-- rotate")[1]).not.toMatch(
+    /no session with the leader|is down|as down|no longer the leader/,
+  );
   expect(after.JoinTokens.Worker).not.toBe(before.JoinTokens.Worker);
   const late = await world.start("late");
   await expect(joined(late, first, before.JoinTokens.Worker)).rejects.toThrow("remote CA does not match fingerprint");

@@ -9,9 +9,9 @@ import { Script } from "../plan/scenario/script.ts";
 import { Assigner } from "./assigner.ts";
 
 setFlagsFromString("--expose-gc");
-const collect = runInNewContext("gc") as () => void; // The flag adds this function to new contexts.
+const collect = runInNewContext("gc") as () => void; // The V8 flag exposes `gc` in new contexts.
 
-test("what was made of a network for its nodes goes with it: clusters live long", async () => {
+test("releases the cached items of a network when the network is removed", async () => {
   const script = new Script();
   const { world } = script;
   const assigner = new Assigner(() => world.state);
@@ -22,21 +22,22 @@ test("what was made of a network for its nodes goes with it: clusters live long"
   const run = (...lines: readonly string[]): void => {
     for (const line of lines) script.run(line);
   };
-  /** Creates, uses and removes a network. Returns what the assigner made for it, without keeping that alive. */
+  /** Creates, uses and removes a network. Returns weak references to the items that the assigner built for it. */
   const useNetwork = (name: string): readonly WeakRef<object>[] => {
     run(`network ${name}`, `create ${name} network=${name}`, "work");
     const [, , ...networks] = assigner.wantedOf(asId("m1"))?.shared ?? [];
-    // The network's row stays until the last container on it has stopped, and goes before any node is told of that.
+    // The network's row remains until its last container has stopped, and is deleted before any node receives that
+    // change.
     run(`rm ${name}`, `netrm ${name}`, "work");
     return networks.map((part) => new WeakRef(part));
   };
   const made = ["one", "two", "three"].flatMap(useNetwork);
-  await setImmediate(); // Until here a new WeakRef keeps its object alive.
+  await setImmediate(); // A new WeakRef keeps its target alive until the current job ends.
   collect();
   expect(made.map((part) => part.deref() !== undefined)).toEqual([false, false, false]);
 });
 
-describe("a registry login", () => {
+describe("registry credentials", () => {
   const specOf = (Image: string) => parseServiceSpec({ Name: "web", TaskTemplate: { ContainerSpec: { Image } } });
   const password = "???>>>ü€";
   const loginFor = (serveraddress: string) =>
@@ -53,7 +54,7 @@ describe("a registry login", () => {
     world.must({ kind: "updateService", registryAuthFrom: "spec", ...command });
   }
 
-  /** The passwords that an engine would read, by the images of the node's tasks. */
+  /** Returns the registry passwords that Docker Engine would receive, keyed by the images of the node's tasks. */
   function passwords(world: Script["world"]): Record<string, string | undefined> {
     const own = new Assigner(() => world.state).wantedOf(asId("m1"))?.own ?? [];
     const tasks = [...own.values()].filter((item) => item.kind === "task");
@@ -64,7 +65,7 @@ describe("a registry login", () => {
   }
 
   test.each(["registry.corp:5000", "https://registry.corp/v2/", "another.name", ""])(
-    "with the server %j goes to the registry of its image, and to no other",
+    "are sent only to the image's registry when the server address is %j",
     (server) => {
       const { world } = new Script();
       world.must({ kind: "createService", spec: specOf("registry.corp:5000/web:1"), registryAuth: loginFor(server) });
@@ -76,7 +77,7 @@ describe("a registry login", () => {
     },
   );
 
-  test("does not follow a rollback to another registry", () => {
+  test("are not sent to a different registry after a rollback", () => {
     const { world } = new Script();
     world.must({ kind: "createService", spec: specOf("registry.corp/web"), registryAuth: loginFor("") });
     update(world, "elsewhere.example/web");

@@ -21,27 +21,27 @@ import { SharedPart } from "./shared-part.ts";
 
 /** The nodes whose assignments an entry may have changed. */
 export interface Affected {
-  /** Nodes for which something has changed that only some nodes hold. */
+  /** Nodes affected by a change that does not apply to all nodes. */
   readonly nodes: ReadonlySet<NodeId>;
   /**
-   * Those of them that may be told later: all that has changed is that a service has more tasks than the ones that
-   * already serve them, or that a task has gone that served nobody any more.
+   * The subset of `nodes` whose update can be deferred: a service that already has backends gained more, or a task that
+   * no longer received traffic was removed.
    */
   readonly patient: ReadonlySet<NodeId>;
-  /** True if something has changed that all nodes hold. */
+  /** True if an item that is assigned to all nodes has changed. */
   readonly everybody: boolean;
   /**
-   * True if the change for all nodes only says where nodes are: it may be sent later. Traffic to a new node begins only
-   * after a change that cannot wait.
+   * True if the cluster-wide change only updates node addresses, so it can be deferred. Traffic to a new node starts
+   * only after a later, urgent change.
    */
   readonly canWait: boolean;
 }
 
-/** Everything that a node has to hold. */
+/** The complete set of assignments for a node. */
 export interface Wanted {
-  /** The same map as long as nothing in it may have changed. */
+  /** Node-specific items. The same map instance is reused until an item may have changed. */
   readonly own: Assignments;
-  /** Items that several nodes hold alike. If a key is in `own` as well, the item in `own` counts. */
+  /** Items shared by several nodes. An item in `own` overrides a shared item with the same key. */
   readonly shared: readonly SharedPart[];
 }
 
@@ -52,14 +52,14 @@ interface Own {
 
 interface NetworkPart {
   readonly part: SharedPart;
-  /** The nodes that hold this network. */
+  /** The nodes that this network is assigned to. */
   readonly readers: Set<NodeId>;
 }
 
 /**
- * Makes every node's assignments from committed rows. It keeps what it has made, is told of every entry, and makes only
- * those items anew that the entry has changed, once for all nodes that share them. It is only a cache: a new assigner
- * returns the same assignments, except for the flag `isDraining`.
+ * Computes each node's assignments from the committed state. Items are cached and shared between nodes, and each
+ * applied entry rebuilds only the items that it affects. This is only a cache: a new assigner returns the same
+ * assignments, except for the `isDraining` flag.
  */
 export class Assigner {
   readonly #view: () => IndexedView;
@@ -74,26 +74,27 @@ export class Assigner {
   #ingress = new SharedPart();
 
   /**
-   * `onMistake` is called when an item cannot be made, which is a bug. Nodes then keep the shared item that they have.
+   * `onInternalError` is called when an item cannot be built, which is a bug. Nodes then keep their current version of
+   * the shared item.
    */
   constructor(view: () => IndexedView, onMistake: (error: Error) => void = () => undefined) {
     this.#view = view;
     this.#guard = new FaultGuard(onMistake);
   }
 
-  /** Undefined for a node that is no member. */
+  /** Returns undefined if the node is not in the cluster. */
   wantedOf(nodeId: NodeId): Wanted | undefined {
     this.#begin();
     const own = this.#ownOf(nodeId);
     if (own === undefined) return undefined;
     const networks = own.networks.flatMap((id) => this.#networks.get(id)?.part ?? []);
     const view = this.#view();
-    // A node that went back to a version without encryption would send requests into the mesh in clear.
+    // A node that was downgraded to a version without encryption would send routing mesh traffic in plaintext.
     const isLeftOut = isMeshEncrypted(view.cluster()) && view.node(nodeId)?.description?.encryption === undefined;
     return { own: own.items, shared: [this.#peers, ...(isLeftOut ? [] : [this.#ingress]), ...networks] };
   }
 
-  /** To be called after every applied entry. Returns whose assignments may have changed. */
+  /** Call after every applied entry. Returns the nodes whose assignments may have changed. */
   committed(changes: readonly AppliedChange[]): Affected {
     if (this.#begin()) return { nodes: new Set(), patient: new Set(), everybody: true, canWait: false };
     const view = this.#view();
@@ -116,8 +117,8 @@ export class Assigner {
   }
 
   /**
-   * Sets `isDraining` on the tasks that these changes begin to stop; without `changes`, on all stopping tasks. The caller must end each
-   * returned drain.
+   * Sets `isDraining` on the tasks that these changes start to stop, or on all stopping tasks if `changes` is omitted.
+   * The caller must end each returned drain.
    */
   beginDrains(changes?: readonly AppliedChange[]): readonly Drain[] {
     const view = this.#view();
@@ -139,12 +140,14 @@ export class Assigner {
     return nodes;
   }
 
-  /** Whether the node is down or removed, so that it receives no assignments. */
+  /** Whether the node is down or removed, and therefore receives no assignments. */
   isDown(id: NodeId): boolean {
     return (this.#view().node(id)?.status.state ?? "down") === "down";
   }
 
-  /** Begins anew on first use and whenever the whole state was replaced. True if it did. */
+  /**
+   * Resets the cache on first use and whenever the whole state has been replaced. Returns true if the cache was reset.
+   */
   #begin(): boolean {
     const view = this.#view();
     if (this.#seen === view) return false;
@@ -208,8 +211,8 @@ export class Assigner {
   }
 
   /**
-   * In one entry a service may give up a port and another may take it: ports in use are written last, so that they
-   * stay.
+   * A single entry can move a port from one service to another. Ports in use are written last, so that they are not
+   * dropped.
    */
   #refreshPorts(view: IndexedView, affected: AssignmentChanges): void {
     const items = [...affected.services.keys()].flatMap((id) => {
@@ -221,7 +224,7 @@ export class Assigner {
     // Each service is checked once, because a service can have thousands of ports.
     const holders = new Set(dropped.flatMap((key) => view.find("service", "port", key.slice("port/".length))));
     for (const service of holders) {
-      // If the items cannot be made, the nodes keep all of the service's ports.
+      // If the items cannot be built, the nodes keep all of the service's ports.
       const held =
         this.#portsOf(view, service)?.map(getItemKey) ?? indexes.service.port(service)?.map((key) => `port/${key}`);
       for (const key of held ?? []) kept.add(key);
@@ -230,12 +233,12 @@ export class Assigner {
     for (const item of items) this.#ingress.put(item);
   }
 
-  /** Undefined if the items cannot be made. */
+  /** Returns undefined if the items cannot be built. */
   #portsOf(view: IndexedView, service: Service): readonly PortItem[] | undefined {
     return this.#guard.make(service, () => ingressItems(view, service));
   }
 
-  /** Returns the nodes that hold one of the networks that changed, and whether that may wait. */
+  /** Returns the nodes that use a changed network, grouped by whether their update can be deferred. */
   #refreshNetworks(view: IndexedView, affected: AssignmentChanges): Record<"urgent" | "patient", ReadonlySet<NodeId>> {
     const changed = { urgent: new Set<NetworkId>(), patient: new Set<NetworkId>() };
     const refresh = (id: NetworkId, key: string, write: (part: SharedPart) => void): void => {
@@ -267,7 +270,8 @@ export class Assigner {
   }
 
   /**
-   * Forgets a network whose row is gone and that no node holds any more. Called on both events: either may come first.
+   * Evicts a network that has been deleted and is no longer assigned to any node. Called after both events, because
+   * they can happen in either order.
    */
   #forgetUnread(id: NetworkId): void {
     const isRead = (this.#networks.get(id)?.readers.size ?? 0) > 0;
@@ -300,7 +304,7 @@ function put(part: SharedPart, key: string, item: AssignmentItem | undefined): v
   else part.put(item);
 }
 
-/** Whether nodes do well with the item that they have. */
+/** Whether nodes can keep using the previous version of the item for a while. */
 function canWait(before: AssignmentItem | undefined, after: AssignmentItem | undefined): boolean {
   if (after === undefined) return before?.kind === "endpoint";
   if (before?.kind !== "service" || after.kind !== "service" || before.backends.length === 0) return false;

@@ -16,20 +16,22 @@ import { isAssignedAlike } from "./own-items.ts";
 import { peerEncryption } from "./peer-encryption.ts";
 import { ingressPorts, isBackend, waysTo } from "./shared-items.ts";
 
-/** Finds out from committed changes which items of the nodes' assignments have to be made again. */
+/** Determines which assignment items must be rebuilt after a set of committed changes. */
 export class AssignmentChanges {
-  /** A setting of the cluster that every node holds has changed. */
+  /** True if a cluster setting that is sent to every node has changed. */
   isForAll = false;
-  /** A node has replaced its key, and holds its packets back until the others know. */
+  /**
+   * True if a node has rotated its WireGuard key. That node holds back its packets until its peers have the new key.
+   */
   hasNewKey = false;
-  /** Nodes whose own items may have changed. */
+  /** Nodes whose node-specific items may have changed. */
   readonly own = new Set<NodeId>();
-  /** Nodes that were added or removed, or that other nodes now reach at another address. */
+  /** Nodes that were added or removed, or whose address has changed. */
   readonly peers = new Set<NodeId>();
   readonly networks = new Set<NetworkId>();
-  /** By network, the tasks that came to it, left it or moved to another address. */
+  /** For each network, the tasks that joined it, left it or changed their address. */
   readonly endpoints = new Map<NetworkId, Set<TaskId>>();
-  /** Services whose names, addresses, ports or backends have changed, each with the networks whose nodes are told. */
+  /** Services whose names, addresses, ports or backends have changed, each with the affected networks. */
   readonly services = new Map<ServiceId, Set<NetworkId>>();
   /** Keys of the ingress ports that changed services no longer publish. */
   readonly formerPorts = new Set<string>();
@@ -40,7 +42,7 @@ export class AssignmentChanges {
     this.#view = view;
     this.#guard = guard;
     for (const { change, before } of changes) {
-      // Both sides of a change are rows of one table, which TypeScript cannot see.
+      // The old and new rows belong to the same table, but TypeScript cannot infer that.
       guard.make(change.row ?? before ?? change, () => this.#collect({ ...change, before } as Pair));
     }
   }
@@ -69,7 +71,7 @@ export class AssignmentChanges {
         this.networks.add(asId(pair.id));
         return;
       default:
-        return; // What nodes get of secrets and configs never changes while a task uses them.
+        return; // The assigned content of a secret or config never changes while a task uses it.
     }
   }
 
@@ -79,7 +81,7 @@ export class AssignmentChanges {
     if (now && former && now.publicKey !== former.publicKey) this.hasNewKey = true;
   }
 
-  /** What neighbours are told of a task includes its node's address. */
+  /** A task's endpoint item includes its node's address, so it must be rebuilt too. */
   #moved(id: NodeId): void {
     this.peers.add(id);
     for (const task of this.#view.tasksOfNode(id)) this.#endpoint(task);
@@ -95,7 +97,7 @@ export class AssignmentChanges {
     }
     const kept = new Set(ingressKeysOf(row));
     for (const key of ingressKeysOf(before)) if (!kept.has(key)) this.formerPorts.add(key);
-    // Host-mode ports are among the node's own items.
+    // Host-mode ports are node-specific items.
     const areWaysAlike = JSON.stringify(waysTo(row)) === JSON.stringify(waysTo(before));
     if (row === undefined || (row.registryAuth === before?.registryAuth && areWaysAlike)) return;
     for (const { nodeId } of this.#view.tasksOfService(row.id)) if (nodeId !== undefined) this.own.add(nodeId);
@@ -107,7 +109,7 @@ export class AssignmentChanges {
     const isAlike =
       row !== undefined && before !== undefined && this.#guard.make(row, () => isAssignedAlike(row, before));
     if (isAlike !== true) this.own.add(task.nodeId);
-    // Containers that were started by hand change their networks while they run.
+    // Standalone containers can be connected to and disconnected from networks while they run.
     const isReconnected =
       isAlike === false && before !== undefined && isThere(before) && !isSame(task.attachments, before.attachments);
     if (isReconnected) this.#endpoint(before);
@@ -140,12 +142,12 @@ type Pair = Change extends infer One
     : never
   : never;
 
-/** The root certificates that nodes are told to trust. */
+/** The root CA certificates that nodes must trust. */
 function rootsOf(cluster: Cluster | undefined): string {
   return cluster?.rootMoveMs === undefined ? "" : getTrustedRoots(cluster);
 }
 
-/** The part of a node's row that other nodes are told: where the node is. */
+/** The node fields that are sent to other nodes: the node index and the data path address. */
 function faceOfNode(node: Node | undefined): string {
   return node === undefined ? "" : `${node.slice} ${node.dataPathAddress}`;
 }
@@ -166,14 +168,14 @@ function ingressKeysOf(service: Service | undefined): readonly string[] {
   return ports.map((port) => `port/${port.Protocol}/${port.PublishedPort ?? 0}`);
 }
 
-/** The task's part in its service's items: load balancing and DNS records. */
+/** The task's contribution to its service's load balancer backends and DNS records. */
 function recordsOf(task: Task | undefined): string {
   if (task?.status.isStopped === true) return "stopped";
   if (task === undefined || !(isBackend(task) || isAwaitingPorts(task))) return "";
   return JSON.stringify([isBackend(task), getContainerDnsNames(task)]);
 }
 
-/** Whether other nodes know an endpoint of the task. */
+/** Whether the task has an endpoint that is published to other nodes. */
 function isThere(task: Task | undefined): boolean {
   return task?.nodeId !== undefined && !isTerminal(task) && task.gatewayAddress !== undefined;
 }

@@ -12,7 +12,9 @@ import { Script } from "../plan/scenario/script.ts";
 import { joining, nodeStatus } from "../plan/scenario/world.ts";
 import { Assigner } from "./assigner.ts";
 
-/* From a report of w1, through the planner and the incrementally updated assignments, to the DNS answers of a client on m1. */
+/*
+ * Covers the path from a report by w1, through the planner and the incremental assignments, to the DNS responses on m1.
+ */
 
 const containerId = "0123456789ab".padEnd(64, "f");
 let script: Script;
@@ -29,7 +31,7 @@ beforeEach(() => {
 });
 
 describe("a task that has started but not opened its ports", () => {
-  test.each(["vip", "dnsrr"])("has DNS records and gets no load-balanced traffic in the mode %s", (mode) => {
+  test.each(["vip", "dnsrr"])("has DNS records but receives no load-balanced traffic in %s mode", (mode) => {
     const task = create(`endpoint=${mode} port=8080:80${mode === "vip" ? "" : ":host"}`);
     report(task, { state: "starting" });
     expect(resolve("tasks.pg")).toEqual([]);
@@ -43,15 +45,15 @@ describe("a task that has started but not opened its ports", () => {
     expect(balancedTasks()).toContain(task.id);
   });
 
-  test.each(["kill w1", "scale pg 0", "report pg.1a=failed:1"])("leaves DNS after %s", (event) => {
+  test.each(["kill w1", "scale pg 0", "report pg.1a=failed:1"])("is removed from DNS after %s", (event) => {
     report(create(), { state: "starting", isStarted: true });
     run(event);
     expect(resolve("tasks.pg")).toEqual([]);
   });
 });
 
-describe("a task whose start has not reached the leader", () => {
-  test("finds its own address under the names that list its service's tasks", () => {
+describe("a task whose start has not been reported to the leader yet", () => {
+  test("finds its own address in the DNS records of its service's tasks", () => {
     run("rm client", "work", "create pg network=app endpoint=dnsrr constraint=node.hostname==m1");
     const own = [addressOf(assertPresent(script.world.state.tasksOfNode(asId("m1"))[0], "the task"))];
     expect(["tasks.pg", "pg", "tasks.pg.app"].map(resolve)).toEqual([own, own, own]);
@@ -62,7 +64,7 @@ describe("a task whose start has not reached the leader", () => {
   test.each([
     [["CMD", "true"], 0],
     [["NONE"], 1],
-  ])("with the health check %j finds %i addresses", (Test, count) => {
+  ])("with health check %j, resolves to %i addresses", (Test, count) => {
     run("rm client", "work");
     const TaskTemplate = {
       ContainerSpec: { Image: "pg", Healthcheck: { Test } },
@@ -76,7 +78,7 @@ describe("a task whose start has not reached the leader", () => {
 });
 
 describe("container names", () => {
-  test("the hostname and the short id of a task resolve, also with the network's name and after a leader change", () => {
+  test("resolves a task's hostname and short ID, with or without the network suffix and after a leader change", () => {
     const task = create();
     report(task, { state: "running", hostname: "Peer1.example" });
     run("leader");
@@ -84,21 +86,21 @@ describe("container names", () => {
     expect(names.map(resolve)).toEqual(names.map(() => [addressOf(task)]));
   });
 
-  test("a hostname that tasks share resolves to all of them", () => {
+  test("resolves a shared hostname to all tasks that use it", () => {
     create("replicas=2");
     const tasks = tasksOnW1();
     for (const task of tasks) report(task, { state: "running", hostname: "peer" });
     expect(resolve("peer")).toEqual(tasks.map(addressOf).sort());
   });
 
-  test("the service's name resolves to the virtual IP alone when it is also the hostname", () => {
+  test("resolves the service name only to the virtual IP when it is also the hostname", () => {
     const task = create();
     const virtualIp = resolve("pg");
     report(task, { state: "running", hostname: "PG" });
     expect(resolve("pg")).toEqual(virtualIp);
   });
 
-  test("names that are reported while a standalone container runs replace the previous names", () => {
+  test("replaces the names of a running standalone container when new names are reported", () => {
     const task = attach();
     expect(["ledger", "0123456789ab", "brave_Turing"].map(resolve)).toEqual(Array(3).fill([addressOf(task)]));
     expect(reverse(task)).toBe("brave_Turing.app");
@@ -108,7 +110,7 @@ describe("container names", () => {
 });
 
 describe("a standalone container on a node that is down", () => {
-  test("leaves DNS until its node reports it again", () => {
+  test("is removed from DNS until its node reports it again", () => {
     const task = attach();
     run("kill w1");
     expect([resolve("box"), resolve("ledger"), reverse(task)]).toEqual([[], undefined, undefined]);
@@ -116,18 +118,15 @@ describe("a standalone container on a node that is down", () => {
     expect(resolve("box")).toEqual([addressOf(task)]);
   });
 
-  test.each(["before", "after"])(
-    "is released when the host joins again %s its previous entry is marked down",
-    (order) => {
-      attach();
-      if (order === "after") run("kill w1");
-      script.world.now += 1;
-      script.world.must({ ...joining("w1", "worker"), nodeId: asId("rejoined") });
-      script.world.observe(nodeStatus(asId("rejoined"), "ready"));
-      if (order === "before") run("kill w1");
-      expect([resolve("box"), tasksOnW1()]).toEqual([undefined, []]);
-    },
-  );
+  test.each(["before", "after"])("is released when the host rejoins %s its previous node is marked down", (order) => {
+    attach();
+    if (order === "after") run("kill w1");
+    script.world.now += 1;
+    script.world.must({ ...joining("w1", "worker"), nodeId: asId("rejoined") });
+    script.world.observe(nodeStatus(asId("rejoined"), "ready"));
+    if (order === "before") run("kill w1");
+    expect([resolve("box"), tasksOnW1()]).toEqual([undefined, []]);
+  });
 
   test("keeps its address when another host with the same hostname joins", () => {
     attach();

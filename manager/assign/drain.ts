@@ -4,7 +4,7 @@ import type { IndexedView } from "../store/reads.ts";
 import type { AppliedChange } from "../store/state.ts";
 import { ingressPorts, isBackend } from "./shared-items.ts";
 
-/** Running tasks of one service that have to stop, and the nodes whose load balancers may still send connections to them. */
+/** A service's running tasks that must stop, and the nodes whose load balancers may still send connections to them. */
 export interface Drain {
   readonly tasks: readonly Task[];
   readonly callers: ReadonlySet<NodeId>;
@@ -14,7 +14,7 @@ export interface Drain {
 export function findNewlyStopping(changes: readonly AppliedChange[]): readonly Task[] {
   return changes.flatMap(({ change, before }) => {
     if (change.table !== "task" || change.row === undefined || before === undefined) return [];
-    return isStopping(change.row) && isBackend(before as Task) ? change.row : []; // Both rows are of one table.
+    return isStopping(change.row) && isBackend(before as Task) ? change.row : []; // Both rows belong to the task table.
   });
 }
 
@@ -22,7 +22,10 @@ export function isStopping(task: Task): boolean {
   return task.status.state === "running" && !isDesiredAlive(task);
 }
 
-/** Groups the tasks by service. Omits tasks that no other node calls, and tasks of removed services, which have no successors. */
+/**
+ * Groups the tasks by service. Omits tasks that receive no traffic from other nodes, and tasks of removed services,
+ * which have no successors.
+ */
 export function planDrains(view: IndexedView, stopping: readonly Task[]): readonly Drain[] {
   const nodesByNetwork = new Map<NetworkId, readonly NodeId[]>();
   const nodesOn = (id: NetworkId): readonly NodeId[] => {
@@ -36,7 +39,7 @@ export function planDrains(view: IndexedView, stopping: readonly Task[]): readon
     const networks = new Set(tasks.flatMap(({ attachments }) => attachments.map(({ networkId }) => networkId)));
     const isPublished = ingressPorts(service).length > 0;
     const callers = new Set(isPublished ? [...view.nodes()].map(({ id }) => id) : [...networks].flatMap(nodesOn));
-    // A worker waits for its own data plane in any case.
+    // A worker always waits for its own data plane, so local traffic needs no drain.
     const isLocal = [...callers].every((node) => tasks.every(({ nodeId }) => nodeId === node));
     return isLocal ? [] : { tasks, callers };
   });

@@ -1,8 +1,8 @@
 import { getErrorMessage } from "../../base/error.ts";
 
 /**
- * Makes the items for workers one by one. If one cannot be made, because of what is in its row or because of a bug,
- * that is reported once for each row, and all other items are made.
+ * Isolates failures while building assignment items. If an item cannot be built because of a corrupt row or a bug, the
+ * error is reported once per row and all other items are still built.
  */
 export class FaultGuard {
   readonly #onMistake: (error: Error) => void;
@@ -12,13 +12,13 @@ export class FaultGuard {
     this.#onMistake = onMistake;
   }
 
-  /** Undefined if `make` fails. */
+  /** Returns undefined if the callback throws. */
   make<Piece>(row: { readonly id: string }, make: () => Piece): Piece | undefined {
     try {
       return make();
     } catch (error) {
       if (!this.#said.has(row)) {
-        const message = `workers are not told all that concerns ${row.id}: ${getErrorMessage(error)}`;
+        const message = `failed to build assignments for ${row.id}: ${getErrorMessage(error)}`;
         this.#onMistake(new Error(message, { cause: error }));
       }
       this.#said.add(row);

@@ -20,7 +20,7 @@ import { peerEncryption } from "./peer-encryption.ts";
 import { directIpv6 } from "./port-ipv6.ts";
 import { backendOf, isBackend, waysTo } from "./shared-items.ts";
 
-/** Remembers which item was made from which row: as long as the row is unchanged, callers get the same object. */
+/** Caches items by row, so that callers get the same object until the row changes. */
 export class ItemMemory {
   readonly #tasks = new WeakMap<Task, { readonly item: TaskItem; readonly registryAuth: string | undefined }>();
   readonly #payloads = new WeakMap<object, SecretOrConfigItem>();
@@ -54,7 +54,7 @@ interface Making {
   readonly guard: FaultGuard;
 }
 
-/** What only this node holds: the item about itself, its tasks, their host-mode ports, secrets and configs. */
+/** Returns the node-specific items: the node itself, its tasks, and their host-mode ports, secrets and configs. */
 export function ownItems(view: IndexedView, node: Node, { memory, guard }: Making): readonly AssignmentItem[] {
   const tasks = assignedTasks(view, node, guard);
   const living = tasks.filter((task) => guard.make(task, () => !isTerminal(task)) === true);
@@ -67,14 +67,14 @@ export function ownItems(view: IndexedView, node: Node, { memory, guard }: Makin
 }
 
 /**
- * The tasks that the node is told of. Includes tasks whose row cannot be read: they may run there, and the worker would
- * stop them if they were missing.
+ * Returns the tasks assigned to the node. Includes tasks with unreadable rows: they may be running, and the worker
+ * would stop them if they were omitted.
  */
 export function assignedTasks(view: IndexedView, node: Node, guard: FaultGuard): readonly Task[] {
   return view.tasksOfNode(node.id).filter((task) => guard.make(task, () => isAssigned(task)) !== false);
 }
 
-/** Whether the task's node holds the same for both rows: most reports change nothing but the status. */
+/** Whether both versions of the task produce the same assignments. Most reports change only the status. */
 export function isAssignedAlike(row: Task, before: Task): boolean {
   const hasHostPorts = row.ports.some(({ PublishMode }) => PublishMode === "host");
   return (
@@ -91,9 +91,9 @@ function isStatusAlone(row: Task, before: Task): boolean {
 }
 
 function selfItem(view: IndexedView, node: Node, guard: FaultGuard): SelfItem {
-  const cluster = assertPresent(view.cluster(), "the cluster's row");
+  const cluster = assertPresent(view.cluster(), "the cluster object");
   const { meshPool, dataPathPort, rootMoveMs } = cluster;
-  // A former version would write the secret to its disk.
+  // An older version would write the secret to disk.
   const { encryption } = node.description?.encryption === undefined ? withoutSecret(cluster) : cluster;
   const { id, slice, dataPathAddress, role } = node;
   const hostname = getHostname(node);
@@ -136,7 +136,8 @@ function taskItem(task: Task, registryAuth: string | undefined): TaskItem {
 }
 
 /**
- * One item for each port: a task that is being prepared has the same port as the task before it, which still serves.
+ * Returns one item per port. A task that is being prepared uses the same port as its predecessor, which is still
+ * serving.
  */
 function hostPortItems(view: IndexedView, living: readonly Task[], guard: FaultGuard): readonly PortItem[] {
   const items = living.flatMap((task) => guard.make(task, () => hostPortsOf(view, task)) ?? []);
@@ -159,7 +160,7 @@ function hostPortsOf(view: IndexedView, task: Task): readonly PortItem[] {
     publishedPort: port.PublishedPort ?? 0,
     mode: "host",
     serviceId: task.serviceId,
-    ipv6: "relay", // As with `docker run -p`, whose proxy listens on IPv6 too.
+    ipv6: "relay", // Matches `docker run -p`, whose proxy also listens on IPv6.
     ...directIpv6(view, view.service(task.serviceId), [task]),
     ...waysTo(view.service(task.serviceId)),
     ...(port.HostIps && { on: port.HostIps.map((address) => wildcardSubnets.get(address) ?? address) }),

@@ -2,7 +2,7 @@ import type { PeerEncryption } from "../../model/network/encryption.ts";
 import type { Node } from "../../model/node/node.ts";
 import { connectsThroughNat } from "../../model/node/reachability.ts";
 
-/** What other nodes need to reach this one by WireGuard; undefined while it has no key. */
+/** Returns the WireGuard settings that peers need to reach the node, or undefined if the node has no key yet. */
 export function peerEncryption(node: Node): PeerEncryption | undefined {
   const { publicKey, generation = 0 } = node.description?.encryption ?? {};
   if (publicKey === undefined) return undefined;

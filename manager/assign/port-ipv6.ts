@@ -5,7 +5,7 @@ import type { PortItem } from "../../model/task/assignment.ts";
 import type { Task } from "../../model/task/task.ts";
 import { networksOf } from "../store/index.ts";
 
-/** Whether the mesh reaches the task over IPv6. */
+/** Whether the routing mesh can reach the task over IPv6. */
 export function hasIpv6(view: View, { attachments }: Task): boolean {
   return isRouted(
     view,
@@ -14,8 +14,8 @@ export function hasIpv6(view: View, { attachments }: Task): boolean {
 }
 
 /**
- * Says whether the kernel leads the service's ports to its tasks over IPv6. The spec counts as well as the tasks, so that nodes go on routing
- * open connections while no task is ready.
+ * Returns whether the kernel routes the service's ports to its tasks over IPv6. Checks the spec as well as the tasks,
+ * so that nodes keep routing open connections while no task is ready.
  */
 export function directIpv6(view: View, service: Service | undefined, tasks: readonly Task[]): Pick<PortItem, "ipv6"> {
   const isAsked =
@@ -27,7 +27,10 @@ export function directIpv6(view: View, service: Service | undefined, tasks: read
   return isAsked || tasks.some((task) => hasIpv6(view, task)) ? { ipv6: "direct" } : {};
 }
 
-/** Beside a network of the engine's drivers, that one has the default route, and replies would not return through the mesh. */
+/**
+ * If the task is also on a network of a Docker Engine driver, that network has the default route, so replies would
+ * bypass the routing mesh.
+ */
 function isRouted(view: View, networkIds: readonly string[]): boolean {
   const open = networkIds.flatMap((id) => view.network(asId(id)) ?? []).filter(({ spec }) => !spec.Internal);
   return open.some(({ ipv6 }) => ipv6 !== undefined) && open.every(({ vni }) => vni !== 0);

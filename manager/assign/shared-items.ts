@@ -23,8 +23,8 @@ import { peerEncryption } from "./peer-encryption.ts";
 import { directIpv6, hasIpv6 } from "./port-ipv6.ts";
 
 /**
- * Whether requests are sent to a task, which may also be one of a job. Tasks on a node that is down get none: in the
- * same turn the planner has given them up or marked them as away.
+ * Whether the task receives load-balanced traffic. Job tasks can be backends too. Tasks on a down node are excluded,
+ * because the planner abandons them or marks them `away` in the same planning cycle.
  */
 export function isBackend(task: Task): boolean {
   return (
@@ -32,7 +32,7 @@ export function isBackend(task: Task): boolean {
   );
 }
 
-/** What other nodes need to know of a node: where it is. */
+/** Builds the item that gives other nodes this node's address. */
 export function peerItem(peer: Node): PeerItem | undefined {
   if (peer.dataPathAddress === "") return undefined;
   const wireguard = peerEncryption(peer);
@@ -46,12 +46,13 @@ export function peerItem(peer: Node): PeerItem | undefined {
     ...(wireguard && { wireguard }),
     ...(pathMtu !== undefined && { pathMtu }),
     ...(sourceAddresses.length > 0 && { sourceAddresses }),
-    // A lost manager keeps the role of its certificate after a recovery or a restore, but is no Raft member.
+    // After a recovery or a restore, a failed manager still has the manager role in its certificate, but is not a Raft
+    // member.
     ...(peer.manager !== undefined && { isManager: true }),
   };
 }
 
-/** A network for the nodes that have a task on it. */
+/** Builds the item for the nodes that run a task on the network. */
 export function networkItem({ id, kind, spec, vni, subnet, gateway, ...rest }: Network): NetworkItem {
   const { Name: name, Internal: internal, Labels: labels, Options: options } = spec;
   const local = { driver: spec.Driver, ...(spec.ConfigFrom && { configFrom: spec.ConfigFrom.Network }) };
@@ -71,8 +72,8 @@ export function networkItem({ id, kind, spec, vni, subnet, gateway, ...rest }: N
 }
 
 /**
- * What nodes on an overlay network are told of a task there, as long as its container may exist, even while it is
- * stopping.
+ * Builds a task's endpoint on an overlay network. The endpoint exists as long as the container may exist, even while it
+ * is stopping.
  */
 export function endpointItem(view: View, networkId: NetworkId, task: Task): EndpointItem | undefined {
   if (isTerminal(task) || task.nodeId === undefined || !isAssigned(task)) return undefined;
@@ -84,14 +85,14 @@ export function endpointItem(view: View, networkId: NetworkId, task: Task): Endp
   return { kind: "endpoint", networkId, taskId: task.id, nodeId: task.nodeId, address, dataPathAddress };
 }
 
-/** A service's names on an overlay network, and the tasks that answer there. */
+/** Builds the item with a service's DNS names and backends on an overlay network. */
 export function serviceItem(view: View, networkId: NetworkId, service: Service): ServiceItem | undefined {
   const network = networksOf(service).find(({ Target }) => Target === networkId);
   if (network === undefined || service.removedAt !== undefined) return undefined;
   const names = [...new Set([service.spec.Name, ...(network.Aliases ?? [])].map((name) => name.toLowerCase()))];
   const virtualIp = service.endpoint.virtualIps.find((ip) => ip.networkId === networkId);
   const tasks = [...view.tasksOfService(service.id)];
-  // As in Docker, the names of a standalone container do not exist while the container is stopped.
+  // As in Docker, a standalone container has no DNS records while it is stopped.
   if (tasks.some(({ status }) => status.isStopped === true)) return undefined;
   const named = (selected: readonly Task[]): readonly NamedTask[] =>
     selected.flatMap((task) => namedTask(task, networkId, names) ?? []).sort(byAddress);
@@ -112,14 +113,15 @@ function namedTask(task: Task, networkId: NetworkId, serviceNames: readonly stri
   const attachment = task.attachments.find((candidate) => candidate.networkId === networkId);
   if (attachment === undefined) return undefined;
   const [name, ...others] = getContainerDnsNames(task);
-  // With `hostname: db` in the service db, clients of db must still get the virtual IP alone, or they would bypass the load balancer.
+  // If service `db` sets `hostname: db`, the name must still resolve only to the virtual IP. Otherwise clients would
+  // bypass the load balancer.
   const names = [name, ...others.filter((other) => !serviceNames.includes(other.toLowerCase()))];
   return { taskId: task.id, address: bareAddress(attachment.address), names };
 }
 
 /**
- * Every node answers on every ingress port, even if the service has no backends: then clients are refused instead of
- * left waiting.
+ * Every node handles every ingress port, even if the service has no backends, so that connections are refused instead
+ * of timing out.
  */
 export function ingressItems(view: View, service: Service): readonly PortItem[] {
   const ports = ingressPorts(service);
@@ -140,8 +142,8 @@ export function ingressItems(view: View, service: Service): readonly PortItem[] 
 }
 
 /**
- * What the service's labels say about how clients reach its tasks: the addresses on which nodes publish its ports, and
- * whether a client stays with one task.
+ * Returns the publish options from the service's labels: the addresses to publish ports on, and whether sessions are
+ * sticky.
  */
 export function waysTo(service: Service | undefined): Pick<PortItem, "on" | "isSticky" | "ipv6"> {
   if (service === undefined) return {};
@@ -153,13 +155,15 @@ export function waysTo(service: Service | undefined): Pick<PortItem, "on" | "isS
   };
 }
 
-/** The ports that every node answers for this service. */
+/** The service's ports on the routing mesh. */
 export function ingressPorts(service: Service): Service["endpoint"]["ports"] {
   if (service.removedAt !== undefined) return [];
   return service.endpoint.ports.filter((port) => port.PublishMode === "ingress");
 }
 
-/** A task's address on the mesh, once it has one. Tasks on `host` or `none` have none there. */
+/**
+ * Returns the task as a backend once it has a mesh address. Tasks on the `host` or `none` network are never backends.
+ */
 export function backendOf(view: View, task: Task, port: number): PortItem["backends"] {
   const { id, gatewayAddress, attachments } = task;
   if (

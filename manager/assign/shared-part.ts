@@ -1,6 +1,6 @@
 import { type AssignmentItem, getItemKey } from "../../model/task/assignment.ts";
 
-/** An item with its JSON text, encoded once for all nodes that are sent it. */
+/** An item with its JSON encoding, which is computed once for all nodes. */
 export interface SharedItem {
   readonly item: AssignmentItem;
   readonly text: string;
@@ -9,13 +9,13 @@ export interface SharedItem {
 
 const encoder = new TextEncoder();
 
-/** How many changes are remembered. A node that is further behind has to compare all items. */
+/** The length of the change history. A node that is further behind needs a full resync. */
 const changesMax = 10_000;
 
-/** Items that many nodes hold alike, and their latest changes, so that each node is sent only what is new to it. */
+/** Items shared by many nodes, with a change history so that each node can be sent only a delta. */
 export class SharedPart {
   readonly #items = new Map<string, SharedItem>();
-  /** The keys that were written last. Each write has increased the version by one. */
+  /** The most recently written keys. Each write increments the version. */
   #changed: string[] = [];
   #version = 0;
 
@@ -43,7 +43,7 @@ export class SharedPart {
     if (this.#items.delete(key)) this.#note(key);
   }
 
-  /** The keys that were put or dropped since that version; undefined if it is too old. */
+  /** Returns the keys written or deleted since the given version, or undefined if the version is too old. */
   changedSince(version: number): ReadonlySet<string> | undefined {
     const count = this.#version - version;
     return count > this.#changed.length ? undefined : new Set(this.#changed.slice(this.#changed.length - count));

@@ -153,7 +153,7 @@ test("the cluster's own ports are published by nobody", () => {
     });
   };
   const refusal = (port: number): string => {
-    return `400 rpc error: code = InvalidArgument desc = port '${port}' is the cluster's own: publish another one`;
+    return `400 rpc error: code = InvalidArgument desc = port '${port}' is reserved for cluster communication: publish a different port`;
   };
   expect(create(2377, {})).toBe(refusal(2377));
   expect(create(2377, { PublishMode: "host" })).toBe(refusal(2377));

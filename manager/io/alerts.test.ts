@@ -24,7 +24,7 @@ const port = {
   },
 };
 
-/** Looks every ten seconds, for so long. */
+/** Runs a check every ten seconds for the given duration. */
 async function watch(alerts: Alerts, seconds: number) {
   for (let passed = 0; passed < seconds; passed += 10) {
     await alerts.look(signal);
@@ -46,7 +46,7 @@ beforeEach(() => {
 
 const lost = () => sample.node("n1", "w1", { status: { state: "down", message: "", address: "", downSince: now } });
 
-test("a problem is told once when it begins and once when it is over, whoever leads", async () => {
+test("sends one alert when a problem starts and one when it is resolved, even across a leader change", async () => {
   const first = new Alerts(port);
   await watch(first, 10);
   expect(texts()).toEqual([expect.stringContaining("Skein tells here")]);
@@ -63,7 +63,7 @@ test("a problem is told once when it begins and once when it is over, whoever le
   expect(texts()).toEqual([expect.stringMatching(/^Over after \d+ min: Node w1 is down$/)]);
 });
 
-test("what passes within half a minute is not told", async () => {
+test("sends no alert for a problem that is resolved within 30 seconds", async () => {
   const alerts = new Alerts(port);
   await watch(alerts, 10);
   manager.put("node", lost());
@@ -73,7 +73,7 @@ test("what passes within half a minute is not told", async () => {
   expect(texts()).toHaveLength(1);
 });
 
-test("a webhook that does not answer is asked again, less and less often, and says why in the list", async () => {
+test("retries an unresponsive webhook with backoff, and shows the error in the webhook list", async () => {
   const alerts = new Alerts(port);
   refusal = new Error("the webhook answered 500");
   await watch(alerts, 300);
@@ -84,7 +84,7 @@ test("a webhook that does not answer is asked again, less and less often, and sa
   expect(manager.tables.alert.get("a")?.failure).toBeUndefined();
 });
 
-test("a webhook that takes only a few messages at a time gets all without ever longer pauses", async () => {
+test("delivers all messages to a rate-limited webhook without increasing the backoff", async () => {
   let takenAt = 0;
   const post = async (request: WebhookRequest) => {
     if (takenAt === now) throw new Error("the webhook answered 429");

@@ -13,20 +13,23 @@ import { problemsOf } from "../api/overview/problem.ts";
 export interface AlertsPort {
   readonly view: () => View;
   readonly clock: Pick<Clock, "now">;
-  /** Rejects if the webhook did not take the message. */
+  /** Rejects if the webhook did not accept the message. */
   readonly post: (request: WebhookRequest, signal: AbortSignal) => Promise<void>;
   readonly submit: (command: Command, signal: AbortSignal) => Promise<unknown>;
 }
 
 const periodMs = 10_000;
-/** A problem that passes by itself is none: deploys and restarts cause some for moments. */
+/** Transient problems are ignored, because deploys and restarts cause them briefly. */
 const settleMs = 30_000;
 const retryMsMax = 600_000;
 
-/** Tells webhooks what goes wrong: once when it begins, and once when it is over. What they were told is in their rows. */
+/**
+ * Notifies webhooks once when a problem starts and once when it is resolved. Each webhook's row records the alerts
+ * already sent.
+ */
 export class Alerts {
   readonly #port: AlertsPort;
-  /** Since when each problem is there or, if it was told of, gone. */
+  /** When each problem appeared or, for a problem that was already reported, disappeared. */
   #changedAt = new Map<string, number>();
   readonly #pauses = new Map<AlertId, { readonly until: number; readonly ms: number }>();
 
@@ -39,7 +42,7 @@ export class Alerts {
     return repeat(() => this.look(signal), periodMs, signal);
   }
 
-  /** Looks at the cluster once, and tells each webhook what is new to it. */
+  /** Checks the cluster once, and sends each webhook the alerts that it has not received yet. */
   async look(signal: AbortSignal): Promise<void> {
     const { view, clock } = this.#port;
     const alerts = [...view().alerts()];
@@ -52,7 +55,7 @@ export class Alerts {
       .concat([...told].filter((id) => !problems.has(id)));
     this.#changedAt = new Map(moving.map((id) => [id, this.#changedAt.get(id) ?? now]));
     const isSettled = (id: string): boolean => now - (this.#changedAt.get(id) ?? now) >= settleMs;
-    // A webhook that was added later is told what others know already.
+    // A newly added webhook immediately receives the alerts that other webhooks already have.
     const isLasting = ({ id }: Problem): boolean => told.has(id) || isSettled(id);
     const lasting = [...problems.values()].filter(isLasting);
     const isOver = ({ id }: NotifiedProblem): boolean => !problems.has(id) && isSettled(id);
@@ -81,7 +84,7 @@ export class Alerts {
     } catch (error) {
       if (signal.aborted) return;
       failure = getErrorMessage(error);
-      // A webhook that has taken some messages only limits their rate.
+      // A webhook that accepted some messages is only rate limiting, so the backoff is reset.
       const ms = nextBackoffDelay({ first: periodMs, max: retryMsMax }, told === alert.told ? pause?.ms : undefined);
       this.#pauses.set(alert.id, { until: now + ms, ms });
     }
@@ -94,7 +97,7 @@ export class Alerts {
       isGreeted,
       ...(failure !== undefined && { failure }),
     } as const;
-    // Without its entry, the next leader tells this once more: better than never.
+    // If this write fails, the next leader sends a duplicate alert, which is better than a lost alert.
     await this.#port.submit(noted, signal).catch(() => undefined);
   }
 }

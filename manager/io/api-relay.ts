@@ -28,7 +28,7 @@ export const apiRelaysMax = 64;
 const apiRelayTimeoutMs = 30_000;
 
 export const unavailableReasons = {
-  worker: "this node is a worker, so it cannot tell who has access: connect to one of the swarm's managers",
+  worker: "this node is a worker and cannot authenticate clients: connect to a swarm manager",
   locked: new SkeinError("LOCKED", {}).message,
   starting: "this manager has not received the cluster state yet: retry in a moment, or connect to another manager",
 } as const;
@@ -70,7 +70,8 @@ export class ApiRelayHandler {
     const view = this.#options.view();
     const [cluster, node] = [view.cluster(), view.node(request.nodeId)];
     if (cluster === undefined || node === undefined) throw new Error("the node is not part of this swarm");
-    // An unauthenticated peer, such as a locked manager after a reboot, gets only the names in the cluster state.
+    // An unauthenticated peer, such as a locked manager after a reboot, gets a certificate only for the names stored in
+    // the cluster state.
     const isAuthenticated =
       socket.authorized && workerIdentityOf(socket.getPeerCertificate().subject)?.nodeId === node.id;
     const subject = isAuthenticated ? { names: request.names, addresses: request.addresses } : storedNamesOf(node);

@@ -22,7 +22,7 @@ const shown = (stream: AssignmentStream, wanted: Wanted) =>
     .next(wanted)
     .map(({ complete, last, put, drop }) => ({ complete, last, put: put?.map(({ key }) => key), drop }));
 
-test("everything first, even if that is nothing; then only what differs", () => {
+test("sends a full set first, even an empty set, and then only deltas", () => {
   const stream = new AssignmentStream();
   expect(shown(stream, setOf())).toEqual([{ complete: true, last: true, put: [], drop: [] }]);
   expect(shown(stream, setOf(peer("a"), peer("b")))).toEqual([
@@ -40,7 +40,7 @@ const groupsOf = (stream: AssignmentStream, wanted: Wanted) =>
 const keysIn = (groups: ReturnType<typeof groupsOf>) =>
   groups.map(({ put, drop }) => ({ put: put?.map(({ key }) => key), drop }));
 
-test("what many hold alike is made once for all of them, the difference too", () => {
+test("encodes shared items and their deltas once for all workers", () => {
   const part = new SharedPart();
   for (const id of ["a", "b", "c"]) part.put(peer(id));
   const [one, other] = [new AssignmentStream(), new AssignmentStream()];
@@ -61,7 +61,7 @@ test("what many hold alike is made once for all of them, the difference too", ()
   expect(one.next(sharing(part))).toEqual([]);
 });
 
-test("its own counts, whatever the others are told under the same key", () => {
+test("prefers a worker's own item over a shared item with the same key", () => {
   const part = new SharedPart();
   part.put(peer("a"));
   const own = peer("a", "10.0.0.9");
@@ -73,7 +73,7 @@ test("its own counts, whatever the others are told under the same key", () => {
   expect(Buffer.from(back?.put[0]?.item ?? []).toString()).toContain("10.0.0.2");
 });
 
-test("who no longer shares a part loses all that it was sent of it", () => {
+test("drops all items of a shared part when the worker no longer uses that part", () => {
   const part = new SharedPart();
   for (const id of ["a", "b"]) part.put(peer(id));
   const stream = new AssignmentStream();
@@ -82,10 +82,10 @@ test("who no longer shares a part loses all that it was sent of it", () => {
   expect(shown(stream, setOf())).toMatchObject([{ put: [], drop: ["peer/a", "peer/b"] }]);
 });
 
-test("who comes back is sent the shelves that differ, whoever led before", () => {
+test("sends a reconnecting worker only the buckets that differ, even after a leader change", () => {
   const [before, after] = [new SharedPart(), new SharedPart()];
   for (const id of ["1a", "2a", "1b", "1c"]) before.put(peer(id));
-  for (const id of ["1c", "1b", "2a", "3b"]) after.put(peer(id)); // In another order; 1a has gone, 3b is new.
+  for (const id of ["1c", "1b", "2a", "3b"]) after.put(peer(id)); // The order is different, 1a was removed and 3b is new.
   const held = new Map(
     [...before.keys()].flatMap((key) => Object.entries({ [key]: before.get(key)?.item ?? peer("") })),
   );
@@ -104,7 +104,7 @@ test("who comes back is sent the shelves that differ, whoever led before", () =>
   expect(keysIn(groupsOf(stream, sharing(after)))).toEqual([{ put: ["peer/1c"], drop: [] }]);
 });
 
-test("what was kept once is not kept again when everything is told anew", () => {
+test("ignores the worker's initial digests on a later full resync", () => {
   const part = new SharedPart();
   part.put(peer("a"));
   const stream = new AssignmentStream(shelvesOf(new Map([["peer/a", peer("a")]])));
@@ -114,7 +114,7 @@ test("what was kept once is not kept again when everything is told anew", () => 
   expect([all?.complete, all?.kept, all?.shared.length]).toEqual([true, [], 2]);
 });
 
-test("who is too far behind is told everything", () => {
+test("sends a full set to a worker that is too far behind", () => {
   const part = new SharedPart();
   const stream = new AssignmentStream();
   stream.next(sharing(part));
@@ -123,7 +123,7 @@ test("who is too far behind is told everything", () => {
   expect(all?.complete).toBe(true);
 });
 
-test("a large set comes in parts, of which only the last is called so", () => {
+test("splits a large set into messages and marks only the final message as last", () => {
   const count = limits.assignmentsPerMessageMax + 1;
   const all = setOf(...Array.from({ length: count }, (_, at) => peer(String(at))));
   const parts = shown(new AssignmentStream(), all);
@@ -133,7 +133,7 @@ test("a large set comes in parts, of which only the last is called so", () => {
   ]);
 });
 
-test("shared items fill messages like others", () => {
+test("counts shared items towards the message limit", () => {
   const part = new SharedPart();
   for (let at = 0; at <= limits.assignmentsPerMessageMax; at += 1) part.put(peer(String(at)));
   const parts = new AssignmentStream().next(sharing(part, peer("own")));
@@ -143,7 +143,7 @@ test("shared items fill messages like others", () => {
   ]);
 });
 
-test("large items are parted by size", () => {
+test("splits large items into messages by size", () => {
   const secret = (id: string): AssignmentItem => ({ kind: "secret", id, name: id, data: "x".repeat(3_000_000) });
   expect(shown(new AssignmentStream(), setOf(secret("a"), secret("b"))).map(({ put }) => put)).toEqual([
     ["secret/a"],

@@ -29,26 +29,29 @@ interface Put {
 
 interface Delta {
   readonly groups: readonly SharedGroup[];
-  /** Keys that are sent to this worker alone: of its own items, and of shared parts that it no longer gets. */
+  /** Keys sent only to this worker: its own items, and the items of shared parts that it no longer uses. */
   readonly keys: ReadonlySet<string>;
-  /** Buckets (groups of shared items, and single tasks, secrets and configs) that the worker already has in their current state. */
+  /**
+   * Buckets that are already up to date on the worker. A bucket is a group of shared items, or a single task, secret or
+   * config.
+   */
   readonly kept: readonly string[];
 }
 
-/** Bytes of new secrets and configs in one set, unless a single secret or config is larger. */
+/** The maximum bytes of new secrets and configs per set. A single larger secret or config is still sent. */
 const payloadBytesMax = 512 * 1024;
 
-/** Tracks what one worker has been sent, and computes its next messages: first everything that it does not have, then differences. */
+/** Tracks the assignments sent to a worker and computes its next messages: a full set first, then deltas. */
 export class AssignmentStream {
-  /** The digests of shelves that the worker has reported. Cleared after the first set was sent. */
+  /** The bucket digests that the worker reported. Cleared after the first set is sent. */
   #held: ReadonlyMap<string, string>;
   #own: Assignments | undefined;
-  /** The shared parts that the worker was sent, and in which version. */
+  /** The version of each shared part that was last sent to the worker. */
   #shared = new Map<SharedPart, number>();
   readonly #isIncremental: boolean;
   #payloadsFollow = false;
 
-  /** `isIncremental` is the field `incremental` of the worker's hello. */
+  /** `isIncremental` comes from the `incremental` field of the worker's Hello message. */
   constructor(
     held: readonly AssignmentBucket[] = [],
     { isIncremental = false }: { readonly isIncremental?: boolean } = {},
@@ -57,12 +60,12 @@ export class AssignmentStream {
     this.#isIncremental = isIncremental;
   }
 
-  /** Whether the last set has left out secrets or configs, so that `next` has more to send even if nothing changes. */
+  /** Whether the last set omitted secrets or configs. If so, `next` has more to send even if nothing changes. */
   get payloadsFollow(): boolean {
     return this.#payloadsFollow;
   }
 
-  /** The messages that change what the worker has to `all`; none if nothing differs. */
+  /** Returns the messages that bring the worker up to date with `all`, or an empty list if nothing differs. */
   next(all: Wanted): readonly AssignmentPart[] {
     const wanted = { ...all, own: this.#isIncremental ? this.#withinPayloadLimit(all.own) : all.own };
     const { own, shared } = wanted;
@@ -94,8 +97,8 @@ export class AssignmentStream {
   }
 
   /**
-   * Leaves the new secrets and configs that exceed the limit to later sets, the largest last. A set takes effect as a whole, so large
-   * configs on a slow link would otherwise delay every other change of this node.
+   * Defers new secrets and configs that exceed the limit to later sets, smallest first. A set is applied atomically, so
+   * large configs on a slow link would otherwise delay every other change for this node.
    */
   #withinPayloadLimit(own: Assignments): Assignments {
     if (own === this.#own) return own;
@@ -140,7 +143,7 @@ export class AssignmentStream {
     return { groups, kept, keys };
   }
 
-  /** Undefined if a version that the worker has is too old to compute the difference. */
+  /** Returns undefined if the worker's version of a shared part is too old to compute a delta. */
   #difference(before: Assignments, { own, shared }: Wanted): Delta | undefined {
     const groups: SharedGroup[] = [];
     const keys = new Set<string>();
@@ -172,7 +175,7 @@ function differs(before: AssignmentItem | undefined, after: AssignmentItem): boo
   return before !== after && !isShallowCopy(before, after) && JSON.stringify(before) !== JSON.stringify(after);
 }
 
-/** A cheap check that covers most items that were computed again without a change. */
+/** A cheap check that catches most items that were rebuilt unchanged. */
 function isShallowCopy(before: AssignmentItem, after: AssignmentItem): boolean {
   const fields = Object.keys({ ...before, ...after }) as (keyof AssignmentItem)[]; // An item has no other fields.
   return fields.every((field) => before[field] === after[field]);
@@ -188,7 +191,7 @@ function bytesOf({ own, shared }: Wanted, key: string): Uint8Array | undefined {
   return undefined;
 }
 
-/** Returns at least one message, so that an empty set is sent, too. */
+/** Returns at least one message, so that an empty set is also sent. */
 function parts(
   groups: readonly SharedGroup[],
   { put, drop }: { readonly put: readonly Put[]; readonly drop: readonly string[] },
@@ -197,7 +200,7 @@ function parts(
   let last = empty();
   const all = [last];
   let [count, bytes] = [0, 0];
-  /** The message that has room for this much more. */
+  /** Returns a message with enough space, starting a new message if necessary. */
   const roomFor = (more: { readonly count: number; readonly bytes: number }): SetContent => {
     const isFull = count + more.count > limits.assignmentsPerMessageMax || bytes + more.bytes > partBytesMax;
     if (isFull && bytes > 0) {

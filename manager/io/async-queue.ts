@@ -1,6 +1,6 @@
 interface AsyncQueueHooks<Item> {
   readonly onClosed?: () => void;
-  /** Called after each item that was read, with the weight of the remaining ones. */
+  /** Called after each item is read, with the total weight of the remaining items. */
   readonly onTaken?: (left: number) => void;
   /** The weight of one item; 1 by default. */
   readonly weightOf?: (item: Item) => number;
@@ -23,7 +23,7 @@ export class AsyncQueue<Item> implements AsyncIterable<Item> {
     this.#weightOf = hooks.weightOf ?? (() => 1);
   }
 
-  /** The total weight of the items that wait for the reader. */
+  /** The total weight of the unread items. */
   get weight(): number {
     return this.#weight;
   }
@@ -35,7 +35,10 @@ export class AsyncQueue<Item> implements AsyncIterable<Item> {
     this.#wake?.();
   }
 
-  /** Ends the queue: the reader gets the remaining items, then the end or `error`. Items that are pushed later are dropped. */
+  /**
+   * Closes the queue. The reader receives the remaining items, and then the iteration ends or throws `error`. Items
+   * pushed later are dropped.
+   */
   close(error?: unknown): void {
     this.#end ??= error === undefined ? {} : { error };
     this.#wake?.();

@@ -8,14 +8,14 @@ import { serviceSpec } from "../plan/scenario/spec.ts";
 import { apply, createState, type State } from "../store/state.ts";
 import { decideTurn } from "./turn.ts";
 
-/** A leader's state to which turns are applied as they are decided. */
+/** A leader state that applies each planning cycle immediately. */
 class Turns {
   readonly state: State = createState();
   #now = 0;
   #minted = 0;
 
   run(...commands: readonly Command[]): readonly string[] {
-    this.#now += 32; // Old changes are looked for at such times.
+    this.#now += 32; // Old audit entries are pruned at these times.
     const turn = decideTurn(
       this.state,
       commands.map((command) => ({ kind: "command", command })),
@@ -53,7 +53,7 @@ const createSecret = (name: string, by: string): Command => ({
 });
 const remove = (id: string, by: string): Command => ({ kind: "removeSecret", id: asId(id), by });
 
-test("a refused change is noted with the reason, and the error is answered all the same", () => {
+test("records a rejected change with its reason, and still returns the error", () => {
   const turns = new Turns();
   const spec = serviceSpec("web", ["constraint=nonsense"]);
   expect(turns.run({ kind: "createService", spec, by: "alice", askedFrom: "10.0.0.7" })).toEqual(["UNKNOWN"]);
@@ -69,7 +69,7 @@ test("a refused change is noted with the reason, and the error is answered all t
   ]);
 });
 
-test("the same refusal again counts in its row, at the latest time; another user's has its own", () => {
+test("merges a repeated rejection into one entry with the latest time, separately for each user", () => {
   const turns = new Turns();
   expect(turns.run(createSecret("key", "alice"), createSecret("key", "bob"))).toEqual(["done", "PAYLOAD_EXISTS"]);
   turns.run(createSecret("key", "bob"), createSecret("key", "bob"));
@@ -81,7 +81,7 @@ test("the same refusal again counts in its row, at the latest time; another user
   ]);
 });
 
-test("a refusal is not kept as the answer to its Idempotency-Key", () => {
+test("does not store a rejection as the result for an Idempotency-Key", () => {
   const turns = new Turns();
   const keyed: Command = { ...createSecret("key", "alice"), key: { id: "k", digest: "d" } };
   const noted: Command = {
@@ -95,7 +95,7 @@ test("a refusal is not kept as the answer to its Idempotency-Key", () => {
   expect([...turns.state.secrets()]).toHaveLength(1);
 });
 
-test("a flood of refused changes pushes out nothing that others did, made or refused", () => {
+test("does not evict other users' entries when one user floods the log with rejected changes", () => {
   const turns = new Turns();
   turns.run(createSecret("key", "alice"), remove("nothing", "alice"));
   const size = limits.auditedChangesMax;
@@ -107,7 +107,7 @@ test("a flood of refused changes pushes out nothing that others did, made or ref
   expect(of("mallory").at(-1)).toBe(`secret rm 3-${size - 1}`);
 });
 
-test("at least the latest thousand are kept, and all of one turn, whose events take names from them", () => {
+test("keeps at least the latest 1,000 entries, and all entries of the current cycle so that events can name their authors", () => {
   const turns = new Turns();
   const size = limits.auditedChangesMax;
   const create = (name: string, count: number) =>

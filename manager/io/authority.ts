@@ -22,7 +22,7 @@ export interface AuthorityPort {
   readonly self: NodeId;
   /** Throws NotLeadingError. */
   readonly leading: () => Leader;
-  /** Undefined while this manager knows who leads. */
+  /** Returns undefined while the cluster has a known leader. */
   readonly leaderless: () => Leaderless | undefined;
   readonly clock: Clock;
 }
@@ -32,8 +32,8 @@ type IssueResponse = skein.v1.IssueResponse.$Properties;
 type Authenticated = Pick<grpc.ServerUnaryCall<unknown, unknown>, "getAuthContext" | "getPeer">;
 
 /**
- * Issues a certificate: to a new node with a join token, or to a node of this cluster whose certificate is due for renewal, has expired or
- * belongs to a former root, or whose role changes.
+ * Issues a certificate to a new node with a join token, or to an existing node whose role changes or whose certificate
+ * is due for renewal, has expired or was signed by a previous root CA.
  */
 export async function issue(
   port: AuthorityPort,
@@ -47,9 +47,9 @@ export async function issue(
   const cluster = leading.view().cluster();
   if (cluster === undefined) throw new SkeinError("MANAGER_STARTING", {});
   const question = { cluster, request, call };
-  // Checked first, because a caller without token and certificate should cause no further work.
+  // Checked first, so that a caller with neither a token nor a certificate causes no further work.
   const known = request.expiredCertificate ? undefined : decide(port, question, callerOf(question));
-  // Imported on first use, because a node that only restarts does not need it.
+  // Imported lazily, because a node that is only restarting does not need it.
   const { publicKeyOf } = await import("../ca/io/request.ts");
   const publicKey = publicKeyOf(request.request ?? "");
   const right = known ?? decide(port, question, await shownBy(question, publicKey, leading));
@@ -60,7 +60,7 @@ export async function issue(
   if (right.kind === "renew") requireOutOfRaft(leading, { nodeId, role });
   const validity = nodeValidity(now, cluster.spec.CAConfig.NodeCertExpiry);
   const signer = await leading.signer(cluster);
-  // Signed before anything is noted, because an external CA may refuse.
+  // Sign before storing anything, because an external CA may reject the request.
   const certificate = await signer.sign({
     nodeId,
     role,
@@ -85,7 +85,10 @@ export async function issue(
   };
 }
 
-/** What this manager can issue while nobody leads; undefined if a leader is necessary. Throws UNAUTHENTICATED, FORBIDDEN. */
+/**
+ * Issues a certificate while the cluster has no leader. Returns undefined if the request needs a leader. Throws
+ * UNAUTHENTICATED or FORBIDDEN.
+ */
 async function issueWithoutLeader(
   port: AuthorityPort,
   request: IssueRequest,
@@ -93,7 +96,7 @@ async function issueWithoutLeader(
 ): Promise<IssueResponse | undefined> {
   const leaderless = port.leaderless();
   if (leaderless === undefined) return undefined;
-  // Told at once, so that the caller shows its certificate instead of waiting for a leader.
+  // Fail immediately, so that the caller retries with its expired certificate instead of waiting for a leader.
   if (!request.token && !request.expiredCertificate && identityOfCall(call) === undefined) throw refuseStranger();
   return await signAgain(leaderless, request);
 }
@@ -104,13 +107,13 @@ interface Question {
   readonly call: Authenticated;
 }
 
-/** The caller by the certificate that TLS has verified. */
+/** Identifies the caller from its TLS-verified certificate. */
 function callerOf({ cluster, call }: Question): Identity | undefined {
   const caller = identityOfCall(call);
   return caller?.clusterId === cluster.id ? caller : undefined;
 }
 
-/** The caller by a certificate that TLS no longer accepts. Throws UNAUTHENTICATED. */
+/** Identifies the caller from a certificate that TLS no longer accepts. Throws UNAUTHENTICATED. */
 async function shownBy({ cluster, request }: Question, publicKey: Buffer, leading: Leader): Promise<Identity> {
   const { shownCertificate } = await import("../ca/io/shown-certificate.ts");
   const shown = shownCertificate(request.expiredCertificate ?? "", publicKey, cluster);
@@ -132,7 +135,10 @@ function decide(port: AuthorityPort, { cluster, request }: Question, caller: Ide
   });
 }
 
-/** What is noted of a new certificate. The answer may get lost: then the node goes on with the key that it has shown. */
+/**
+ * Builds the stored record of a new certificate. It includes the caller's current key, which the node keeps using if
+ * the response is lost.
+ */
 async function recordOf({ call, publicKey, roots, now }: Issued): Promise<IssuedCertificate> {
   const [{ keyDigest, keyDigestOf }, { tlsOf }] = await Promise.all([
     import("../ca/io/shown-certificate.ts"),
@@ -150,7 +156,7 @@ interface Issued {
   readonly now: Instant;
 }
 
-/** The id follows from the key, so that a node that repeats its request, because the answer was lost, does not join twice. */
+/** The ID is derived from the key, so that a node does not join twice if it retries after a lost response. */
 function idOfKey(publicKey: Buffer): NodeId {
   return idFromBytes<"node">(createHash("sha256").update(publicKey).digest());
 }
@@ -174,7 +180,7 @@ async function enrol(
   await leading.submit({ kind: "joinNode", ...node, by: `the ${role} token`, askedFrom: addressOf(peer) }, signal);
 }
 
-/** A manager gets a worker's certificate only after it has left Raft. */
+/** A manager is issued a worker certificate only after it has left the Raft cluster. */
 function requireOutOfRaft(leading: Leader, { nodeId, role }: Certified): void {
   const node = leading.view().node(nodeId);
   if (node === undefined || node.role === role || role === "manager" || node.manager === undefined) return;

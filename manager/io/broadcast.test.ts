@@ -24,7 +24,7 @@ function broadcasting(): { broadcast: Broadcast; told: NodeId[] } {
   return { broadcast, told };
 }
 
-test("others have their turn between the portions, and everybody is told once", async () => {
+test("yields to the event loop between batches, and updates each node once", async () => {
   const { broadcast, told } = broadcasting();
   const seen: number[] = [];
   const look = (): void => {
@@ -39,7 +39,7 @@ test("others have their turn between the portions, and everybody is told once", 
   expect(told).toEqual(nodes);
 });
 
-test("who was told early in a round that something overtook is told again", async () => {
+test("updates nodes again when a new change arrives during a round", async () => {
   const { broadcast, told } = broadcasting();
   broadcast.request("soon");
   setTimeout(() => broadcast.request("soon"), 0);
@@ -47,7 +47,7 @@ test("who was told early in a round that something overtook is told again", asyn
   expect(told).toEqual([...nodes, ...nodes]);
 });
 
-test("whoever is gone before the end is told nothing more", async () => {
+test("sends no more updates after it is stopped", async () => {
   const { broadcast, told } = broadcasting();
   broadcast.request("soon");
   setTimeout(() => broadcast.stop(), 0);

@@ -4,8 +4,8 @@ import type { NodeId } from "../../base/id.ts";
 export type Urgency = "soon" | "later";
 
 /**
- * Updates all nodes, some of them in each iteration of the event loop, because a leader with thousands of nodes must also answer its
- * followers and clients. After each round it pauses, so that the leader has time for other work.
+ * Updates all nodes in batches, one batch per event loop iteration, because a leader with thousands of nodes must also
+ * serve its followers and clients. A delay after each round leaves time for other work.
  */
 export class Broadcast {
   readonly #everybody: () => readonly NodeId[];
@@ -14,7 +14,9 @@ export class Broadcast {
   #portion: NodeJS.Immediate | undefined;
   /** The nodes that this round has not reached yet. */
   #left: readonly NodeId[] = [];
-  /** Set if another round was requested during this one, because the nodes that were already updated need it. */
+  /**
+   * Set if another round was requested during the current round. The nodes that were already updated need that round.
+   */
   #again: Urgency | undefined;
   #spentMs = 0;
   /** When the last round ended, on the monotonic clock. */
@@ -25,7 +27,7 @@ export class Broadcast {
     this.#tell = tell;
   }
 
-  /** Starts another round, after a pause that depends on the urgency. */
+  /** Schedules another round, after a delay that depends on the urgency. */
   request(urgency: Urgency): void {
     if (this.#portion !== undefined) {
       if (this.#again !== "soon") this.#again = urgency;
@@ -68,11 +70,11 @@ export class Broadcast {
   }
 }
 
-/** Nodes in one iteration: some milliseconds of work. */
+/** Nodes per event loop iteration, which amounts to a few milliseconds of work. */
 const portionMax = 100;
 /**
- * The pause as a multiple of the round's duration. It is long, because most of the work, encrypting and sending the messages, is still to
- * come.
+ * The delay as a multiple of the round's duration. It is long because most of the work (encrypting and sending the
+ * messages) happens after the round.
  */
 const restFactor = { soon: 12, later: 100 } as const;
 const restMsMax = 2_000;

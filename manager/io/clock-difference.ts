@@ -1,11 +1,11 @@
 import type { Instant } from "../../base/clock.ts";
 import { clockText } from "../ca/renewal.ts";
 
-/** Certificates are valid from an hour before they are signed, so a smaller difference does no harm. */
+/** Certificates are backdated by one hour, so a smaller clock skew is harmless. */
 const differenceMsMin = 3_600_000;
 
-/** The difference between two clocks, for people; undefined if it does no harm. */
+/** Describes the skew between two clocks for an error message. Returns undefined if the skew is harmless. */
 export function differenceOf(theirs: Instant | undefined, own: Instant): string | undefined {
   if (theirs === undefined || Math.abs(theirs - own) < differenceMsMin) return undefined;
-  return `this machine's clock says ${clockText(own)}, the manager's ${clockText(theirs)}: set the one that is wrong`;
+  return `the clock on this host is ${clockText(own)}, but the manager's clock is ${clockText(theirs)}: correct the wrong clock`;
 }

@@ -10,7 +10,10 @@ import { Script } from "../plan/scenario/script.ts";
 import { Drains } from "./drains.ts";
 import { Questions } from "./questions.ts";
 
-/* The real planner, assigner and drains on the leader, and the real DataPath on each worker. Only the kernel is a fake. */
+/*
+ * Uses the real planner, assigner and drains on the leader, and the real data plane driver on each worker. Only the
+ * kernel is faked.
+ */
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -46,7 +49,7 @@ class TestNode {
   }
 }
 
-/** The tasks of `web` run on w1 and their caller on w2. Node w3 runs nothing. */
+/** The tasks of `web` run on w1 and their client runs on w2. Node w3 runs nothing. */
 function createCluster(webOptions = "") {
   const script = new Script();
   const run = (...lines: readonly string[]): void => {

@@ -8,7 +8,7 @@ import type { Questions } from "./questions.ts";
 
 export interface DrainsOptions {
   readonly assigner: Pick<Assigner, "beginDrains" | "endDrain" | "isDown">;
-  /** Undefined while the node has no session. */
+  /** Returns undefined while the node has no session. */
   questionsOf(node: NodeId): Pick<Questions, "knows" | "ask"> | undefined;
   /** Sends the node its changed assignments. */
   update(node: NodeId): void;
@@ -20,9 +20,9 @@ interface PendingDrain {
   readonly unconfirmed: Set<NodeId>;
 }
 
-/** The interval of checks for timeouts, and for nodes that have reconnected or gone down. */
+/** How often to check for timeouts and for nodes that have reconnected or gone down. */
 const retryMs = 250;
-/** A request takes no further drain once it has this many tasks. */
+/** No more drains are added to a request once it contains this many tasks. */
 const tasksPerRequest = 2_000;
 
 /**

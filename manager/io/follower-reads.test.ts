@@ -5,7 +5,7 @@ import { FollowerReads } from "./follower-reads.ts";
 
 const signal = new AbortController().signal;
 
-/** A follower that has applied `applied` entries, and a leader whose answers the test gives. */
+/** Creates a follower that has applied `applied` entries, and a leader whose responses the test controls. */
 function follower(applied = 5) {
   const questions: PromiseWithResolvers<object | undefined>[] = [];
   const state = { applied, waits: 0 };
@@ -30,7 +30,7 @@ function follower(applied = 5) {
   return { reads, questions, state, asked };
 }
 
-test("reads share a question, but never one that was asked before they came", async () => {
+test("shares a read index request between reads, unless it was sent before the read arrived", async () => {
   const { reads, questions, asked } = follower();
   const first = [reads.rows(signal), reads.rows(signal)];
   await asked(1);
@@ -45,7 +45,7 @@ test("reads share a question, but never one that was asked before they came", as
   expect(questions).toHaveLength(2);
 });
 
-test("without an answer, as from an older leader, the call is one for the leader", async () => {
+test("falls back to the leader when there is no read index, as with an older leader", async () => {
   const { reads, questions, asked } = follower();
   const read = reads.rows(signal);
   await asked(1);
@@ -53,7 +53,7 @@ test("without an answer, as from an older leader, the call is one for the leader
   expect(await read).toBeUndefined();
 });
 
-test("rows that are far behind answer nothing until they have caught up, and keep nobody waiting again", async () => {
+test("forwards reads without waiting until a lagging follower has caught up", async () => {
   const { reads, questions, state, asked } = follower();
   const read = reads.rows(signal);
   await asked(1);
@@ -68,7 +68,7 @@ test("rows that are far behind answer nothing until they have caught up, and kee
   expect(await again).toBeDefined();
 });
 
-test("only the leader tells the previous spec of a service that was asked for the same again", async () => {
+test("defers to the leader for the previous spec of a service that received an identical update", async () => {
   const { reads, questions, asked } = follower();
   const read = reads.rows(signal);
   await asked(1);

@@ -15,29 +15,35 @@ import { isUpToDate } from "./up-to-date.ts";
 export interface FollowerReadsOptions {
   readonly raft: Pick<RaftNode, "applied" | "status">;
   readonly view: () => View;
-  /** Asks the leader how new the rows must be. Undefined if it gives no answer. */
+  /** Requests the read index from the leader. Resolves to undefined if the leader does not respond. */
   readonly ask: () => Promise<skein.v1.ReadPointResponse.$Properties | undefined>;
   /** Aborts when this manager stops. */
   readonly stopped: AbortSignal;
 }
 
 /**
- * Lets a follower answer reads from its own rows, as fresh as the leader's: it asks the leader for its read index, and
- * waits until it has applied that. Reads that come while one question is under way share the next.
+ * Serves linearizable reads on a follower: it requests the leader's read index and waits until that index is applied
+ * locally. Reads that arrive while a request is in flight share the next request.
  */
 export class FollowerReads {
   readonly #options: FollowerReadsOptions;
   #last: Promise<unknown> = Promise.resolve();
-  /** The question that is not asked yet, so that reads can still join it. */
+  /** The next request. It has not been sent yet, so reads can still join it. */
   #next: Promise<ReadPort | undefined> | undefined;
-  /** These rows were too far behind. Until this index is applied, the leader answers reads sooner. */
+  /**
+   * Set when the local state lags too far behind. Until this index is applied, forwarding reads to the leader is
+   * faster.
+   */
   #awaited = 0;
 
   constructor(options: FollowerReadsOptions) {
     this.#options = options;
   }
 
-  /** This manager's rows with all that was committed before the call; undefined if the leader must be asked instead. */
+  /**
+   * Returns the local state, including everything committed before the call, or undefined if the read must be forwarded
+   * to the leader.
+   */
   async rows(signal: AbortSignal): Promise<ReadPort | undefined> {
     if (this.#options.raft.status().appliedIndex < this.#awaited) return undefined;
     this.#next ??= this.#askNext();
@@ -46,7 +52,7 @@ export class FollowerReads {
 
   async #askNext(): Promise<ReadPort | undefined> {
     await this.#last;
-    // Requests that have arrived by now join, too. Otherwise the first of many would have a question of its own.
+    // Let reads that have already arrived join this request. Otherwise the first read of a burst would be sent alone.
     await setImmediate();
     this.#next = undefined;
     const asked = this.#ask();
@@ -67,14 +73,14 @@ export class FollowerReads {
       await withTimeout(lagMsMax, stopped, (signal) => raft.applied(index, { signal }));
       return true;
     } catch {
-      // A member that stops or lags behind loses nothing: the leader answers.
+      // This manager is stopping or lagging, so the leader serves the read instead.
       this.#awaited = index;
       return false;
     }
   }
 }
 
-/** A follower that keeps up has applied an entry a few milliseconds after the leader. */
+/** A healthy follower applies an entry within a few milliseconds of the leader. */
 const lagMsMax = 100;
 
 class FollowerRows implements ReadPort {
@@ -107,7 +113,7 @@ class FollowerRows implements ReadPort {
     return isUpToDate(this.view(), task);
   }
 
-  /** These rows may be newer than the leader's answer. So what that says to be so, the leader has to confirm. */
+  /** The local state may be newer than the leader's response, so the leader must confirm a positive result. */
   wasAskedAgain({ id }: Service): boolean {
     if (this.#askedAgain.has(id)) throw new SkeinError("NO_LEADER", {});
     return false;

@@ -21,7 +21,7 @@ function keeper(keys: readonly string[] = [current, former], pauseMs = 5): Forme
   return new FormerKeys({ keys: () => keys, isRemoved: (id) => id === "gone", pauseMs });
 }
 
-test("who knows the current key gets a former one, which nobody else can read", async () => {
+test("returns a previous unlock key, encrypted, to a caller that has the current key", async () => {
   const { sealed } = await keeper().answer(asked(current), here);
   const text = Buffer.from(sealed ?? []).toString();
   expect(unseal(text, current, "a former unlock key")).toBe(former);
@@ -31,32 +31,32 @@ test("who knows the current key gets a former one, which nobody else can read", 
 });
 
 test.each([
-  ["a former key", asked(former), "this is not the swarm's unlock key"],
-  ["another swarm's key", asked(foreign), "this is not the swarm's unlock key"],
-  ["a proof for another node", { ...asked(current), nodeId: "m4" }, "this is not the swarm's unlock key"],
-  ["a proof for another key", { ...asked(current), lockedBy: "x" }, "this is not the swarm's unlock key"],
+  ["a former key", asked(former), "incorrect unlock key for this swarm"],
+  ["another swarm's key", asked(foreign), "incorrect unlock key for this swarm"],
+  ["a proof for another node", { ...asked(current), nodeId: "m4" }, "incorrect unlock key for this swarm"],
+  ["a proof for another key", { ...asked(current), lockedBy: "x" }, "incorrect unlock key for this swarm"],
   ["a disk with a key that nobody knows", asked(current, nameOfUnlockKey(foreign)), "unlock key"],
   ["a removed node", asked(current, undefined, "gone"), "node gone was removed from this swarm"],
-  ["no proof", { ...asked(current), proof: null }, "are necessary"],
-  ["a short nonce", { ...asked(current), nonce: new Uint8Array(3) }, "are necessary"],
-])("%s is refused", async (_, request, reason) => {
+  ["no proof", { ...asked(current), proof: null }, "are required"],
+  ["a short nonce", { ...asked(current), nonce: new Uint8Array(3) }, "are required"],
+])("rejects %s", async (_, request, reason) => {
   await expect(keeper().answer(request, here)).rejects.toThrow(reason);
 });
 
-test("without autolock there is nothing to ask for", async () => {
-  await expect(keeper([]).answer(asked(current), here)).rejects.toThrow("this is not the swarm's unlock key");
+test("rejects the request when autolock is off", async () => {
+  await expect(keeper([]).answer(asked(current), here)).rejects.toThrow("incorrect unlock key for this swarm");
 });
 
-test("a caller with a wrong key is told so late, and cannot try another one meanwhile; others can", async () => {
+test("delays the response to a wrong key and blocks further attempts by that caller only", async () => {
   const keys = keeper([current, former], 100);
-  const wrong = expect(keys.answer(asked(foreign), here)).rejects.toThrow("this is not the swarm's unlock key");
+  const wrong = expect(keys.answer(asked(foreign), here)).rejects.toThrow("incorrect unlock key for this swarm");
   await expect(keys.answer(asked(foreign), from("10.0.0.3:41001"))).rejects.toThrow("retry in a moment");
   await keys.answer(asked(current), from("10.0.0.4:41000"));
   await wrong;
   await keys.answer(asked(current), here);
 });
 
-test("a sealed text that was changed does not open", () => {
+test("fails to decrypt a ciphertext that was tampered with", () => {
   const bytes = Buffer.from(seal("secret", current, "a manager's disk"), "base64");
   for (const at of [0, 20, 30, bytes.length - 1]) {
     const changed = Buffer.from(bytes);

@@ -15,13 +15,13 @@ import type { HandedRequest, HandedResponse } from "../api/port.ts";
 type ForwardCall = grpc.ServerWritableStream<skein.v1.ForwardRequest.$Properties, skein.v1.ForwardResponse.$Properties>;
 type Handle = (request: HandedRequest, signal: AbortSignal) => Promise<HandedResponse>;
 
-/** Bytes of a body in one message, well below gRPC's limit. */
+/** The maximum body bytes per message, well below gRPC's limit. */
 const partBytes = 256 * 1024;
 
-/** The leader's side: answers a client's request that a follower has forwarded. */
+/** Runs on the leader: handles a client request that a follower forwarded. */
 export function serveForward(call: ForwardCall, handle: Handle): void {
   const gone = new AbortController();
-  call.on("cancelled", () => gone.abort(new SkeinError("UNAVAILABLE", { reason: "the client has gone" })));
+  call.on("cancelled", () => gone.abort(new SkeinError("UNAVAILABLE", { reason: "the client disconnected" })));
   answer(call, handle, gone.signal).then(
     () => call.end(),
     (error: unknown) => {
@@ -30,7 +30,7 @@ export function serveForward(call: ForwardCall, handle: Handle): void {
   );
 }
 
-/** Nothing was changed, so the error is one that makes followers of every version ask the next leader. */
+/** The request had no effect, so return an error that makes followers of any version retry with the next leader. */
 function asRedirect(error: unknown): unknown {
   return error instanceof SkeinError && error.code === "NO_LEADER" ? new NotLeaderError(undefined) : error;
 }
@@ -81,13 +81,13 @@ export type Attempt =
   | { readonly kind: "notDone" };
 
 export interface ForwardSignals {
-  /** Aborts when the client stops waiting. Also ends a response that is being streamed. */
+  /** Aborts when the client disconnects. Also ends a streaming response. */
   readonly signal: AbortSignal;
-  /** Aborts when the asked manager is no longer the presumed leader. Only ends the wait for the response's beginning. */
+  /** Aborts when the target manager is no longer the presumed leader. Has no effect once the response has started. */
   readonly deposed: AbortSignal;
 }
 
-/** The follower's side: forwards a request once. Throws SkeinError if the request may have had an effect. */
+/** Runs on a follower: forwards a request once. Throws SkeinError if the request may have had an effect. */
 export async function forwardOnce(
   client: grpc.Client,
   request: HandedRequest,
@@ -118,7 +118,7 @@ export async function forwardOnce(
     if (getRedirect(error) !== undefined || wasNeverSent(error)) return { kind: "notDone" };
     if (signal.aborted) throw signal.reason;
     const meant = fromServiceError(error);
-    // The manager has not finished its start.
+    // The manager is still starting.
     if (meant instanceof SkeinError && meant.code === "MANAGER_STARTING") return { kind: "notDone" };
     if (!isLost(error)) throw meant;
     if (isRead(request)) return { kind: "notDone" };
@@ -139,12 +139,12 @@ async function* bodyOf(
   }
 }
 
-/** The asked manager has gone, or has lost its leadership while it handled the request. */
+/** Whether the target manager became unreachable or lost leadership while handling the request. */
 function isLost(error: unknown): boolean {
   return isServiceError(error) && (error.code === grpc.status.UNAVAILABLE || error.code === grpc.status.CANCELLED);
 }
 
-/** grpc-js's messages for a connection that was never established, so that nothing was sent. */
+/** Matches the grpc-js errors for a connection that was never established, which means that nothing was sent. */
 function wasNeverSent(error: unknown): boolean {
   if (!isServiceError(error) || error.code !== grpc.status.UNAVAILABLE) return false;
   return error.details.startsWith("No connection established") || error.details.startsWith("Name resolution failed");

@@ -4,16 +4,18 @@ import type { View } from "../../model/cluster/view.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { RaftStatus } from "../../raft/io/types.ts";
 
-/* Managers that have no disk space for the Raft log. They answer heartbeats, but can neither vote nor store entries. */
+/* Managers with no disk space for the Raft log still respond to heartbeats, but can neither vote nor store entries. */
 
 type Members = Pick<RaftStatus, "members">;
 
-/** Whether the leader can count on the member for a quorum. */
+/** Whether the member counts towards a quorum. */
 export function isHealthy({ reachable, fullDirectory }: RaftStatus["members"][number]): boolean {
   return reachable === true && fullDirectory === undefined;
 }
 
-/** Names the managers whose disk is full, their directories and the fix. Undefined if there is no such manager. */
+/**
+ * Describes the managers with full disks, including the directories and the fix. Returns undefined if there are none.
+ */
 export function describeFullManagers({ members }: Members, view: View): string | undefined {
   const full = members.filter(({ fullDirectory }) => fullDirectory !== undefined);
   if (full.length === 0) return undefined;
@@ -25,7 +27,7 @@ export function describeFullManagers({ members }: Members, view: View): string |
   return `no space left for the Raft log in ${disks.join(" and in ")}. Free disk space there; recovery is automatic`;
 }
 
-/** Whether nothing can be committed, and free disk space would help. Only the leader knows which members are unreachable. */
+/** Whether full disks prevent a quorum. Only the leader has the reachability of the members. */
 export function lacksQuorumForSpace({ members }: Members): boolean {
   const voters = members.filter(({ learner }) => !learner);
   const withSpace = voters.filter(({ fullDirectory }) => fullDirectory === undefined);
@@ -33,17 +35,19 @@ export function lacksQuorumForSpace({ members }: Members): boolean {
   return withSpace.length < voters.length && 2 * usable.length <= voters.length;
 }
 
-/** The observations that bring `fullLogDirectory` in the nodes' rows up to date. */
+/** Returns the observations that update `fullLogDirectory` in the node rows. */
 export function logDiskChanges({ members }: Members, view: View): readonly Observation[] {
   return [...view.nodes()].flatMap(({ id: nodeId, manager, fullLogDirectory }) => {
     const member = manager && members.find(({ id }) => id === manager.raftId);
-    // The row keeps the last report of a manager that is unreachable.
+    // Keep the last reported value for an unreachable manager.
     if (member?.reachable === false || member?.fullDirectory === fullLogDirectory) return [];
     return [{ kind: "logDisk", nodeId, fullDirectory: member?.fullDirectory } as const];
   });
 }
 
-/** Fails the leader's commands while full disks prevent a quorum. Otherwise clients would wait until their timeout, without a reason. */
+/**
+ * Fails the leader's commands while full disks prevent a quorum. Otherwise clients would time out with no explanation.
+ */
 export class FullDiskGuard {
   readonly #status: () => Members;
   readonly #view: () => View;

@@ -11,9 +11,9 @@ import type { Method } from "./rpc.ts";
 import { requireManager, tlsVersion } from "./trust.ts";
 
 /**
- * A joining node's first connection to a manager, whose root certificate it does not know yet. The connection is verified afterwards, with
- * the root that it has fetched. Unlike a gRPC channel, it never reconnects by itself, so everything that is sent later goes to the verified
- * manager.
+ * A joining node's first connection to a manager, made before the node has the root CA certificate. The node verifies
+ * the connection after fetching that certificate. Unlike a gRPC channel, it never reconnects automatically, so all
+ * later requests go to the verified manager.
  */
 export class JoinConnection {
   readonly #socket: tls.TLSSocket;
@@ -25,19 +25,19 @@ export class JoinConnection {
     wait.signal.throwIfAborted();
     const [host, port] = splitAddress(address);
     const named = { servername: commonServerName, ALPNProtocols: ["h2"], minVersion: tlsVersion } as const;
-    // Accepts any certificate until `requireManagerOf` checks it. An empty list of authorities avoids loading the system's, which takes
-    // long.
+    // Accepts any certificate until `verifyManager` checks it. An empty CA list avoids loading the system CAs, which is
+    // slow.
     const socket = tls.connect({ host, port, ...named, ca: [], rejectUnauthorized: false });
     const failed = (why: string): SkeinError => {
-      return new SkeinError("UNAVAILABLE", { reason: `could not connect to ${address}: ${why}` });
+      return new SkeinError("UNAVAILABLE", { reason: `failed to connect to ${address}: ${why}` });
     };
-    await settled(socket, { ...wait, late: () => failed("it does not answer") }, (resolve, reject) => {
+    await settled(socket, { ...wait, late: () => failed("connection timed out") }, (resolve, reject) => {
       socket.once("secureConnect", resolve);
       socket.once("error", (error) => reject(failed(error.message)));
       socket.once("close", () => reject(failed("the connection was closed")));
     });
     const session = http2.connect(`https://${commonServerName}`, { createConnection: () => socket });
-    // Pending calls get the error themselves.
+    // Pending calls receive the error on their own streams.
     session.on("error", () => undefined);
     return new JoinConnection(socket, session);
   }
@@ -47,22 +47,22 @@ export class JoinConnection {
     this.#session = session;
   }
 
-  /** Throws SkeinError UNKNOWN unless the other end has a valid manager's certificate that this root (PEM) has signed. */
+  /** Throws SkeinError UNKNOWN unless the peer has a valid manager certificate signed by this root CA (PEM). */
   requireManagerOf(root: string): void {
     const peer = this.#socket.getPeerX509Certificate();
     const chain = peer === undefined ? undefined : chainTo(new X509Certificate(root), peer);
-    if (peer === undefined || chain === undefined) throw distrust("it is not signed by the swarm's root");
+    if (peer === undefined || chain === undefined) throw distrust("it is not signed by the swarm's root CA");
     const now = realClock.now();
     const isCurrent = chain.every((one) => one.validFromDate.getTime() <= now && now <= one.validToDate.getTime());
     if (!isCurrent) {
       const clocks = differenceOf(this.#peerTime, now);
-      throw distrust(`it is not valid at this time${clocks === undefined ? "" : `: ${clocks}`}`);
+      throw distrust(`it has expired or is not yet valid${clocks === undefined ? "" : `: ${clocks}`}`);
     }
     const refusal = requireManager(commonServerName, peer.toLegacyObject());
     if (refusal !== undefined) throw distrust(refusal.message);
   }
 
-  /** The other end's clock, as it told with its last answer. */
+  /** The peer's clock, as reported in its last response. */
   get peerTime(): Instant | undefined {
     return this.#peerTime;
   }
@@ -77,7 +77,7 @@ export class JoinConnection {
     const stream = this.#session.request({ ":method": "POST", ":path": path, ...callHeaders });
     const status = metadataOf(stream);
     const body = bodyOf(stream);
-    const late = (): Error => serviceError(grpc.status.DEADLINE_EXCEEDED, `${path} is not answered`);
+    const late = (): Error => serviceError(grpc.status.DEADLINE_EXCEEDED, `request to ${path} timed out`);
     await settled(stream, { ...wait, late }, (resolve, reject) => {
       stream.once("end", resolve);
       stream.once("error", (error) => reject(serviceError(grpc.status.UNAVAILABLE, getErrorMessage(error))));
@@ -98,8 +98,8 @@ export class JoinConnection {
 }
 
 /**
- * The certificates from the peer's to the root, both included; undefined if they do not belong together. While the root changes, there is
- * one between them.
+ * Returns the certificate chain from the peer to the root CA, inclusive, or undefined if there is no valid chain.
+ * During a CA rotation, the chain includes an intermediate certificate.
  */
 function chainTo(root: X509Certificate, peer: X509Certificate): readonly X509Certificate[] | undefined {
   const chain = [peer];
@@ -115,7 +115,7 @@ function chainTo(root: X509Certificate, peer: X509Certificate): readonly X509Cer
 const chainLengthMax = 3;
 
 const callHeaders = { "content-type": "application/grpc", te: "trailers" } as const;
-/** The largest accepted answer. A manager sends only a certificate and some addresses. */
+/** The maximum response size. A manager sends only a certificate and a few addresses. */
 const answerBytesMax = 1024 * 1024;
 const prefixBytes = 5;
 
@@ -124,7 +124,7 @@ interface Wait {
   readonly timeoutMs: number;
 }
 
-/** Waits until `begin` resolves. Destroys `what` on failure, on timeout, or when the signal aborts. */
+/** Waits until `begin` resolves. Destroys `resource` on failure, on timeout, or when the signal aborts. */
 async function settled(
   what: { destroy(): unknown },
   { signal, timeoutMs, late }: Wait & { readonly late: () => Error },
@@ -146,7 +146,7 @@ async function settled(
   }
 }
 
-/** Collects the headers and trailers of the response. Trailers win; a response that is only an error has none. */
+/** Collects the response headers and trailers. Trailers take precedence. An error-only response has no trailers. */
 function metadataOf(stream: http2.ClientHttp2Stream): () => http2.IncomingHttpHeaders {
   let all: http2.IncomingHttpHeaders = {};
   for (const event of ["response", "trailers"] as const) {
@@ -162,7 +162,7 @@ function bodyOf(stream: http2.ClientHttp2Stream): () => Buffer {
   let bytes = 0;
   stream.on("data", (part: Buffer) => {
     bytes += part.length;
-    if (bytes > answerBytesMax) stream.destroy(new Error("the answer is too long"));
+    if (bytes > answerBytesMax) stream.destroy(new Error("the response is too large"));
     else parts.push(part);
   });
   return () => Buffer.concat(parts);
@@ -174,17 +174,17 @@ function framed(message: Buffer): Buffer {
   return Buffer.concat([prefix, message]);
 }
 
-/** Extracts the message from a response. It is never compressed, because the request has not offered any compression. */
+/** Extracts the message from a response. It is never compressed, because the request does not offer compression. */
 function unframed(body: Buffer): Buffer {
   const isWhole = body.length >= prefixBytes && body[0] === 0 && body.readUInt32BE(1) === body.length - prefixBytes;
-  if (!isWhole) throw serviceError(grpc.status.INTERNAL, "the answer is not one message");
+  if (!isWhole) throw serviceError(grpc.status.INTERNAL, "the response does not contain exactly one message");
   return body.subarray(prefixBytes);
 }
 
 function failureOf(headers: http2.IncomingHttpHeaders): Error | undefined {
   const code = Number(headers["grpc-status"] ?? Number.NaN);
   if (code === grpc.status.OK) return undefined;
-  if (Number.isNaN(code)) return serviceError(grpc.status.UNAVAILABLE, "the answer has no status");
+  if (Number.isNaN(code)) return serviceError(grpc.status.UNAVAILABLE, "the response has no gRPC status");
   const { ":status": _, ...rest } = headers;
   return serviceError(
     code,
@@ -198,7 +198,7 @@ function serviceError(code: grpc.status, details: string, metadata = new grpc.Me
 }
 
 function distrust(why: string): SkeinError {
-  return new SkeinError("UNKNOWN", { reason: `the certificate of the other end cannot be trusted: ${why}` });
+  return new SkeinError("UNKNOWN", { reason: `failed to verify the manager's certificate: ${why}` });
 }
 
 function splitAddress(address: string): [host: string, port: number] {

@@ -16,7 +16,10 @@ import { Planning } from "./planning.ts";
 import { splitReports } from "./split-reports.ts";
 import { decideTurn, type Input, type Outcome } from "./turn.ts";
 
-/* Whatever the managers have accepted, every later Raft entry must fit. The real turn, control and planner run here, without Raft. */
+/*
+ * After the managers accept a change, every Raft entry that results from it must fit the size limit. These tests run
+ * the real planning cycle, commands and planner, without Raft.
+ */
 
 class Leader {
   readonly #world = new World();
@@ -33,7 +36,7 @@ class Leader {
     this.observe(nodeStatus(asId(name), "ready"));
   }
 
-  /** Runs turns until the inputs are taken and the plan is complete. Throws the first refusal. */
+  /** Runs planning cycles until all inputs are processed and the plan is complete. Throws the first error. */
   run(inputs: readonly Input[]): void {
     const { now, mint } = this.#world;
     const outcomes: Outcome[] = [];
@@ -82,7 +85,7 @@ class Leader {
   }
 }
 
-/** Twelve services of almost the largest size, all on w1. Together they exceed the largest entry. */
+/** Creates twelve services of nearly the maximum size, all on w1. Together they exceed the entry size limit. */
 function withLargeServices(): Leader {
   const leader = new Leader(1);
   const names = Array.from({ length: 12 }, (_, at) => `s${at}`);
@@ -103,7 +106,7 @@ test("moves the tasks of a failed node when their services have large labels", (
   expect(leader.setAside).toEqual([]);
 });
 
-test("accepts one message of reports when the tasks' rows exceed an entry", () => {
+test("accepts a single report message when the updated tasks exceed the entry size limit", () => {
   const leader = withLargeServices();
   const tasks = [...leader.state.tasks()];
   const reports = tasks.map(({ id }) => ({ taskId: id, state: "running", timestamp: 0, message: "" }) as const);
@@ -111,7 +114,7 @@ test("accepts one message of reports when the tasks' rows exceed an entry", () =
   expect(leader.count((task) => task.status.state === "running")).toBe(12);
 });
 
-test("removes a node when its tasks' rows exceed an entry", () => {
+test("removes a node whose tasks exceed the entry size limit", () => {
   const leader = withLargeServices();
   leader.submit({ kind: "removeNode", id: asId("w1"), force: true });
   expect(leader.count((task) => task.status.state === "orphaned")).toBe(12);
@@ -143,7 +146,7 @@ test("moves the tasks of a failed node when each task is on a network with large
   expect(leader.setAside).toEqual([]);
 });
 
-test("deletes a long task history over several turns", () => {
+test("deletes a long task history over several planning cycles", () => {
   const leader = new Leader(1);
   leader.create(serviceSpec("web", []));
   const task = assertPresent([...leader.state.tasks()][0], "a task");
@@ -155,7 +158,7 @@ test("deletes a long task history over several turns", () => {
   expect(leader.state.index - index).toBe(3);
 });
 
-test("sets a service aside, and serves the others, when an older version has accepted a spec that no entry can hold", () => {
+test("quarantines only the affected service when an older version accepted a spec that exceeds the entry size limit", () => {
   const leader = new Leader(1);
   leader.create(serviceSpec("old", ["replicas=0"]));
   const service = assertPresent(leader.state.serviceByName("old"), "the service");
@@ -166,7 +169,7 @@ test("sets a service aside, and serves the others, when an older version has acc
   expect(leader.count((task) => task.serviceName === "web")).toBe(1);
 });
 
-test("commits the plan that was made without a command when the command makes planning fail", () => {
+test("commits a plan without the command when that command makes planning fail", () => {
   const { state, mint } = new World();
   const network = assertPresent([...state.networks()][0], "a network");
   const plan = (draft: Draft): number => {
@@ -185,7 +188,7 @@ test("commits the plan that was made without a command when the command makes pl
   expect(turn).toMatchObject({ outcomes: [{ kind: "refused" }], entry: { changes: [{ id: network.id }] } });
 });
 
-test("plans once or twice, whatever the number of waiting commands, when each command fills an entry", () => {
+test("runs the planner at most twice per cycle when each queued command fills an entry", () => {
   const { state, mint } = new World();
   const Data = "A".repeat(1_300_000);
   const inputs = Array.from(

@@ -27,8 +27,8 @@ async function threeManagers(): Promise<readonly [Machine, Machine, Machine]> {
 const namesAt = async (machine: Machine): Promise<readonly string[]> =>
   (await machine.ask("GET", "/services")).body.map(({ Spec }: { Spec: { Name: string } }) => Spec.Name);
 
-describe("without a majority", () => {
-  test("a leader's read and change wait for it, and are done once", async () => {
+describe("without a quorum", () => {
+  test("blocks reads and writes on the leader until quorum returns, and applies each write once", async () => {
     const [first, second, third] = await threeManagers();
     await second.stop();
     await third.stop();
@@ -43,7 +43,7 @@ describe("without a majority", () => {
     expect([...(await namesAt(first))].sort()).toEqual(["later", "web"]);
   });
 
-  test("a manager is one all the same, and says what is missing; so it is after a restart", async () => {
+  test("still reports the manager role and explains the loss of quorum, also after a restart", async () => {
     const [first, second, third] = await threeManagers();
     await second.stop();
     await third.stop();
@@ -69,7 +69,7 @@ describe("the skein command", () => {
   const runOn = ({ socket }: Machine, words: readonly string[]) =>
     skein(words, { host: `unix://${socket}`, now: () => performance.now() });
 
-  test("waits on while the manager that it asks restarts and there is no leader", async () => {
+  test("keeps waiting while its manager restarts and there is no leader", async () => {
     const [first, second, third] = await threeManagers();
     const created = runOn(second, create);
     await until("the service to be there", async () => (await namesAt(first)).includes("web"));
@@ -85,7 +85,7 @@ describe("the skein command", () => {
     expect(stdout).toContain("Service converged");
   });
 
-  test("gives up when its own time is over, and says that the managers cannot be asked", async () => {
+  test("times out and reports that the managers are unavailable", async () => {
     const [first, second, third] = await threeManagers();
     const words = ["service", "create", "--no-resolve-image", "--timeout", "4s", "nowhere/nothing"];
     const created = runOn(first, words);
@@ -97,7 +97,7 @@ describe("the skein command", () => {
     expect(stderr).toContain("not converged after 4s; the swarm goes on trying:\nthe managers cannot be asked: ");
   });
 
-  test("has a change made once whose manager died with it", async () => {
+  test("applies a change exactly once when the manager crashes while handling it", async () => {
     const [first, second, third] = await threeManagers();
     await second.stop();
     await third.stop();
@@ -110,7 +110,7 @@ describe("the skein command", () => {
     expect(await namesAt(again)).toEqual(["web"]);
   });
 
-  test("says that a manager has no leader, and how that is mended", async () => {
+  test("reports that there is no leader and how to recover", async () => {
     const [first, second, third] = await threeManagers();
     await second.stop();
     await third.stop();

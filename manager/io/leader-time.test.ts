@@ -10,13 +10,13 @@ beforeEach(() => {
   [wall, elapsed, behind] = [100 * hour, 0, []];
 });
 
-/** Time passes, and the machine's clock shows it. */
+/** Advances both the monotonic clock and the wall clock. */
 function pass(ms: number): void {
   wall += ms;
   elapsed += ms;
 }
 
-test("is the machine's, forwards by any step", () => {
+test("follows the wall clock when it jumps forward", () => {
   const time = new LeaderTime(clock, 0, (ms) => behind.push(ms));
   expect(time.now()).toBe(wall);
   wall += hour;
@@ -24,7 +24,7 @@ test("is the machine's, forwards by any step", () => {
   expect(behind).toEqual([]);
 });
 
-test("goes on at half its speed when the machine's clock is set back, until that has caught up", () => {
+test("runs at half speed after the wall clock is set back, until the wall clock catches up", () => {
   const time = new LeaderTime(clock, 0, (ms) => behind.push(ms));
   const before = time.now();
   wall -= hour;
@@ -37,13 +37,13 @@ test("goes on at half its speed when the machine's clock is set back, until that
   expect(behind).toEqual([hour - 5_000]);
 });
 
-test("begins where the leader before was", () => {
+test("starts from the previous leader's time", () => {
   const time = new LeaderTime(clock, wall + 60_000, (ms) => behind.push(ms));
   expect(time.now()).toBe(wall + 60_000);
   expect(behind).toEqual([60_000]);
 });
 
-test("does not follow a clock that was wrong by more than a day", () => {
+test("resets to the wall clock when it is ahead by more than a day", () => {
   const time = new LeaderTime(clock, wall + 25 * hour, (ms) => behind.push(ms));
   expect(time.now()).toBe(wall);
   expect(behind).toEqual([25 * hour]);

@@ -1,17 +1,14 @@
 import type { Clock, Instant } from "../../base/clock.ts";
 
-/**
- * If the machine's clock is further behind than this, an earlier clock was wrong: to follow the present one is the
- * smaller evil.
- */
+/** If the wall clock is further behind than this, assume that the earlier time was wrong and follow the wall clock. */
 const behindMsMax = 24 * 3_600_000;
-/** A clock that is less behind than this is not reported. */
+/** A smaller clock lag is not logged. */
 const noticeMs = 1_000;
 
 /**
- * The time by which a leader decides. It does not run backwards: a restart that is due in five seconds would wait for
- * an hour when the machine's clock is set back by one, or when the next leader's clock is behind. Instead it runs at
- * half its speed until the clock has caught up.
+ * The clock for the leader's decisions. It never runs backwards. Otherwise a restart due in five seconds would wait an
+ * hour if the wall clock were set back by an hour, or if the next leader's clock were behind. Instead, it runs at half
+ * speed until the wall clock catches up.
  */
 export class LeaderTime {
   readonly #clock: Clock;
@@ -20,7 +17,7 @@ export class LeaderTime {
   #at: number;
   #isBehind = false;
 
-  /** `atLeast` is the time of the former leader's last decision. */
+  /** `atLeast` is the time of the previous leader's last decision. */
   constructor(clock: Clock, atLeast: Instant, onBehind: (ms: number) => void) {
     this.#clock = clock;
     this.#time = atLeast;

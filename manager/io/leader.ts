@@ -48,7 +48,7 @@ export interface LeaderOptions {
   readonly self: NodeId;
   readonly store: Store;
   readonly raft: RaftNode;
-  /** How long the swarm had no leader before; infinite if unknown. */
+  /** How long the swarm had no leader before this election, or Infinity if unknown. */
   readonly leaderlessMs: number;
   readonly clock: Clock;
   readonly random: Random;
@@ -57,25 +57,28 @@ export interface LeaderOptions {
   readonly log: LoopOptions["log"];
   /** Opens a connection to a node's engine. */
   readonly engineOf: (node: NodeId) => Duplex;
-  /** Called when the leader's loop has failed, so that the process must end. */
+  /** Called when the leader loop fails. The process must then exit. */
   readonly onFatal: (error: unknown) => void;
 }
 
 /**
- * Changes that are queued for a client of the event stream. If it does not read them in time, the stream ends with an error, and the client
- * must start again.
+ * The maximum number of changes queued for an event stream client. If the client reads too slowly, the stream ends with
+ * an error and the client must reconnect.
  */
 const watchMax = 10_000;
 const upkeepMs = 2_000;
 
-/** Everything that only a leader needs. Created when this manager is elected, and dropped when it loses the leadership. */
+/**
+ * Owns the components that run only on the leader. Created when this manager is elected, and discarded when it loses
+ * leadership.
+ */
 export class Leader implements ManagerPort {
   readonly loop: Loop;
   readonly sessions: Sessions;
   readonly relay: LogRelay;
   readonly tunnels: Tunnels;
   readonly usage: UsageCollector;
-  /** Raft ids of managers that are joining at this moment. */
+  /** Raft IDs of the managers that are currently joining. */
   readonly joining = new Set<number>();
   readonly #options: LeaderOptions;
   readonly #ended = new AbortController();
@@ -163,16 +166,16 @@ export class Leader implements ManagerPort {
     this.#ended.signal.addEventListener("abort", () => clearInterval(timer), { once: true });
   }
 
-  /** Acts on the current state of Raft's members: their disks, and their rows. */
+  /** Checks the Raft members for full disks, and reconciles them with the node rows. */
   checkManagers(): void {
     this.#diskGuard.check();
     this.#askUpkeep();
   }
 
-  /** Ends everything that clients and workers wait for; streams end with `error`. */
+  /** Stops the leader and fails all pending client and worker requests. Streams end with `error`. */
   stop(error: unknown): void {
     this.#ended.abort(new SkeinError("NO_LEADER", {}));
-    this.#diskGuard.check(); // A full disk may be the reason.
+    this.#diskGuard.check(); // A full disk may have caused the loss of leadership.
     this.#stopListening();
     this.loop.stop();
     this.sessions.close(error);
@@ -222,7 +225,7 @@ export class Leader implements ManagerPort {
     this.#repeated.note(service);
   }
 
-  /** What followers must know to answer reads as this leader would. */
+  /** Returns the data that a follower needs to serve reads with the same results as this leader. */
   readPoint(index: number): skein.v1.ReadPointResponse.$Properties {
     return {
       index,
@@ -249,10 +252,10 @@ export class Leader implements ManagerPort {
     return this.sessions.get(node)?.questions;
   }
 
-  /** Signs this cluster's certificates. */
+  /** Returns the signer for this cluster's certificates. */
   async signer(cluster: Cluster): Promise<Signer> {
     if (this.#signer?.cluster === cluster) return this.#signer.signer;
-    // Imported on first use, because a node that only restarts does not need it.
+    // Imported lazily, because a node that is only restarting does not need it.
     const { signerOf } = await import("../ca/io/signer.ts");
     const signer = signerOf(cluster, this.#options);
     this.#signer = { cluster, signer };
@@ -261,7 +264,7 @@ export class Leader implements ManagerPort {
 
   async prepareCa(config: CaConfig): Promise<PreparedCa> {
     const { prepareCa } = await import("../ca/io/prepare-root.ts");
-    return await prepareCa(assertPresent(this.view().cluster(), "the cluster's row"), config, this.#options);
+    return await prepareCa(assertPresent(this.view().cluster(), "the cluster object"), config, this.#options);
   }
 
   mintToken(): string {
@@ -312,7 +315,7 @@ export class Leader implements ManagerPort {
     for (const watcher of this.#watchers) {
       for (const change of changes) watcher.push(change);
       if (watcher.weight <= watchMax) continue;
-      watcher.close(new SkeinError("BUSY", { queue: "the watcher's queue", limit: String(watchMax) }));
+      watcher.close(new SkeinError("BUSY", { queue: "the event stream queue", limit: String(watchMax) }));
       this.#watchers.delete(watcher);
     }
     for (const { change, before } of nodes) if (before === undefined) this.loop.expect(asId(change.id));
@@ -343,11 +346,12 @@ export class Leader implements ManagerPort {
     const managers = managerAddresses(this.#options.store.state);
     if (JSON.stringify(managers) === JSON.stringify(this.#managers)) return;
     this.#managers = managers;
-    // Sent to all workers, even those without other changes: a worker that knows only former managers could no longer reconnect.
+    // Send the new list to all workers, even if nothing else changed. A worker with an outdated manager list could not
+    // reconnect.
     this.sessions.updateAll();
   }
 
-  /** Compares Raft's members with the managers in the rows, and corrects one difference after the other. */
+  /** Compares the Raft members with the managers in the cluster state, and fixes the differences one at a time. */
   #askUpkeep(): void {
     if (this.#upkeepAsked || this.#ended.signal.aborted) return;
     this.#upkeepAsked = true;
@@ -358,9 +362,9 @@ export class Leader implements ManagerPort {
         await this.#keepMembers();
         await this.#keepRoot();
       } catch (error) {
-        // Retried soon. A member that cannot be removed now, for example without a quorum, remains a member.
+        // The next run retries. A member that cannot be removed now, for example without a quorum, remains a member.
         if (!this.#ended.signal.aborted)
-          this.#options.log("membership upkeep failed", { error: getErrorMessage(error) });
+          this.#options.log("failed to reconcile Raft membership", { error: getErrorMessage(error) });
       }
     });
   }
@@ -380,18 +384,18 @@ export class Leader implements ManagerPort {
       const forgotten = this.#unknown.forgotten({ nodes, members }, this.joining, clock.monotonic());
       const action = nextMembershipAction({ self, raftId, nodes, members, forgotten });
       if (action === undefined) return;
-      this.#options.log("membership changes", { ...action });
+      this.#options.log("changing Raft membership", { ...action });
       await this.#act(action);
     }
   }
 
-  /** Ends the nodes' move to another root certificate when they have moved. */
+  /** Completes a CA rotation once the nodes have certificates from the new root CA. */
   async #keepRoot(): Promise<void> {
     const { store, raft } = this.#options;
     const { signal } = this.#ended;
     const cluster = store.state.cluster();
     if (cluster?.rootMoveMs === undefined || !this.loop.isCaughtUp || signal.aborted) return;
-    // A manager with a full disk is still a member, and needs a certificate of the new root.
+    // A manager with a full disk is still a member, and needs a certificate from the new root CA.
     const responding = raft.status().members.flatMap(({ id, reachable }) => (reachable === true ? [id] : []));
     const managers = [...store.state.nodes()].filter(({ manager }) => manager && responding.includes(manager.raftId));
     const reachable = new Set(managers.map(({ id }) => id));
@@ -400,7 +404,7 @@ export class Leader implements ManagerPort {
       const { certificate } = cluster.nextRoot;
       const joinTokens = { worker: this.#tokenFor(certificate), manager: this.#tokenFor(certificate) };
       await this.submit({ kind: "finishRoot", certificate, joinTokens }, signal);
-      this.#options.log("the root certificate has changed, and join tokens with it", {});
+      this.#options.log("CA rotation completed; the join tokens have changed", {});
     }
     if (step?.kind === "expect") {
       const { tlsOf } = await import("../ca/io/certificate.ts");
@@ -423,9 +427,9 @@ export class Leader implements ManagerPort {
   }
 }
 
-/** Whether the change concerns a manager. Raft's members do not depend on other nodes' rows. */
+/** Whether the change affects a manager. Raft membership does not depend on worker rows. */
 function isAboutManager({ change, before }: CommittedChange): boolean {
-  // The casts: the caller passes only changes of nodes.
+  // The casts are safe because the caller passes only node changes.
   const rows = [change.row as Node | undefined, before as Node | undefined];
   return rows.some((row) => row?.manager !== undefined);
 }

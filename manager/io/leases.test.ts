@@ -4,7 +4,7 @@ import { Leases } from "./leases.ts";
 
 const [a, b] = [asId<"node">("a"), asId<"node">("b")];
 
-test("a lease ends once, at its time, and renewals move it", () => {
+test("expires a lease once at its deadline, and extends the deadline on renewal", () => {
   const leases = new Leases();
   expect(leases.next).toBe(Number.POSITIVE_INFINITY);
   leases.renew(a, 100);
@@ -17,7 +17,7 @@ test("a lease ends once, at its time, and renewals move it", () => {
   expect(leases.takeExpired(500)).toEqual([b]);
 });
 
-test("a looked-at time may come too early, never too late", () => {
+test("may schedule the next expiry check too early, but never too late", () => {
   const leases = new Leases();
   leases.renew(a, 100);
   leases.renew(a, 900);
@@ -26,7 +26,7 @@ test("a looked-at time may come too early, never too late", () => {
   expect(leases.next).toBe(900);
 });
 
-test("time in which nobody could be heard is not counted", () => {
+test("extends all leases by the time that the process was stalled", () => {
   const leases = new Leases();
   leases.renew(a, 100);
   leases.postpone(1_000);
@@ -35,7 +35,8 @@ test("time in which nobody could be heard is not counted", () => {
 });
 
 /**
- * How long after its last heartbeat a node is given up if earlier ones were late by `delaysMs`. The period is a second.
+ * Returns the timeout after a node's last heartbeat when its earlier heartbeats were late by `delaysMs`. The heartbeat
+ * period is one second.
  */
 function patienceAfter(delaysMs: readonly number[]): number {
   const leases = new Leases();
@@ -51,12 +52,12 @@ function patienceAfter(delaysMs: readonly number[]): number {
   return waitMs;
 }
 
-test("a node that gives its signs of life in time is given up after three of them", () => {
+test("expires a node with punctual heartbeats after three missed periods", () => {
   expect(patienceAfter([])).toBe(3_000);
   expect(patienceAfter([0, 30, 400, 0, 300])).toBe(3_000);
 });
 
-test("a node that was late again and again gets more time, up to a limit", () => {
+test("extends the timeout, up to a limit, for a node whose heartbeats are often late", () => {
   expect(patienceAfter([1_900, 0, 0])).toBe(3_000);
   expect(patienceAfter([1_500, 0, 1_900, 0])).toBe(7_000);
   expect(patienceAfter([1_900, 1_900, 6_000, 6_000])).toBe(15_000);

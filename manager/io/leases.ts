@@ -4,20 +4,20 @@ import { Delays } from "../../raft/core/delays.ts";
 
 interface Lease {
   readonly until: number;
-  /** When the node's next heartbeat is due; unknown before the first. */
+  /** When the node's next heartbeat is due. Undefined before the first heartbeat. */
   readonly dueAt: number | undefined;
   readonly delays: Delays;
 }
 
-/** A node's heartbeat may be late by so many times its longest delay of the last time. */
+/** A heartbeat may be late by this multiple of the node's longest recent delay. */
 const margin = 4;
-/** However late a node's heartbeats are, it is lost after so many times the usual wait. */
+/** The adaptive timeout never exceeds this multiple of the normal timeout. */
 const factorMax = 5;
 
-/** Until when each node counts as alive, on a clock that never runs backwards. */
+/** Tracks each node's liveness deadline on the monotonic clock. */
 export class Leases {
   readonly #leases = new Map<NodeId, Lease>();
-  /** No lease ends before this. Not updated with every renewal, because renewals only move the ends further away. */
+  /** A lower bound on the next expiry. Renewals only extend leases, so they do not need to update it. */
   #earliest = Number.POSITIVE_INFINITY;
 
   /** Gives the node a lease before its first heartbeat. */
@@ -26,8 +26,8 @@ export class Leases {
   }
 
   /**
-   * A heartbeat has come; the next is due after `periodMs`. A machine that is short of processor time sends heartbeats
-   * late, but is not dead: a node that was late before gets more time.
+   * Records a heartbeat. The next heartbeat is due after `periodMs`. A CPU-starved host sends late heartbeats but is
+   * still alive, so a node that was late before gets a longer timeout.
    */
   heard(node: NodeId, now: number, periodMs: number): void {
     const { dueAt, delays } = this.#leases.get(node) ?? { dueAt: undefined, delays: new Delays() };
@@ -46,7 +46,7 @@ export class Leases {
     return this.#earliest;
   }
 
-  /** The nodes whose lease is over. The leases are removed. */
+  /** Removes the expired leases and returns their nodes. */
   takeExpired(now: number): readonly NodeId[] {
     if (now < this.#earliest) return [];
     const expired: NodeId[] = [];
@@ -59,7 +59,7 @@ export class Leases {
     return expired;
   }
 
-  /** This process did not run for `ms`. It could not hear any node meanwhile, so all get that much more time. */
+  /** Extends all leases after this process was stalled for `ms` and could not receive heartbeats. */
   postpone(ms: number): void {
     for (const [node, { until, dueAt, delays }] of this.#leases) {
       this.#leases.set(node, { until: until + ms, dueAt: dueAt === undefined ? undefined : dueAt + ms, delays });

@@ -7,7 +7,7 @@ import { createState, stateOf } from "../store/state.ts";
 import { LogRelay } from "./log-relay.ts";
 import type { Session } from "./session.ts";
 
-test("a worker that publishes is answered with headers at once, so that it need not keep what it has sent", () => {
+test("sends response headers immediately, so that the worker does not buffer the logs that it has sent", () => {
   const relay = new LogRelay({
     now: () => 0,
     view: () => createState(),
@@ -17,12 +17,12 @@ test("a worker that publishes is answered with headers at once, so that it need 
   });
   const sent: object[] = [];
   const call = Object.assign(new EventEmitter(), { sendMetadata: (metadata: object) => sent.push(metadata) });
-  // The cast: the relay uses only this part of a gRPC stream.
+  // The cast is safe because the relay uses only this part of a gRPC stream.
   relay.publish(asId("w1"), call as unknown as Parameters<LogRelay["publish"]>[1], () => undefined);
   expect(sent).toHaveLength(1);
 });
 
-test("whoever follows a service without tasks is told as well that this manager leads no longer", async () => {
+test("reports the loss of leadership to a client that follows a service with no tasks", async () => {
   let listeners = 0;
   const relay = new LogRelay({
     now: () => 0,
@@ -45,7 +45,7 @@ test("whoever follows a service without tasks is told as well that this manager 
   await next;
 });
 
-test("a task that was given up before it had a container has no log, and that is no trouble", async () => {
+test("reports no error for a task that was abandoned before it had a container", async () => {
   const rejected = sampleTask("t1", { state: "rejected", node: "w1" });
   const relay = new LogRelay({
     now: () => 0,
@@ -60,13 +60,13 @@ test("a task that was given up before it had a container has no log, and that is
   expect(await lines.next()).toEqual({ done: true, value: undefined });
 });
 
-test("lines come while another node is slow; if that goes, it is named at the end", async () => {
+test("streams lines while another node is slow, and names that node at the end if it disconnects", async () => {
   const tasks = ["w1", "w2"].map((node) => {
     const task = sampleTask(`t-${node}`, { state: "running", node });
     return { ...task, status: { ...task.status, containerId: `c-${node}` } };
   });
   const asked: skein.v1.ManagerMessage.$Properties[] = [];
-  // The cast: the relay uses only this part of a session.
+  // The cast is safe because the relay uses only these members.
   const session = { send: (message: skein.v1.ManagerMessage.$Properties) => asked.push(message) } as unknown as Session;
   let minted = 0;
   const relay = new LogRelay({
@@ -91,7 +91,7 @@ test("lines come while another node is slow; if that goes, it is named at the en
   const lines = relay.read(request, new AbortController().signal)[Symbol.asyncIterator]();
   const first = asked.find(({ logRequest }) => logRequest?.taskId === "t-w1")?.logRequest?.id ?? "";
   const call = Object.assign(new EventEmitter(), { sendMetadata: () => undefined });
-  // The cast: the relay uses only this part of a session.
+  // The cast is safe because the relay uses only these members.
   relay.publish(asId("w1"), call as unknown as Parameters<LogRelay["publish"]>[1], () => undefined);
   call.emit("data", { id: first, lines: [{ stream: 1, timestamp: "", text: Buffer.from("hello\n") }] });
   call.emit("end");

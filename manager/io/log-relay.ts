@@ -17,8 +17,8 @@ type PublishCall = grpc.ServerReadableStream<
 type PublishReply = grpc.sendUnaryData<Parameters<typeof dispatcher.publishLog.responseSerialize>[0]>;
 
 /**
- * Forwards the logs of tasks from their nodes to clients. The leader requests a log through the worker's session, and the worker sends it
- * in a call of its own.
+ * Relays task logs from nodes to clients. The leader requests a log over the worker's session, and the worker streams
+ * it in a separate RPC.
  */
 export class LogRelay {
   readonly #port: RelayPort;
@@ -30,8 +30,8 @@ export class LogRelay {
   }
 
   /**
-   * The log lines of the requested tasks as they arrive. Ends when all logs have ended; with `follow`, it also includes tasks that start
-   * later.
+   * Streams the log lines of the requested tasks until all logs have ended. With `follow`, it also includes tasks that
+   * start later.
    */
   read(request: LogsRequest, signal: AbortSignal): AsyncIterable<LogRecord> {
     const reader = new LogReader(this.#port, this.#sources);
@@ -48,11 +48,12 @@ export class LogRelay {
     return reader.records;
   }
 
-  /** Handles a worker's call that sends the log of one task. */
+  /** Handles the RPC in which a worker streams the log of one task. */
   publish(node: NodeId, call: PublishCall, reply: PublishReply): void {
     let source: LogSource | undefined;
     let refused = false;
-    // Sends the headers at once, because until they arrive, grpc-js buffers everything that the worker has sent, for a possible retry.
+    // Send the headers immediately. Until they arrive, grpc-js on the worker buffers everything that it sends for a
+    // possible retry.
     call.sendMetadata(new grpc.Metadata());
     call.on("data", (chunk: skein.v1.LogChunk.$Properties) => {
       if (refused) return;
@@ -74,13 +75,13 @@ export class LogRelay {
       call.on(event, () => {
         source?.onEnd({
           kind: "disconnected",
-          message: `the log stream of node ${nodeName(this.#port.view(), node)} broke off`,
+          message: `the log stream from node ${nodeName(this.#port.view(), node)} was interrupted`,
         });
       });
     }
   }
 
-  /** Called when the node's session has ended. Logs that the node has not begun to send will not come. */
+  /** Called when the node's session closes. Fails the log requests that the node has not started to serve. */
   nodeGone(node: NodeId): void {
     for (const source of [...this.#sources.values()]) {
       if (source.node !== node || source.hasBegun) continue;

@@ -10,7 +10,7 @@ import { decodeEntry, encodeEntry } from "../store/codec.ts";
 import { Loop, type LoopOptions } from "./loop.ts";
 import { Store } from "./store.ts";
 
-/** Raft as the loop sees it. Its quorum answers when the test says so. */
+/** A fake Raft node for the loop. The test controls when proposals commit. */
 class Quorum {
   readonly store = new Store();
   readonly proposed: Uint8Array[] = [];
@@ -75,8 +75,8 @@ afterEach(async () => {
   await run;
 });
 
-describe("a turn", () => {
-  test("takes all that came meanwhile as one entry, and answers each", async () => {
+describe("a planning cycle", () => {
+  test("commits all queued inputs as one entry, and responds to each", async () => {
     quorum.automatic = false;
     const first = loop.submit(secret("s0"), signal);
     await quorum.arrival();
@@ -93,7 +93,7 @@ describe("a turn", () => {
     expect(answers[2]).toContain("s2 already exists");
   });
 
-  test("too large for one entry is cut, and the next does the rest", async () => {
+  test("is split when it exceeds the entry size limit, and the next cycle does the rest", async () => {
     quorum.automatic = false;
     const first = loop.submit(secret("s0"), signal);
     await quorum.arrival();
@@ -110,7 +110,7 @@ describe("a turn", () => {
   });
 });
 
-test("a node's loss is told again when the entry that says it is refused", async () => {
+test("retries marking a node as down when Raft rejects the entry", async () => {
   let time = 0;
   let refusals = 0;
   const propose = (data: Uint8Array): Promise<number> => {
@@ -134,7 +134,7 @@ test("a node's loss is told again when the entry that says it is refused", async
   expect(quorum.store.state.node(asId("w1"))?.status.state).toBe("down");
 });
 
-test("of a manager that is silent with autolock, it is said what it may wait for", async () => {
+test("suggests unlocking when a manager misses heartbeats and autolock is on", async () => {
   const spec = { ...defaultSwarmSpec, EncryptionConfig: { AutoLockManagers: true } };
   const version = quorum.store.state.cluster()?.meta.version ?? 0;
   await loop.submit({ kind: "updateCluster", version, spec, newUnlockKey: "key" }, signal);
@@ -151,11 +151,11 @@ test("of a manager that is silent with autolock, it is said what it may wait for
   }
   for (; time < 3_200; time += 100) await loop.submit(secret(`at${time}`), signal);
   const said = [...quorum.store.state.nodes()].map(({ status }) => status.message);
-  const hint = ": if this manager has restarted, it waits for `docker swarm unlock`";
+  const hint = ": if this manager was restarted, run `docker swarm unlock` on it";
   expect(said).toEqual([`heartbeat failure${hint}`, "heartbeat failure"]);
 });
 
-test("a leader that takes over rows which nobody can read goes on without them, and says so once", async () => {
+test("skips unreadable rows after an election, and logs that once", async () => {
   await loop.submit(joinOf("w1"), signal);
   loop.stop();
   await run;
@@ -163,7 +163,7 @@ test("a leader that takes over rows which nobody can read goes on without them, 
   const status = { state: "ready", message: "", address: "" };
   const row = { ...node, status, description: { hostname: "w1", genericResources: 5 } };
   const lacking = { ...node, id: "w2", status: undefined };
-  const changes = [row, lacking].map((one) => ({ table: "node", id: one.id, row: one }) as Change); // As an older version may have left them.
+  const changes = [row, lacking].map((one) => ({ table: "node", id: one.id, row: one }) as Change); // Simulates corrupt rows left by an older version.
   await quorum.port.propose(encodeEntry(0, changes));
   const logged: string[] = [];
   loop = loopOf({ log: (message) => logged.push(message) });
@@ -176,8 +176,8 @@ test("a leader that takes over rows which nobody can read goes on without them, 
   ]);
 });
 
-describe("a lost leadership", () => {
-  test("leaves the outcome of what was proposed unknown where nobody will say it, and does nothing that waited", async () => {
+describe("loss of leadership", () => {
+  test("reports an unknown outcome for an unresolved proposal, and rejects queued inputs", async () => {
     quorum.automatic = false;
     const flying = loop.submit(secret("s1"), signal);
     await quorum.arrival();
@@ -191,7 +191,7 @@ describe("a lost leadership", () => {
     expect([...quorum.store.state.secrets()]).toEqual([]);
   });
 
-  test("is no reason to say so when the next leader commits what was proposed", async () => {
+  test("reports success when the next leader commits the proposal", async () => {
     quorum.automatic = false;
     const flying = loop.submit(secret("s1"), signal);
     await quorum.arrival();
@@ -202,7 +202,7 @@ describe("a lost leadership", () => {
     expect([...quorum.store.state.secrets()].map((row) => row.id)).toEqual([id]);
   });
 
-  test("is said to have done nothing when the next leader commits something else", async () => {
+  test("reports that nothing was changed when the next leader commits a different entry", async () => {
     quorum.automatic = false;
     const flying = loop.submit(secret("s1"), signal);
     await quorum.arrival();
@@ -212,7 +212,7 @@ describe("a lost leadership", () => {
     await expect(flying).rejects.toMatchObject({ code: "NO_LEADER" });
   });
 
-  test("before anything was written says so", async () => {
+  test("reports NO_LEADER when nothing was written yet", async () => {
     quorum.automatic = false;
     const refused = loop.submit(secret("s1"), signal);
     await quorum.arrival();
@@ -222,7 +222,7 @@ describe("a lost leadership", () => {
 });
 
 describe("a new leader", () => {
-  test("takes a node that came before the first turn for ready, and the others for unknown", async () => {
+  test("marks nodes that connected before the first cycle as ready, and all other nodes as unknown", async () => {
     await loop.observe({ kind: "nodeStatus", nodeId: asId("m1"), state: "ready", message: "" });
     loop.stop();
     await run;
@@ -237,11 +237,11 @@ describe("a new leader", () => {
     expect([...quorum.store.state.nodes()].map(({ status }) => status.state)).toEqual(["ready"]);
   });
 
-  describe("under which a node does not come back", () => {
+  describe("when a node does not reconnect to the new leader", () => {
     let time: number;
     /**
-     * The nodes' states at that time. It passes in steps that are too short for the loop to think that the process did
-     * not run.
+     * Advances to the given time and returns the node states. Uses small steps, so that the loop does not detect a
+     * stall.
      */
     const states = async (untilMs: number): Promise<Record<string, string>> => {
       for (; time < untilMs; await loop.submit(secret(`at${time}`), signal)) time += 100;
@@ -264,14 +264,14 @@ describe("a new leader", () => {
     };
     const keepAlive = (): void => loop.heard(asId("m1"), 1_000);
 
-    test("gives it up in no more time than any other loss takes", async () => {
+    test("marks the node as down within the normal heartbeat timeout", async () => {
       await succeed({ leaderlessMs: 0 });
       expect(await states(2_900)).toEqual({ m1: "ready", w1: "unknown", w2: "unknown" });
       keepAlive();
       expect(await states(3_200)).toEqual({ m1: "ready", w1: "down", w2: "down" });
     });
 
-    test("waits four times as long after a time without any leader, when nodes search with pauses", async () => {
+    test("waits four times as long after a leaderless period, because nodes reconnect with backoff", async () => {
       await succeed({ leaderlessMs: times.quickSuccessionMs + 1 });
       for (const at of [2_800, 5_600, 8_400, 11_200]) {
         keepAlive();
@@ -281,7 +281,7 @@ describe("a new leader", () => {
       expect(await states(12_200)).toEqual({ m1: "ready", w1: "down", w2: "down" });
     });
 
-    test("and as long when the leader before has not seen it again either", async () => {
+    test("also waits four times as long when the node never reconnected to the previous leader", async () => {
       await succeed({});
       loop.stop();
       await run;
@@ -294,17 +294,17 @@ describe("a new leader", () => {
       expect(await states(5_800)).toEqual({ m1: "ready", w1: "unknown", w2: "unknown" });
     });
 
-    test("spares one that has come back while others still do", async () => {
+    test("does not expire a reconnected node while other nodes are still reconnecting", async () => {
       await succeed({});
       await states(200);
       await seen("w1");
       await states(2_800);
-      await seen("w2"); // A returning node may hold up the heartbeats of others.
+      await seen("w2"); // A reconnecting node can delay the heartbeats of other nodes.
       expect(await states(5_700)).toEqual({ m1: "ready", w1: "ready", w2: "ready" });
       expect(await states(6_000)).toEqual({ m1: "down", w1: "down", w2: "down" });
     });
 
-    test("waits on while others still come", async () => {
+    test("extends the grace period while other nodes are still reconnecting", async () => {
       await succeed({});
       await states(2_800);
       keepAlive();
@@ -315,8 +315,8 @@ describe("a new leader", () => {
   });
 });
 
-describe("signs of life", () => {
-  test("are asked for as the spec says, and less often of more than a thousand nodes", async () => {
+describe("heartbeats", () => {
+  test("use the period from the spec, and a longer period with more than 1,000 nodes", async () => {
     expect(loop.heartbeatMs).toBe(times.heartbeatMs);
     const names = Array.from({ length: 1_499 }, (_, at) => `w${at}`);
     await Promise.all(names.map((name) => loop.submit(joinOf(name), signal)));
@@ -325,8 +325,8 @@ describe("signs of life", () => {
   });
 });
 
-describe("the inbox", () => {
-  test("has a limit, and says when it is reached", async () => {
+describe("the input queue", () => {
+  test("rejects inputs when it is full", async () => {
     quorum.automatic = false;
     const first = loop.submit(secret("s0"), signal);
     await quorum.arrival();
@@ -339,7 +339,7 @@ describe("the inbox", () => {
     await settled;
   });
 
-  test("forgets what its caller no longer waits for", async () => {
+  test("drops an input when its caller aborts", async () => {
     quorum.automatic = false;
     const first = loop.submit(secret("s0"), signal);
     await quorum.arrival();

@@ -29,13 +29,13 @@ export interface LoopOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: (message: string, fields: Record<string, unknown>, level?: "warn" | "error") => void;
-  /** How long there was no leader before this one; infinite if that is not known. */
+  /** How long the swarm had no leader before this election, or Infinity if unknown. */
   readonly leaderlessMs: number;
-  /** The share of the time since the last call in which this process was at work. */
+  /** Returns the fraction of time that this process was busy since the last call. */
   readonly load: () => number;
-  /** Called when a node has been silent for too long. */
+  /** Called when a node's heartbeat times out. */
   readonly onExpired: (node: NodeId) => void;
-  /** Called once the rows are at least as new as those of every former leader. */
+  /** Called once the state includes everything that previous leaders committed. */
   readonly onCaughtUp?: () => void;
 }
 
@@ -43,17 +43,20 @@ interface Queued {
   readonly input: Input;
   readonly resolve: (result: CommandResult) => void;
   readonly reject: (error: unknown) => void;
-  /** The caller no longer waits. If no turn has taken the input yet, it is dropped. */
+  /** True if the caller has aborted. The input is dropped unless a planning cycle has already taken it. */
   gone: boolean;
   readonly isOwn: boolean;
 }
 
-/** The leader's loop, from election to loss: inputs queue up, each turn takes them all and proposes one entry. */
+/**
+ * The leader's main loop, which runs from election until leadership is lost. Each planning cycle takes all queued
+ * inputs and proposes one Raft entry.
+ */
 export class Loop {
   readonly #options: LoopOptions;
   readonly #planning = new Planning();
   readonly #leases = new Leases();
-  /** The nodes that were there under the former leader. Empty until the rows are up to date. */
+  /** Tracks the previous leader's nodes until they reconnect. Empty until the state is up to date. */
   #rollCall = new RollCall([], { now: 0, patienceMs: 0, quietMs: 0, graceMs: 0, patienceMsMax: 0 });
   readonly #notifier = new Notifier();
   readonly #ended = new AbortController();
@@ -68,14 +71,14 @@ export class Loop {
     this.#time = this.#timeSince(0);
   }
 
-  /** Runs until `stop`. Rejects when this process cannot go on. */
+  /** Runs until `stop` is called. Rejects on a fatal error. */
   async run(): Promise<void> {
     const { raft, clock } = this.#options;
     try {
-      // Everything that earlier leaders committed is applied here before the first decision.
+      // Apply everything that previous leaders committed before making the first decision.
       await raft.readIndex({ signal: this.#ended.signal });
     } catch (error) {
-      if (error instanceof RaftError || this.#ended.signal.aborted) return; // Lost before it began: the owner stops it.
+      if (error instanceof RaftError || this.#ended.signal.aborted) return; // Leadership was lost before the loop started. The owner calls `stop`.
       throw error;
     }
     if (this.#ended.signal.aborted) return;
@@ -94,7 +97,7 @@ export class Loop {
     }
   }
 
-  /** For when the leadership is lost or the process stops. Inputs that still wait are refused. */
+  /** Call when leadership is lost or the process shuts down. Rejects all queued inputs. */
   stop(): void {
     this.#ended.abort();
     for (const waiting of this.#queue.splice(0)) waiting.reject(new SkeinError("NO_LEADER", {}));
@@ -105,13 +108,13 @@ export class Loop {
     return this.#enqueue({ kind: "command", command }, signal);
   }
 
-  /** Resolves when what follows from the observation is committed. Throws SkeinError. */
+  /** Resolves when the changes caused by the observation are committed. Throws SkeinError. */
   async observe(observation: Observation): Promise<void> {
     const parts = splitReports(this.#options.store.state, observation);
     await Promise.all(parts.map((part) => this.#enqueue({ kind: "observation", observation: part }, undefined)));
   }
 
-  /** The node has sent a heartbeat. It was told to send the next one after `periodMs`. */
+  /** Records a heartbeat from the node. Its next heartbeat is due after `periodMs`. */
   heard(node: NodeId, periodMs: number): void {
     const now = this.#options.clock.monotonic();
     this.#leases.heard(node, now, periodMs);
@@ -119,19 +122,19 @@ export class Loop {
   }
 
   /**
-   * The node has just got its certificate. Its first session may take a while (a manager joins Raft first), but not for
-   * ever.
+   * Starts a lease for a node that was just issued a certificate. The timeout is long, because a manager joins Raft
+   * before it opens its first session.
    */
   expect(node: NodeId): void {
     this.#leases.renew(node, this.#options.clock.monotonic() + firstSessionMs);
   }
 
-  /** False until everything that earlier leaders committed is applied: until then the rows may be out of date. */
+  /** False until all entries from previous leaders are applied. Until then, the state may be stale. */
   get isCaughtUp(): boolean {
     return this.#isCaughtUp;
   }
 
-  /** How often nodes send heartbeats: as the swarm's spec says, but less often if there are too many nodes for that. */
+  /** The heartbeat period from the swarm spec, increased in large clusters to limit the load on the leader. */
   get heartbeatMs(): number {
     const { state } = this.#options.store;
     const nanos = state.cluster()?.spec.Dispatcher.HeartbeatPeriod ?? 0;
@@ -139,25 +142,25 @@ export class Loop {
     return Math.max(wanted, state.count("node") * times.heartbeatMsPerNode);
   }
 
-  /** When all nodes lose their sessions at once, they spread their return over this time. */
+  /** The period over which nodes spread their reconnects when all sessions are lost at once. */
   get spreadMs(): number {
     const nodes = this.#options.store.state.count("node");
     return nodes * times.spreadMsPerNode + Math.max(0, nodes - 1_000) * times.spreadMsPerNodeMore;
   }
 
-  /** Marks the nodes as unknown: each has to report to this leader before it counts as ready again. */
+  /** Marks the nodes as unknown. Each node must connect to this leader before it is ready again. */
   #takeOver(): void {
     const { store, clock } = this.#options;
     const unknown: Queued[] = [];
     const expected: NodeId[] = [];
     let isLate = this.#options.leaderlessMs > times.quickSuccessionMs;
     for (const { id, status } of store.state.nodes()) {
-      if (status?.state === "down") continue; // A row of an older version may lack anything.
+      if (status?.state === "down") continue; // A row written by an older version may lack any field.
       const isNew = status?.address === "";
-      // A node may have registered before this turn: it must not lose the lease that it got.
+      // A node may have registered before this cycle, and must keep its lease.
       if (isNew && !this.#leases.has(id)) this.expect(id);
       if (!this.#leases.has(id)) expected.push(id);
-      // The former leader had not heard from this node either.
+      // The node did not connect to the previous leader either.
       if (status?.state === "unknown" && !isNew) isLate = true;
       if (status?.state === "unknown") continue;
       const message = 'Node moved to "unknown" state due to leadership change in cluster';
@@ -168,15 +171,12 @@ export class Loop {
     const now = clock.monotonic();
     const [quietMs, graceMs] = [this.heartbeatMs, this.heartbeatMs * times.heartbeatGrace];
     this.#rollCall = new RollCall(expected, { now, patienceMs, patienceMsMax, quietMs, graceMs });
-    // These go before the inputs that wait already: a node that was quicker than this turn has said that it is ready,
-    // and says so only once.
+    // Queue these first. A node that has already connected reports that it is ready only once, so that report must be
+    // applied last.
     this.#queue.unshift(...unknown);
   }
 
-  /**
-   * Notices when this process did not run for a while. It has not read yet what nodes have sent meanwhile, so they all
-   * get more time.
-   */
+  /** Detects event loop stalls. Heartbeats sent during a stall have not been read yet, so all leases are extended. */
   #feelPulse(): void {
     const now = this.#options.clock.monotonic();
     const lateMs = now - this.#pulseAt - pulseMs;
@@ -198,16 +198,16 @@ export class Loop {
       const unknown = row.status?.state === "unknown" ? ' for node in "unknown" state' : "";
       const message = `heartbeat failure${unknown}${this.#unlockHint(row)}`;
       this.#push({ kind: "nodeStatus", nodeId: node, state: "down", message });
-      this.#options.log("a node is down", { node, hostname: getHostname(row) });
+      this.#options.log("marking node as down", { node, hostname: getHostname(row) });
       this.#options.onExpired(node);
     }
   }
 
-  /** A locked manager cannot say itself why it is silent. */
+  /** A locked manager cannot report that it is locked, so the leader adds this hint. */
   #unlockHint({ manager }: Node): string {
     const cluster = this.#options.store.state.cluster();
     if (manager === undefined || cluster === undefined || getActiveUnlockKeys(cluster).length === 0) return "";
-    return ": if this manager has restarted, it waits for `docker swarm unlock`";
+    return ": if this manager was restarted, run `docker swarm unlock` on it";
   }
 
   #take(): readonly Queued[] {
@@ -230,7 +230,7 @@ export class Loop {
     });
     const decided = taken.slice(0, turn.outcomes.length);
     this.#queue.unshift(...taken.slice(decided.length));
-    // Otherwise a plan that asks to be woken at once and then does nothing would keep the loop spinning.
+    // Prevents a busy loop when a plan requests an immediate wake-up but changes nothing.
     this.#wakeAt = turn.entry === undefined ? Math.max(turn.wakeAt, now + 10) : turn.wakeAt;
     try {
       await this.#agree(turn.entry, inputs);
@@ -239,7 +239,7 @@ export class Loop {
     } catch (error) {
       this.#planning.lost();
       const failure = failureOf(error);
-      // The leader's own observations are queued again, because nobody will report them once more.
+      // Requeue the leader's own observations, because they will not be reported again.
       this.#queue.unshift(...decided.filter(({ isOwn }) => isOwn));
       if (failure.code === "OUTCOME_UNKNOWN") this.#answerLater(decided, turn, failure);
       else for (const queued of decided) queued.reject(failure);
@@ -248,8 +248,8 @@ export class Loop {
   }
 
   /**
-   * The leadership is lost, but the next leader may still commit the entry. Callers that wait for a command are
-   * answered when that is known.
+   * Leadership was lost, but the next leader may still commit the entry. Responds to the pending commands once the
+   * outcome is known.
    */
   #answerLater(decided: readonly Queued[], { entry, outcomes }: Turn, failure: SkeinError): void {
     const isCommand = ({ input }: Queued): boolean => input.kind === "command";
@@ -264,8 +264,8 @@ export class Loop {
   }
 
   /**
-   * Commits the entry. If there is none, because a command changed nothing, its caller still needs proof that this
-   * manager leads.
+   * Commits the entry. If a command changed nothing, there is no entry, but this manager must still confirm that it is
+   * the leader.
    */
   async #agree(entry: Turn["entry"], inputs: readonly Input[]): Promise<void> {
     const { raft, store } = this.#options;
@@ -287,7 +287,9 @@ export class Loop {
     if (signal?.aborted === true) return Promise.reject(signal.reason);
     if (this.#ended.signal.aborted) return Promise.reject(new SkeinError("NO_LEADER", {}));
     if (this.#queue.length >= limits.inboxMax) {
-      return Promise.reject(new SkeinError("BUSY", { queue: "the leader's inbox", limit: String(limits.inboxMax) }));
+      return Promise.reject(
+        new SkeinError("BUSY", { queue: "the leader's request queue", limit: String(limits.inboxMax) }),
+      );
     }
     const { promise, resolve, reject } = Promise.withResolvers<CommandResult>();
     const queued: Queued = { input, resolve, reject, gone: false, isOwn: false };
@@ -309,7 +311,7 @@ export class Loop {
   #timeSince(atLeast: Instant): LeaderTime {
     const { clock, log } = this.#options;
     return new LeaderTime(clock, atLeast, (behindMs) =>
-      log("this machine's clock is behind the swarm's", { behindMs }, "warn"),
+      log("this host's clock is behind the swarm's clock", { behindMs }, "warn"),
     );
   }
 
@@ -317,14 +319,11 @@ export class Loop {
 }
 
 const pulseMs = 250;
-/**
- * If this process was at work for more than this share of the time between two pulses, it may not have read yet what
- * nodes have sent.
- */
+/** If this process was busy for more than this fraction of a stall check interval, it may have unread heartbeats. */
 const busyShare = 0.9;
 const firstSessionMs = 30_000;
 
-/** When a leader last wrote one of the rows that are still there. */
+/** Returns the latest update time of any node, service or task. */
 function lastWriteOf(state: State): Instant {
   let last = 0;
   for (const rows of [state.nodes(), state.services(), state.tasks()]) {
@@ -333,24 +332,24 @@ function lastWriteOf(state: State): Instant {
   return last;
 }
 
-/** The stack of the error that began it. */
+/** Returns the stack trace of the underlying error. */
 function stackOf({ cause, stack }: Error): string | undefined {
   return cause instanceof Error ? cause.stack : stack;
 }
 
-/** An input from the leader itself: no caller waits for it. */
+/** Wraps an observation that the leader made itself, so no caller is waiting for it. */
 function ownInput(observation: Observation): Queued {
   const nobody = (): void => undefined;
   return { input: { kind: "observation", observation }, resolve: nobody, reject: nobody, gone: false, isOwn: true };
 }
 
 function answer(queued: Queued, outcome: Outcome | undefined): void {
-  assert(outcome !== undefined, "every input that was taken has an outcome");
+  assert(outcome !== undefined, "every processed input has an outcome");
   if (outcome.kind === "done") queued.resolve(outcome.result);
   else queued.reject(outcome.error);
 }
 
-/** What callers are told when a proposal has failed. An error that is not one of Raft's is a bug, and fatal. */
+/** Converts a failed proposal into an error for callers. A non-Raft error is a bug and is fatal. */
 function failureOf(error: unknown): SkeinError {
   if (!(error instanceof RaftError)) throw error;
   switch (error.code) {
@@ -360,7 +359,7 @@ function failureOf(error: unknown): SkeinError {
     case "QUEUE_FULL":
       return new SkeinError("BUSY", { queue: "the Raft log", limit: "its limit" }, error);
     case "PROPOSAL_TOO_LARGE":
-      return new SkeinError("INVALID", { reason: "the change is too large for one entry of the log" }, error);
+      return new SkeinError("INVALID", { reason: "the change is too large for one Raft log entry" }, error);
     default:
       return new SkeinError("OUTCOME_UNKNOWN", {}, error);
   }

@@ -8,12 +8,14 @@ import { workerIdentityOf } from "../ca/identity.ts";
 import { apiRelayProtocol, apiRelaysMax } from "./api-relay.ts";
 import { type Credentials, type Trust, tlsVersion } from "./trust.ts";
 
-/** The caller's role by its certificate, or "anonymous" without a certificate that our root has signed. */
+/**
+ * The role in the caller's certificate, or "anonymous" if the caller has no certificate signed by the swarm's root CA.
+ */
 export type CallerKind = Role | "anonymous";
 
 /**
- * gRPC's settings by kind of caller. Only managers send Raft entries and snapshots, which are large. An anonymous caller requests a
- * certificate and then disconnects, so its connection is closed after a short time.
+ * gRPC settings for each kind of caller. Only managers send Raft entries and snapshots, which are large. An anonymous
+ * caller only requests a certificate, so its connection is closed after a short time.
  */
 export const serverOptions = {
   manager: {},
@@ -30,15 +32,15 @@ export const serverOptions = {
 const handshakeMs = 30_000;
 
 /**
- * The port on which managers serve other nodes. gRPC has one message limit for all calls of a server, so each kind of caller has a server
- * of its own. Anonymous callers can send only small messages, and the number of their connections is limited.
+ * Listens on the port where managers serve other nodes. gRPC has a single message size limit per server, so each kind
+ * of caller gets a separate server. Anonymous callers are limited to small messages and few connections.
  */
 export class ManagerListener {
   readonly #server: tls.Server;
   readonly #servers: Readonly<Record<CallerKind, grpc.Server>>;
   readonly #stopUpdates: () => void;
   readonly #anonymous = new Set<TLSSocket>();
-  /** Limited separately, so that the clients of a worker's API cannot keep nodes from joining. */
+  /** Limited separately, so that API clients of a worker cannot prevent nodes from joining. */
   readonly #relays = new Set<TLSSocket>();
 
   /** Throws SkeinError UNKNOWN if it cannot listen on the address. */
@@ -62,7 +64,7 @@ export class ManagerListener {
     } catch (error) {
       listener.close();
       const why = error instanceof Error ? error.message : String(error);
-      throw new SkeinError("UNKNOWN", { reason: `could not listen on ${address}: ${why}` }, error);
+      throw new SkeinError("UNKNOWN", { reason: `failed to listen on ${address}: ${why}` }, error);
     }
   }
 
@@ -84,7 +86,7 @@ export class ManagerListener {
     });
     this.#stopUpdates = trust.onRenewed((credentials) => this.#server.setSecureContext(contextOf(credentials)));
     this.#server.on("secureConnection", (socket) => {
-      socket.on("error", () => undefined); // The caller has disconnected; its calls get an error of their own.
+      socket.on("error", () => undefined); // The caller disconnected. Its calls fail with their own errors.
       if (socket.alpnProtocol === apiRelayProtocol) {
         if (admit(socket, this.#relays, apiRelaysMax)) onApiRelay(socket);
         return;
@@ -107,7 +109,7 @@ export class ManagerListener {
   }
 }
 
-/** Adds the socket to the open sockets, or closes it if there are too many. */
+/** Adds the socket to `open`, or closes it if the limit is reached. */
 function admit(socket: TLSSocket, open: Set<TLSSocket>, max: number): boolean {
   if (open.size >= max) {
     socket.destroy();

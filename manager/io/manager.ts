@@ -31,20 +31,20 @@ export interface ManagerOptions {
   readonly nodeId: NodeId;
   readonly clusterId: ClusterId;
   readonly raftId: number;
-  /** This manager's Raft ids, and those of the other members, from before the swarm lost its majority and this manager continued alone. */
+  /** The Raft IDs that this manager and the other members had before a forced recovery from loss of quorum. */
   readonly formerRaftIds: readonly number[];
   /** The "host:port" to listen on. */
   readonly listenAddress: string;
-  /** For options of the socket that Node.js cannot set. */
+  /** A hook for setting socket options that Node.js does not expose. */
   readonly onListening?: (server: Server) => void;
   /** The "host:port" that other managers connect to. */
   readonly address: string;
-  /** The folder of Raft's log. */
+  /** The directory of the Raft log. */
   readonly directory: string;
   readonly raftKey: Uint8Array;
-  /** Keys that files in that folder may still be encrypted with. */
+  /** Previous keys that files in the Raft directory may still be encrypted with. */
   readonly olderRaftKeys?: readonly Uint8Array[];
-  /** The unlock keys of this manager's disk, the current one first; none if it is not locked. */
+  /** The unlock keys for this manager's disk, starting with the current key. Empty if autolock is off. */
   readonly unlockKeys?: () => readonly string[];
   /** True for the first start of a new cluster, whose only member is this manager. */
   readonly bootstrap: boolean;
@@ -52,25 +52,32 @@ export interface ManagerOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
-  /** Handles a client's request that a follower has forwarded. Must not forward it again. */
+  /** Handles a client request that a follower forwarded. Must not forward it again. */
   readonly handle: (request: HandedRequest, signal: AbortSignal) => Promise<HandedResponse>;
-  /** Called when this process cannot continue. */
+  /** Called on a fatal error. */
   readonly onFatal: (error: unknown) => void;
   /** Called when Raft has removed this member. */
   readonly onRemoved: () => void;
-  /** The interval of Raft's clock, for tests. */
+  /** The Raft tick interval. Only tests set this. */
   readonly tickMs?: number;
 }
 
-/** How long a client's request waits for a leader, counted from the loss of the last one. Then the client is told that there is none. */
+/**
+ * How long a client request waits for a leader, measured from the loss of the last leader. The request then fails with
+ * NO_LEADER.
+ */
 const leaderPatienceMs = 15_000;
-/** The shortest wait, if there has been no leader for long. An election takes a second or two and may just have begun. */
+/**
+ * The minimum wait, even after a long leaderless period. An election takes a second or two and may have just started.
+ */
 const leaderPatienceMsMin = 5_000;
 const handOverMs = 2_000;
-/** How long a deposed leader may take to learn from the new one which entries were committed. */
+/** How long to wait for a deposed leader to learn from the new leader which entries were committed. */
 const lastWordMs = 2_000;
 
-/** One manager, whether it leads or not: a member of Raft with the committed rows, and the gRPC services for other nodes. */
+/**
+ * A manager, whether leader or follower: a Raft member with the committed state, and the gRPC services for other nodes.
+ */
 export class Manager {
   readonly store: Store;
   readonly raft: RaftNode;
@@ -78,20 +85,21 @@ export class Manager {
   readonly #listener: ManagerListener;
   #leading: Leader | undefined;
   /**
-   * Since when this manager has known no leader, on the monotonic clock. Infinitely long after a start, because the time before is unknown.
+   * When this manager last had a leader, on the monotonic clock. Initially -Infinity, because the history before
+   * startup is unknown.
    */
   #leaderlessSince: number | undefined = Number.NEGATIVE_INFINITY;
   #client:
     | { readonly address: string; readonly channel: grpc.ChannelCredentials; readonly client: grpc.Client }
     | undefined;
-  /** The term of a leader whose version cannot tell a read point. */
+  /** The term of a leader that is too old to support the ReadPoint RPC. */
   #termOfOlder: number | undefined;
   readonly #reads: FollowerReads;
   readonly #stopped = new AbortController();
   readonly #waiting = new Set<() => void>();
   readonly #startedAt: number;
 
-  /** Resolves when this manager serves and takes part in Raft. It may not know a leader yet. */
+  /** Resolves once this manager is listening and its Raft node is running. There may be no leader yet. */
   static async start(options: ManagerOptions): Promise<Manager> {
     const store = new Store();
     const current: { manager?: Manager } = {};
@@ -101,8 +109,8 @@ export class Manager {
       const server = new grpc.Server({
         ...channelOptions,
         interceptors: [accessInterceptor({ clusterId, view: () => store.state, knowsAll, clock })],
-        // Detects connections to hosts that have vanished. The timeout is long enough for nodes that answer slowly, because thousands
-        // reconnect at the same time.
+        // Detects dead connections. The timeout is generous, because nodes respond slowly when thousands reconnect at
+        // once.
         "grpc.keepalive_time_ms": 10_000,
         "grpc.keepalive_timeout_ms": 20_000,
         ...serverOptions[kind],
@@ -159,7 +167,7 @@ export class Manager {
     return this.#options;
   }
 
-  /** The leader's parts. Throws NotLeadingError, with the leader's address if known. */
+  /** Returns the leader's components. Throws NotLeadingError, with the leader's address if known. */
   leading(): Leader {
     if (this.#leading !== undefined) return this.#leading;
     const { leaderId, leaderAddress } = this.raft.status();
@@ -170,10 +178,10 @@ export class Manager {
     return this.#leading !== undefined;
   }
 
-  /** Whether this manager is one of the swarm's, with or without a leader; false while it is joining. */
+  /** Whether this manager is a member of the swarm, with or without a leader. False while it is joining. */
   get isReady(): boolean {
     if (this.store.state.cluster() !== undefined) return true;
-    // After a restart, the rows are applied only when there is a leader.
+    // After a restart, the log is not applied until a leader is elected.
     const { leaderId, members, id } = this.raft.status();
     return leaderId === 0 && members.some((member) => member.id === id);
   }
@@ -182,26 +190,29 @@ export class Manager {
     return this.raft.status().leaderId !== 0;
   }
 
-  /** Whether this manager has no space for the Raft log. Its rows then fall behind, even though it may know the leader. */
+  /**
+   * Whether this manager has no disk space for the Raft log. Its state then falls behind, even if it is connected to
+   * the leader.
+   */
   get isDiskFull(): boolean {
     return this.raft.status().diskFull;
   }
 
-  /** Names the managers that have no space for the Raft log, as far as this manager knows them. Undefined if there is none. */
+  /** Describes the managers that are known to have no disk space for the Raft log. Undefined if there are none. */
   get fullDisks(): string | undefined {
     return describeFullManagers(this.raft.status(), this.store.state);
   }
 
   /**
-   * Returns how to handle a client's request: here, or by forwarding it to the leader. Throws SkeinError NO_LEADER or MANAGER_STARTING if
-   * there is no leader for too long, and UNAVAILABLE if full disks are a cause.
+   * Decides whether a client request is handled locally or forwarded to the leader. If there is no leader before the
+   * timeout, throws SkeinError NO_LEADER or MANAGER_STARTING, or UNAVAILABLE if full disks are a cause.
    */
   async access(signal: AbortSignal): Promise<ClusterAccess> {
     const first = await this.#confirmed(signal);
     if (first !== undefined) return { kind: "leader", manager: first };
     const patience = AbortSignal.any([signal, this.#stopped.signal, AbortSignal.timeout(this.#patienceMs())]);
     for (;;) {
-      // A manager that has started on a full disk may have no rows, but can forward requests.
+      // A manager that started with a full disk may have no state, but can still forward requests.
       if (this.#leaderElsewhere() !== undefined && (this.store.state.cluster() !== undefined || this.isDiskFull)) {
         return {
           kind: "follower",
@@ -216,7 +227,7 @@ export class Manager {
     }
   }
 
-  /** The leader's parts, if this manager presumably leads and has applied all earlier entries. */
+  /** Returns the leader's components if this manager appears to be the leader and has applied all earlier entries. */
   presumedLeader(): PresumedLeader | undefined {
     const leading = this.#leading;
     if (leading === undefined || !leading.loop.isCaughtUp || this.store.state.cluster() === undefined) return undefined;
@@ -224,8 +235,7 @@ export class Manager {
   }
 
   /**
-   * How new a follower's rows must be for a read that began before this call, as a quorum has confirmed. Throws
-   * NotLeadingError.
+   * Returns the quorum-confirmed read index for a follower read that started before this call. Throws NotLeadingError.
    */
   async readPoint(
     { raftId, term }: skein.v1.ReadPointRequest.$Properties,
@@ -237,7 +247,7 @@ export class Manager {
     return leading.readPoint(index);
   }
 
-  /** Writes the first entry of a new cluster, once this manager, its only one, has become the leader. */
+  /** Waits until this sole manager becomes the leader, then writes the first entry of a new cluster. */
   async seed(command: SeedCommand, signal: AbortSignal): Promise<void> {
     while (this.#leading === undefined) {
       signal.throwIfAborted();
@@ -246,7 +256,7 @@ export class Manager {
     await this.#leading.submit(command, signal);
   }
 
-  /** Resolves when this node's row contains its current Raft id. Throws the signal's reason. */
+  /** Resolves when this node's row contains its current Raft ID. Rejects with the signal's reason. */
   async named(signal: AbortSignal): Promise<void> {
     const { nodeId, raftId } = this.#options;
     const { promise, resolve, reject } = Promise.withResolvers<void>();
@@ -260,7 +270,8 @@ export class Manager {
   }
 
   /**
-   * Transfers the leadership before an orderly stop, so that the others need not wait for an election timeout. Does nothing on followers.
+   * Transfers leadership before a graceful shutdown, so that the other managers do not wait for an election timeout.
+   * Does nothing on a follower.
    */
   async handOver(): Promise<void> {
     const { role, members } = this.raft.status();
@@ -268,14 +279,14 @@ export class Manager {
     await this.raft
       .transferLeadership(undefined, { signal: AbortSignal.timeout(handOverMs) })
       .catch((error: unknown) => {
-        // The others elect a leader anyway, a second later.
-        this.#options.log("warn", "stopping without a successor", { error: getErrorMessage(error) });
+        // The other managers will still elect a leader about a second later.
+        this.#options.log("warn", "failed to transfer leadership before shutdown", { error: getErrorMessage(error) });
       });
   }
 
   /**
-   * Opens a connection to a node's engine, by way of the leader. The event "connect" means that the engine has answered. If it cannot, the
-   * error is a SkeinError UNAVAILABLE or NO_LEADER.
+   * Opens a tunnel through the leader to a node's Docker Engine. The stream emits "connect" once the engine responds,
+   * or fails with SkeinError UNAVAILABLE or NO_LEADER.
    */
   engineOf(node: NodeId): Duplex {
     const address = this.#leading === undefined ? this.#leaderElsewhere() : this.#options.address;
@@ -300,7 +311,7 @@ export class Manager {
     this.#follow(this.raft.status());
   }
 
-  /** Starts and stops the leader's parts according to Raft's status. */
+  /** Starts or stops the leader's components to match the Raft status. */
   #follow(status: RaftStatus): void {
     if (this.#stopped.signal.aborted) return;
     const now = this.#options.clock.monotonic();
@@ -316,7 +327,7 @@ export class Manager {
     const { nodeId: self, clock, random, log, onFatal } = this.#options;
     const say = (message: string, fields: Record<string, unknown>, level: "info" | "warn" | "error" = "info"): void =>
       log(level, message, fields);
-    say("this manager leads the swarm", { term: this.raft.status().term });
+    say("this manager is now the leader", { term: this.raft.status().term });
     const { store, raft } = this;
     this.#leading = new Leader({
       self,
@@ -337,11 +348,14 @@ export class Manager {
     const leading = this.#leading;
     if (leading === undefined) return;
     this.#leading = undefined;
-    this.#options.log("info", "this manager leads no longer", {});
+    this.#options.log("info", "this manager is no longer the leader", {});
     leading.stop(new NotLeaderError(leaderAddress));
   }
 
-  /** The leader's parts, after a quorum has confirmed that this manager leads, so that the rows are up to date. */
+  /**
+   * Returns the leader's components once a quorum has confirmed this manager's leadership, which guarantees that the
+   * state is current.
+   */
   async #confirmed(signal: AbortSignal): Promise<Leader | undefined> {
     const leading = this.#leading;
     // A new leader serves reads only after it has committed an entry, which needs disk space.
@@ -350,7 +364,7 @@ export class Manager {
     return leading === this.#leading && this.store.state.cluster() !== undefined ? leading : undefined;
   }
 
-  /** Undefined if no quorum has confirmed that this manager leads. */
+  /** Returns undefined if no quorum confirms this manager's leadership. */
   async #readIndex(options: ReadOptions & { readonly signal: AbortSignal }): Promise<number | undefined> {
     try {
       return await this.raft.readIndex(options);
@@ -360,7 +374,7 @@ export class Manager {
     }
   }
 
-  /** Asks the leader how new this manager's rows must be. Undefined if it gives no answer. */
+  /** Requests the read index from the leader. Returns undefined if the request fails. */
   async #askReadPoint(): Promise<skein.v1.ReadPointResponse.$Properties | undefined> {
     const address = this.#leaderElsewhere();
     const { id: raftId, term } = this.raft.status();
@@ -372,7 +386,7 @@ export class Manager {
       });
     } catch (error) {
       if (isServiceError(error) && error.code === grpc.status.UNIMPLEMENTED) this.#termOfOlder = term;
-      return undefined; // The reads are forwarded, and meet the same error if it lasts.
+      return undefined; // The reads are forwarded instead, and fail there if the error persists.
     }
   }
 
@@ -381,7 +395,7 @@ export class Manager {
     return leaderId === 0 || leaderId === this.#options.raftId ? undefined : leaderAddress;
   }
 
-  /** Forwards a request to the leader. If that manager turns out not to lead, tries the next one. */
+  /** Forwards a request to the leader. If that manager is no longer the leader, retries with the next leader. */
   async #forward(request: HandedRequest, signal: AbortSignal): Promise<HandedResponse> {
     const patience = AbortSignal.any([signal, this.#stopped.signal, AbortSignal.timeout(leaderPatienceMs)]);
     for (;;) {
@@ -399,8 +413,8 @@ export class Manager {
   }
 
   /**
-   * Handles the request here, because this manager was elected meanwhile. Undefined if it has lost the leadership again before anything was
-   * changed.
+   * Handles the request locally, because this manager has since been elected. Returns undefined if it loses leadership
+   * before changing anything.
    */
   async #handled(request: HandedRequest, signal: AbortSignal): Promise<HandedResponse | undefined> {
     try {
@@ -411,14 +425,16 @@ export class Manager {
     }
   }
 
-  /** Forwards a request once. If the asked leader is deposed, waits only as long as it needs to learn the result of a change. */
+  /**
+   * Forwards a request once. If the target leader is deposed, waits only long enough to learn the outcome of a write.
+   */
   #attempt(address: string, request: HandedRequest, signal: AbortSignal): Promise<Attempt> {
     return this.#whileLeading(address, isRead(request) ? 0 : lastWordMs, (deposed) =>
       forwardOnce(this.#clientTo(address), request, { signal, deposed }),
     );
   }
 
-  /** Calls `ask` with a signal that aborts `graceMs` after the manager at this address was deposed. */
+  /** Runs the callback with a signal that aborts `graceMs` after the manager at this address loses leadership. */
   async #whileLeading<Result>(
     address: string,
     graceMs: number,
@@ -442,7 +458,7 @@ export class Manager {
   #clientTo(address: string): grpc.Client {
     const channel = this.#options.trust.channel();
     if (this.#client?.address === address && this.#client.channel === channel) return this.#client.client;
-    // Calls that are under way go on. The next ones use the new certificate.
+    // In-flight calls continue. New calls use the new certificate.
     this.#client?.client.close();
     this.#client = { address, channel, client: clientTo(address, channel) };
     return this.#client.client;
@@ -476,7 +492,7 @@ export class Manager {
   }
 }
 
-/** Converts the error of a tunnel. The asked manager may no longer lead. */
+/** Converts a tunnel error. The target manager may no longer be the leader. */
 function leaderError(error: Error): Error {
   if (getRedirect(error) !== undefined) return new SkeinError("NO_LEADER", {});
   const meant = fromServiceError(error);

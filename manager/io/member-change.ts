@@ -20,10 +20,12 @@ export interface MemberChangePort {
 
 type Authenticated = Pick<grpc.ServerUnaryCall<unknown, unknown>, "getAuthContext">;
 const dialBackMs = 5_000;
-/** How long one call waits for a new manager to catch up; well below the timeout of the caller. */
+/** How long a single call waits for a new manager to catch up. Well below the caller's timeout. */
 const catchUpMs = 5_000;
 
-/** Makes a node with a manager's certificate a member of Raft, after the leader could connect to its address. */
+/**
+ * Adds a node with a manager certificate to the Raft cluster, after verifying that the leader can reach its address.
+ */
 export async function join(
   port: MemberChangePort,
   request: skein.v1.JoinManagerRequest.$Properties,
@@ -34,30 +36,32 @@ export async function join(
   const address = request.address ?? "";
   const raftId = memberId(request.raftId);
   if (!isAddressWithPort(address)) {
-    throw new SkeinError("BAD_REQUEST", { reason: `a manager's address must be one such as 192.0.2.7:2377` });
+    throw new SkeinError("BAD_REQUEST", {
+      reason: `invalid manager address: expected an IP address and port, such as 192.0.2.7:2377`,
+    });
   }
   const leading = port.leading();
   const row = leading.view().node(nodeId);
   if (row?.spec.Role !== "manager") {
-    throw new SkeinError("PRECONDITION", { reason: `node ${nodeId} is not to be a manager` });
+    throw new SkeinError("PRECONDITION", { reason: `node ${nodeId} does not have the manager role` });
   }
   requireOwn(leading, { nodeId, raftId });
   const raft = port.raft();
-  // A new leader may not know the current members before it has applied all earlier entries.
+  // A new leader's member list may be stale until it has applied all earlier entries.
   if (request.returns) await raft.readIndex({ signal });
   const member = raft.status().members.find(({ id }) => id === raftId);
-  // The leader may not add the member again: it may learn of its removal at any moment and stop, and the others would have counted on its
-  // vote.
+  // Do not re-add a removed member. It could process its removal at any moment and stop, while the quorum depends on
+  // its vote.
   if (request.returns && member === undefined) return { removed: true };
   const isNamed = row.manager?.raftId === raftId && row.manager.address === address;
-  // Every manager sends this request after its start, including the leader itself.
+  // Every manager sends this request at startup, including the leader.
   if (nodeId === port.self || (isNamed && member?.learner === false && member.address === address)) return {};
-  // A learner's address was checked by an earlier call, and its link may be busy with the cluster state now.
+  // An earlier call already verified a learner's address, and its link may now be saturated by the state transfer.
   if (!(member?.learner === true && member.address === address)) await dialBack(port, { nodeId, address }, signal);
   leading.joining.add(raftId);
   try {
     const before = row.manager;
-    // The manager has lost its disk, so its old member can never answer again.
+    // The manager lost its disk, so its old Raft member will never respond again.
     if (before !== undefined && before.raftId !== raftId) await raft.removeMember(before.raftId, { signal });
     if (member !== undefined && member.address !== address)
       await raft.updateMember({ id: raftId, address }, { signal });
@@ -90,7 +94,7 @@ async function addVoter(
   }
 }
 
-/** Removes a manager from Raft, even if it had only begun to join. Its row remains, as that of a worker. */
+/** Removes a manager from Raft, even if it has not finished joining. The node remains in the swarm as a worker. */
 export async function leave(
   port: MemberChangePort,
   request: skein.v1.LeaveManagerRequest.$Properties,
@@ -102,7 +106,7 @@ export async function leave(
   const named = leading.view().node(nodeId)?.manager?.raftId;
   const raft = port.raft();
   if (nodeId === port.self) {
-    // The next leader removes this one. A leader that removes itself would leave the swarm without a leader for a while.
+    // The next leader removes this manager. A leader that removed itself would leave the swarm leaderless for a while.
     await raft.transferLeadership(undefined, { signal });
     throw new NotLeaderError(raft.status().leaderAddress);
   }
@@ -112,13 +116,13 @@ export async function leave(
   if (named !== undefined) await leading.submit({ kind: "setManager", nodeId }, signal);
 }
 
-/** Throws SkeinError BAD_REQUEST if the value cannot be a member's id. */
+/** Throws SkeinError BAD_REQUEST if the value is not a valid Raft ID. */
 function memberId(given: number | null | undefined): number {
   if (typeof given === "number" && Number.isSafeInteger(given) && given >= 0) return given;
-  throw new SkeinError("BAD_REQUEST", { reason: "a member of raft has a whole number as its id" });
+  throw new SkeinError("BAD_REQUEST", { reason: "invalid Raft ID: must be a non-negative integer" });
 }
 
-/** Accepts IP addresses only. Resolving a name would send a DNS query to a server of the caller's choice. */
+/** Accepts only IP addresses. Resolving a hostname would send a DNS query to a server chosen by the caller. */
 function isAddressWithPort(text: string): boolean {
   const at = text.lastIndexOf(":");
   const port = text.slice(at + 1);
@@ -129,10 +133,10 @@ function isAddressWithPort(text: string): boolean {
 /** Throws SkeinError if the Raft id belongs to another node. */
 function requireOwn(leading: Leader, { nodeId, raftId }: { readonly nodeId: NodeId; readonly raftId: number }): void {
   const taken = [...leading.view().nodes()].some((node) => node.id !== nodeId && node.manager?.raftId === raftId);
-  if (taken) throw new SkeinError("PRECONDITION", { reason: `raft id ${raftId} belongs to another node` });
+  if (taken) throw new SkeinError("PRECONDITION", { reason: `Raft ID ${raftId} belongs to another node` });
 }
 
-/** Checks that the address leads to the calling node, before a quorum may depend on it. */
+/** Verifies that the address reaches the calling node, before the quorum depends on that node. */
 async function dialBack(
   port: MemberChangePort,
   { nodeId, address }: { readonly nodeId: NodeId; readonly address: string },
@@ -144,5 +148,7 @@ async function dialBack(
     throw new SkeinError("PRECONDITION", { reason: `${reason}: ${getErrorMessage(error)}` }, error);
   });
   if (found.nodeId === nodeId) return;
-  throw new SkeinError("PRECONDITION", { reason: `the advertised address ${address} leads to node ${found.nodeId}` });
+  throw new SkeinError("PRECONDITION", {
+    reason: `the advertised address ${address} belongs to a different node (${found.nodeId})`,
+  });
 }

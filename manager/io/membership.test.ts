@@ -21,29 +21,29 @@ const ask = (part: Partial<MembershipState>) =>
     ...part,
   });
 
-describe("the next membership step", () => {
+describe("nextMembershipAction", () => {
   const settled = [node("n1", "manager", 1), node("n2", "manager", 2), node("w", "worker")];
 
-  test("is none when rows and members agree", () => {
+  test("returns nothing when the node rows match the Raft members", () => {
     expect(ask({ nodes: settled, members: members(1, 2) })).toBeUndefined();
   });
 
-  test("takes a demoted manager out of Raft, then out of its row", () => {
+  test("removes a demoted manager from Raft, then updates its row", () => {
     const nodes = [node("n1", "manager", 1), node("n2", "worker", 2)];
     expect(ask({ nodes, members: members(1, 2) })).toEqual({ kind: "demote", nodeId: "n2", raftId: 2 });
     expect(ask({ nodes, members: members(1) })).toEqual({ kind: "clearRow", nodeId: "n2" });
   });
 
-  test("hands over when the leader itself is to go", () => {
+  test("transfers leadership when the leader is demoted", () => {
     const nodes = [node("n1", "worker", 1), node("n2", "manager", 2)];
     expect(ask({ nodes, members: members(1, 2) })).toEqual({ kind: "handOver" });
   });
 
-  test("never takes out the last manager", () => {
+  test("never removes the last manager", () => {
     expect(ask({ nodes: [node("n1", "worker", 1)], members: members(1) })).toBeUndefined();
   });
 
-  test("takes out nobody without whom the rest could not decide, and first who is gone", () => {
+  test("never removes a member needed for quorum, and removes unreachable members first", () => {
     const away = (gone: readonly number[], ...ids: number[]) =>
       members(...ids).map((one) => ({ ...one, reachable: !gone.includes(one.id) }));
     const nodes = [...settled, node("n3", "worker", 3), node("n4", "worker", 4), node("n5", "manager", 5)];
@@ -53,22 +53,22 @@ describe("the next membership step", () => {
     expect(ask({ nodes: nodes.slice(0, 4), members: away([2], 1, 2, 3) })).toBeUndefined();
   });
 
-  test("puts the rows right after the loss of the majority", () => {
+  test("updates the node rows after a recovery from loss of quorum", () => {
     const own = { id: 9, address: "", learner: false };
     const nodes = [...settled, node("n3", "manager", 3)];
     expect(ask({ raftId: 9, nodes, members: [own] })).toEqual({ kind: "takeOver", manager: own, lost: ["n2", "n3"] });
-    // A manager that has joined since remains one.
+    // A manager that joined after the recovery remains a manager.
     const joined = [own, ...members(3)];
     expect(ask({ raftId: 9, nodes, members: joined })).toEqual({ kind: "takeOver", manager: own, lost: ["n2"] });
   });
 
-  test("removes members without a row once nobody has brought them in for long enough", () => {
+  test("removes a member that has no node row once its join has timed out", () => {
     const expired = { nodes: settled, members: members(1, 2, 9) };
     const unknown = new UnknownMembers();
     const next = (now: number, ...joining: number[]) =>
       ask({ ...expired, forgotten: unknown.forgotten(expired, new Set(joining), now) });
     expect(next(0)).toBeUndefined();
-    // A member with a lot of log to catch up on needs several attempts.
+    // A member that is far behind needs several attempts to catch up.
     expect(next(unknownMemberPatienceMs, 9)).toBeUndefined();
     expect(next(unknownMemberPatienceMs + 1)).toBeUndefined();
     expect(next(2 * unknownMemberPatienceMs)).toBeUndefined();

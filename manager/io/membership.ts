@@ -7,17 +7,17 @@ import { isHealthy } from "./full-managers.ts";
 /** A step that makes Raft's members match the managers in the rows. */
 export type MembershipAction =
   /**
-   * The cluster has lost its majority, and this manager continues alone: the rows still contain its former Raft id, and managers that are
-   * no members any more.
+   * This manager has recovered alone from a loss of quorum. The rows still contain its previous Raft ID and managers
+   * that are no longer members.
    */
   | { readonly kind: "takeOver"; readonly manager: Member; readonly lost: readonly NodeId[] }
-  /** The node should become a worker: it is removed from Raft, and then its row is updated. */
+  /** Demotes a manager: removes it from Raft, then updates its row. */
   | { readonly kind: "demote"; readonly nodeId: NodeId; readonly raftId: number }
-  /** Like "demote", for this leader itself: another manager must lead first. */
+  /** The leader itself is being demoted, so it must transfer leadership first. */
   | { readonly kind: "handOver" }
-  /** Removes a member that belongs to no row: its node was removed, or its joining was given up. */
+  /** Removes a member that has no node row, because its node was removed or its join was abandoned. */
   | { readonly kind: "removeStray"; readonly raftId: number }
-  /** Raft has removed the member, but the row still says that the node is a manager. */
+  /** Raft has removed the member, but its row still lists the node as a manager. */
   | { readonly kind: "clearRow"; readonly nodeId: NodeId };
 
 export interface MembershipState {
@@ -26,13 +26,13 @@ export interface MembershipState {
   readonly raftId: number;
   readonly nodes: Iterable<Node>;
   readonly members: RaftStatus["members"];
-  /** Raft ids of members that belong to no row, and that no node is joining with any more. */
+  /** Raft IDs of members that have no node row and are no longer joining. */
   readonly forgotten: ReadonlySet<number>;
 }
 
 /**
- * The next step, or undefined if rows and members match. There is one step at a time, because each changes who must agree to the next. A
- * member whose removal would cost the majority remains until others are back.
+ * Returns the next step, or undefined if the rows match the Raft members. Steps run one at a time, because each step
+ * changes the quorum for the next. A member is not removed while its removal would cause a loss of quorum.
  */
 export function nextMembershipAction(state: MembershipState): MembershipAction | undefined {
   const { self, raftId, members, forgotten } = state;
@@ -49,7 +49,7 @@ export function nextMembershipAction(state: MembershipState): MembershipAction |
   for (const { id, spec, manager } of managers) {
     if (manager === undefined || spec.Role === "manager") continue;
     if (!isMember(manager.raftId)) return { kind: "clearRow", nodeId: id };
-    if (!managers.some((other) => other.id !== id && other.spec.Role === "manager")) continue; // The last manager remains one.
+    if (!managers.some((other) => other.id !== id && other.spec.Role === "manager")) continue; // Never demote the last manager.
     if (!isSpared(manager.raftId)) continue;
     return id === self ? { kind: "handOver" } : { kind: "demote", nodeId: id, raftId: manager.raftId };
   }
@@ -57,19 +57,19 @@ export function nextMembershipAction(state: MembershipState): MembershipAction |
   return expired === undefined ? undefined : { kind: "removeStray", raftId: expired };
 }
 
-/** The members that have a vote, as the leader sees them. A member with a full disk counts as unreachable. */
+/** Returns the voting members as seen by the leader. A member with a full disk is treated as unreachable. */
 export function votersOf({ members }: Pick<RaftStatus, "members">): readonly Voter[] {
   return members.filter(({ learner }) => !learner).map((member) => ({ id: member.id, reachable: isHealthy(member) }));
 }
 
-/** How long a member may have no row. It may be joining with the help of the previous leader. */
+/** How long a member may exist without a node row. It may have started joining under the previous leader. */
 export const unknownMemberPatienceMs = 30_000;
 
-/** Tracks members that belong to no row, and returns those to remove, after no node has joined with them for long enough. */
+/** Tracks Raft members that have no node row, and reports them for removal after a timeout. */
 export class UnknownMembers {
   readonly #since = new Map<number, number>();
 
-  /** `joining` contains members that are joining at this moment, which may take longer than one attempt. */
+  /** Members in `joining` are exempt, because a join can take several attempts. */
   forgotten(
     { nodes, members }: Pick<MembershipState, "nodes" | "members">,
     joining: ReadonlySet<number>,

@@ -1,4 +1,4 @@
-/** Wakes up one waiting task. If no task waits, the next wait ends at once. */
+/** Wakes a single waiter. If there is no waiter, the next wait returns immediately. */
 export class Notifier {
   #isNotified = false;
   #wake: (() => void) | undefined;
@@ -25,5 +25,5 @@ export class Notifier {
   }
 }
 
-/** Longer timers would overflow and fire at once. One needless wake-up an hour does no harm. */
+/** Longer timers would overflow and fire immediately. One spurious wake-up per hour is harmless. */
 const longestMs = 3_600_000;

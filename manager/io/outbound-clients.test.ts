@@ -49,7 +49,7 @@ describe.each([
   ["a webhook", (url: string) => post({ url, headers: {}, body: "{}" }, new AbortController().signal)],
   ["an external CA", (url: string) => postJson(url, {}, { timeoutMs: 20_000 })],
 ])("a request to %s", (_, send) => {
-  test("goes through the proxy and has a User-Agent", async () => {
+  test("uses the proxy and sends a User-Agent header", async () => {
     await send("http://hooks.invalid/path");
     expect(received).toEqual([`POST http://hooks.invalid/path Skein/${version}`]);
   });
@@ -62,12 +62,12 @@ describe.each([
   });
 });
 
-test("a request fails when the proxy does not respond to CONNECT", async () => {
+test("fails a request when the proxy does not respond to CONNECT", async () => {
   onConnect = (socket) => socket.resume().once("end", () => socket.destroy());
   await expect(postJson("https://hooks.invalid/", {}, { timeoutMs: 100 })).rejects.toThrow("through proxy");
 });
 
-test("a webhook's certificate is trusted only if its CA is in the host's store", async () => {
+test("trusts a webhook's certificate only if its CA is in the host's trust store", async () => {
   const [cert, key] = [join(directory, "cert.pem"), join(directory, "key.pem")];
   const subject = ["-subj", "/CN=hooks", "-addext", "subjectAltName=DNS:hooks.invalid"];
   await run("openssl", ["req", "-x509", "-newkey", "ed25519", "-nodes", ...subject, "-keyout", key, "-out", cert]);

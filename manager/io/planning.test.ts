@@ -5,7 +5,7 @@ import { World } from "../plan/scenario/world.ts";
 import { draftOf } from "../store/draft.ts";
 import { Planning } from "./planning.ts";
 
-test("after a mistake that is about nobody's rows nothing is planned for a while, and then all of it", () => {
+test("suspends planning after an error that no row caused, then replans everything", () => {
   const world = new World();
   world.must({ kind: "createService", spec: serviceSpec("web", ["replicas=2"]) });
   const planning = new Planning();
@@ -18,7 +18,7 @@ test("after a mistake that is about nobody's rows nothing is planned for a while
     return [[...draft.tasks()].length, wakeAt];
   };
   expect(planning.setAside(error, 0)).toEqual([
-    "the cluster cannot be planned: odd: nothing is planned until it can be",
+    "the cluster cannot be planned: odd; scheduling is suspended and will be retried",
   ]);
   expect(changesAt(9_999)).toEqual([0, 10_000]);
   expect(planning.setAside(error, 10_000)).toEqual([]);

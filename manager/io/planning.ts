@@ -8,24 +8,26 @@ import { type Dirty, plan } from "../plan/plan.ts";
 import type { Draft } from "../store/draft.ts";
 
 const nothing: Dirty = { services: new Set(), nodes: new Set() };
-/** The pause before the next attempt, after a plan has failed for an unknown reason. */
+/** How long to suspend planning after a plan fails for an unknown reason. */
 const restMs = 10_000;
 
 /**
- * Makes plans, with a cache of what must be planned again. The cache is valid only as long as every plan that was made with it was
+ * Runs the planner incrementally, with a cache. The cache is valid only while every plan made with it has been
  * committed.
  */
 export class Planning {
   readonly #aside = new Aside();
   #cache = new PlanCache();
   #dirty: Dirty = "everything";
-  /** A plan was made, and it is not known yet whether it was committed. */
+  /** True while the last plan is neither committed nor known to be lost. */
   #open = false;
-  /** No plans are made until this time, and why. */
+  /** Set while planning is suspended: the end time and the reason. */
   #rest: { readonly until: Instant; readonly why: string } | undefined;
   #draft: Draft | undefined;
 
-  /** Writes all consequences of the changes to the draft. Returns when to plan again. Throws UnplannableError. */
+  /**
+   * Writes all consequences of the changes to the draft. Returns the time of the next plan. Throws UnplannableError.
+   */
   plan(draft: Draft, options: { readonly now: Instant; readonly mint: <Kind extends string>() => Id<Kind> }): Instant {
     const { now } = options;
     if (draft.cluster() === undefined) return never;
@@ -45,8 +47,8 @@ export class Planning {
   }
 
   /**
-   * Excludes the rows that made the last plan fail from further plans. If they are unknown, no plans are made for a while. Returns what to
-   * log.
+   * Quarantines the rows that made the last plan fail. If those rows are unknown, suspends planning for a while.
+   * Returns the messages to log.
    */
   setAside({ culprits, message }: UnplannableError, now: Instant): readonly string[] {
     const news = this.#draft === undefined ? undefined : this.#aside.add(culprits, this.#draft, now);
@@ -54,10 +56,10 @@ export class Planning {
     if (news !== undefined) return news;
     const isSaid = this.#rest?.why === message;
     this.#rest = { until: now + restMs, why: message };
-    return isSaid ? [] : [`${message}: nothing is planned until it can be`];
+    return isSaid ? [] : [`${message}; scheduling is suspended and will be retried`];
   }
 
-  /** The last plan was committed, or was empty. */
+  /** Call when the last plan was committed or was empty. */
   committed(): void {
     this.#draft = undefined;
     if (!this.#open) return;
@@ -67,7 +69,7 @@ export class Planning {
     this.#dirty = nothing;
   }
 
-  /** The last plan was not committed, so everything must be planned again. */
+  /** Call when the last plan was not committed. Everything must then be replanned. */
   lost(): void {
     this.#draft = undefined;
     this.#aside.settle();

@@ -13,7 +13,7 @@ function connected(topics: Topics): Questions {
   return questions;
 }
 
-test("each question gets its own reply, in whatever order they come", async () => {
+test("matches each reply to its query, regardless of order", async () => {
   const late = Promise.withResolvers<string>();
   const questions = connected({ slow: () => late.promise, echo: async (body) => body });
   const slow = questions.ask("slow", {}, signal);
@@ -22,7 +22,7 @@ test("each question gets its own reply, in whatever order they come", async () =
   expect(await slow).toBe("at last");
 });
 
-test("nobody waits for a node that fails, is older, or has gone", async () => {
+test("rejects a query when the node returns an error, is too old or disconnects", async () => {
   const questions = connected({
     broken: () => Promise.reject(new Error("no disk")),
     silent: () => new Promise(() => undefined),
@@ -34,7 +34,7 @@ test("nobody waits for a node that fails, is older, or has gone", async () => {
   await expect(asked).rejects.toThrow("not reachable");
 });
 
-test("a reply that is too large for the session becomes an error", async () => {
+test("returns an error for a reply that exceeds the message size limit", async () => {
   const questions = connected({ large: async () => "x".repeat(limits.workerMessageBytesMax) });
   await expect(questions.ask("large", {}, signal).then(() => "sent")).rejects.toThrow("too large");
 });

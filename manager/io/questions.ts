@@ -6,7 +6,7 @@ import type { skein } from "../../proto/gen/skein.js";
 type Question = skein.v1.Question.$Properties;
 type Reply = skein.v1.Reply.$Properties;
 
-/** The leader's questions to one node, over that node's session. Questions and replies are JSON. */
+/** Sends the leader's queries to a node over its session. Queries and replies are JSON. */
 export class Questions {
   readonly #send: (question: Question) => void;
   readonly #waiting = new Map<number, (reply: Reply) => void>();
@@ -17,20 +17,24 @@ export class Questions {
     this.#send = send;
   }
 
-  /** Called with the topics that the node's hello names. */
+  /** Called with the topics listed in the node's Hello message. */
   open(topics: readonly string[]): void {
     this.#topics = topics;
   }
 
-  /** False if the node's version does not know the topic, and outside of the session. */
+  /** False if the node's version does not support the topic, or if the session is not open. */
   knows(topic: string): boolean {
     return this.#topics.includes(topic);
   }
 
-  /** The node's reply, for the caller to check. Throws UNAVAILABLE, BAD_REQUEST, or the signal's reason. */
+  /**
+   * Returns the node's reply, which the caller must validate. Throws UNAVAILABLE, BAD_REQUEST, or the signal's reason.
+   */
   async ask(topic: string, body: unknown, signal: AbortSignal): Promise<unknown> {
     if (!this.knows(topic)) {
-      throw new SkeinError("UNAVAILABLE", { reason: `the node cannot be asked about ${topic}: upgrade its skeind` });
+      throw new SkeinError("UNAVAILABLE", {
+        reason: `the node does not support ${topic} queries: upgrade skeind on that node`,
+      });
     }
     const id = ++this.#lastId;
     const { promise, resolve } = Promise.withResolvers<Reply>();
@@ -45,13 +49,13 @@ export class Questions {
     }
   }
 
-  /** A reply that nobody waits for is dropped. */
+  /** Ignores a reply that has no pending query. */
   take(reply: Reply): void {
     this.#waiting.get(reply.id ?? 0)?.(reply);
   }
 
   close(): void {
     this.#topics = [];
-    for (const resolve of this.#waiting.values()) resolve({ error: "the node is not reachable any more" });
+    for (const resolve of this.#waiting.values()) resolve({ error: "the node is no longer reachable" });
   }
 }

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { Net } from "../../raft/test/net.ts";
 import { heartbeatTicks } from "./raft-options.ts";
 
-test("an idle leader wakes up each follower three times a second, and is missed no later when it falls silent", () => {
+test("sends three heartbeats per second when idle, without delaying the detection of a failed leader", () => {
   const net = new Net([1, 2, 3], { voters: [1, 2, 3] }, { heartbeatTicks, slownessMax: 10 });
   net.elect(1);
   const before = net.seen.length;

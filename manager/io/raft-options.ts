@@ -11,12 +11,12 @@ import type { ManagerOptions } from "./manager.ts";
 import type { Store } from "./store.ts";
 
 /**
- * Every heartbeat wakes up all managers, which is most of what idle ones do. A follower's wait begins with the last heartbeat, so that a lost
- * leader is replaced no later than with more of them. Three are expected in the shortest wait.
+ * Heartbeats account for most of an idle manager's work, so they are infrequent. Failover is no slower, because a
+ * follower's election timer starts at the last heartbeat. The shortest election timeout still spans three heartbeats.
  */
 export const heartbeatTicks = 3;
 
-/** The options of this manager's Raft member. */
+/** Builds the options for this manager's Raft node. */
 export function raftOptions(options: ManagerOptions, store: Store): Parameters<typeof startRaft>[0] {
   const { raftId: id, address, directory, raftKey, bootstrap, trust, log, onFatal, tickMs } = options;
   const { olderRaftKeys: olderKeys = [] } = options;
@@ -50,12 +50,12 @@ export function raftOptions(options: ManagerOptions, store: Store): Parameters<t
   };
 }
 
-/** The size of the cluster state up to which the default snapshot interval applies unchanged. */
+/** The default snapshot interval applies unchanged up to this cluster state size. */
 const smallStateBytes = 16 * 1024 * 1024;
 
 /**
- * The default interval grows with the cluster state, so that the snapshots' cost per change stays constant. An interval
- * that the user has chosen applies as it is.
+ * The default interval grows with the cluster state, so that the snapshot cost per change stays constant. A
+ * user-defined interval is used unchanged.
  */
 export function snapshotEntriesOf(interval: number, snapshotBytes: number): number {
   if (interval !== defaultSwarmSpec.Raft.SnapshotInterval) return interval;
@@ -63,8 +63,8 @@ export function snapshotEntriesOf(interval: number, snapshotBytes: number): numb
 }
 
 /**
- * Checks that a Raft message comes from the node that the member belongs to. A member without a row is accepted, because it may be newer
- * than the rows here.
+ * Checks that a Raft message comes from the node that owns the member ID. A member without a row is accepted, because
+ * the local state may be behind.
  */
 function authorize(store: Store, call: PeerCall, from: number): void {
   if (wasManager(store.state, call)) throw new PeerRemovedError(from);
@@ -72,7 +72,7 @@ function authorize(store: Store, call: PeerCall, from: number): void {
   const caller = identityOfCall(call)?.nodeId;
   if (owner !== undefined && owner !== caller) {
     throw new SkeinError("FORBIDDEN", {
-      reason: `raft member ${from} belongs to another node than ${caller ?? "none"}`,
+      reason: `Raft member ${from} does not belong to node ${caller ?? "none"}`,
     });
   }
 }

@@ -3,7 +3,7 @@ import { assertPresent } from "../../base/assert.ts";
 import { snapshotEntriesOf } from "./raft-options.ts";
 import { startManager } from "./test/lone-manager.ts";
 
-test("a manager takes snapshots of its log as often as the swarm's spec says now", async () => {
+test("takes snapshots at the interval in the current swarm spec", async () => {
   const snapshots: unknown[] = [];
   const taken = Promise.withResolvers<void>();
   const { manager, close } = await startManager((_level, message, fields) => {
@@ -13,7 +13,7 @@ test("a manager takes snapshots of its log as often as the swarm's spec says now
   });
   try {
     expect(snapshots).toEqual([]);
-    const { meta, spec } = assertPresent(manager.store.state.cluster(), "the cluster's row");
+    const { meta, spec } = assertPresent(manager.store.state.cluster(), "the cluster object");
     const changed = { ...spec, Raft: { ...spec.Raft, SnapshotInterval: 1 } };
     const command = { kind: "updateCluster", version: meta.version, spec: changed } as const;
     await manager.leading().submit(command, AbortSignal.timeout(10_000));
@@ -23,7 +23,7 @@ test("a manager takes snapshots of its log as often as the swarm's spec says now
   }
 });
 
-test("the default snapshot interval grows with a state above 16 MiB, and a chosen interval does not", () => {
+test("scales the default snapshot interval above 16 MiB of state, but not a user-defined interval", () => {
   const mebibyte = 1024 * 1024;
   expect(snapshotEntriesOf(10_000, 15 * mebibyte)).toBe(10_000);
   expect(snapshotEntriesOf(10_000, 160 * mebibyte)).toBe(100_000);

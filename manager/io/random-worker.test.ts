@@ -12,8 +12,8 @@ import { Leader } from "./leader.ts";
 import { Store } from "./store.ts";
 
 /*
- * One worker sends random messages in random order. The leader must go on, and only that worker's rows may change. `SEED=n` repeats a run,
- * `MESSAGES=1000000` makes it longer.
+ * Fuzz test: one worker sends random messages in random order. The leader must keep running, and only that worker's
+ * rows may change. Set `SEED=n` to repeat a run, and `MESSAGES=1000000` to extend it.
  */
 
 const seed = Number(process.env["SEED"] ?? 1);
@@ -35,10 +35,10 @@ class Line extends EventEmitter {
   getPeer = () => "192.0.2.1:1";
 }
 
-/** A leader without network and quorum: its proposals are committed at once. */
+/** A leader without a network or a quorum. Its proposals commit immediately. */
 class TestLeader {
   readonly store = new Store();
-  /** Rejects with the error that would end the process. */
+  /** Rejects with any error that would terminate the process. */
   readonly ended = Promise.withResolvers<never>();
   readonly mistakes: string[] = [];
   now = 1_800_000_000_000;
@@ -153,7 +153,7 @@ class Babble {
     return this.#json({ taskId, state, timestamp: 1, message: "m", exitCode: 0, hostPorts: [], error: this.#text() });
   }
 
-  /** Most fields are valid, because a message that is refused at once tests little. */
+  /** Most fields are valid, because a message that is rejected immediately exercises little code. */
   #json(value: object): Buffer {
     if (this.#random.chance(0.02)) return Buffer.from(this.#text());
     return bytes(this.#random.chance(0.5) ? value : this.#spoiled(value));
@@ -241,7 +241,7 @@ function others(): readonly string[] {
   return [state.cluster(), ...nodes, ...services, ...tasks, ...state.networks()].map((row) => JSON.stringify(row));
 }
 
-test(`${messages} random messages of a worker change no row but its own, and end no leader (SEED=${seed})`, async () => {
+test(`survives ${messages} random messages from a worker, and changes only that worker's rows (SEED=${seed})`, async () => {
   await swarm();
   const before = others();
   const tasks = () => [...leader.store.state.tasks()].map(({ id }) => id);
@@ -255,7 +255,7 @@ test(`${messages} random messages of a worker change no row but its own, and end
   }
   expect(leader.mistakes).toEqual([]);
   expect(others()).toEqual(before);
-  // What the worker has sent meanwhile does not affect others.
+  // The worker's messages must not have affected other nodes.
   const { leading } = leader;
   const spec = serviceSpec("next", ["constraint=node.hostname==w1", "port=9090:90", "generic=SSD:1"]);
   await leading.submit({ kind: "createService", spec }, signal);

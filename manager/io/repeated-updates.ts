@@ -3,7 +3,10 @@ import type { View } from "../../model/cluster/view.ts";
 import type { Service } from "../../model/service/service.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
 
-/** Services whose last update asked for the spec that they had already. Docker shows such a spec as the previous one, too. */
+/**
+ * Tracks services whose last update repeated their current spec. In that case Docker also reports the current spec as
+ * the previous spec.
+ */
 export class RepeatedUpdates {
   readonly #specs = new Map<ServiceId, ServiceSpec>();
 
@@ -18,12 +21,12 @@ export class RepeatedUpdates {
     return this.#specs.get(id) === spec;
   }
 
-  /** The ids of all these services. Forgets those that have another spec by now. */
+  /** Returns the IDs of the tracked services, after evicting services whose spec has since changed. */
   ids(view: View): readonly ServiceId[] {
     for (const [id, spec] of this.#specs) if (view.service(id)?.spec !== spec) this.#specs.delete(id);
     return [...this.#specs.keys()];
   }
 }
 
-/** Followers are told all of them with every question. */
+/** Every ReadPoint response includes all tracked services. */
 const servicesMax = 1_000;

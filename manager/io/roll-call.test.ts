@@ -8,7 +8,7 @@ function rollCall(): RollCall {
   return new RollCall([a, b, c], { now: 100, patienceMs: 3_000, quietMs: 1_000, graceMs: 3_000, patienceMsMax: 5_000 });
 }
 
-test("gives up who has not come when the time is over, once", () => {
+test("reports each missing node once when the grace period ends", () => {
   const call = rollCall();
   call.came(b, 200);
   expect(call.next).toBe(3_100);
@@ -18,11 +18,11 @@ test("gives up who has not come when the time is over, once", () => {
   expect(call.next).toBe(Number.POSITIVE_INFINITY);
 });
 
-test("waits on while nodes come or cannot be heard, but not for ever", () => {
+test("extends the grace period, up to a limit, while nodes reconnect or the leader is busy", () => {
   const call = rollCall();
   call.came(a, 3_000);
   expect(call.next).toBe(4_000);
-  call.came(a, 3_900); // A second heartbeat says nothing about others.
+  call.came(a, 3_900); // A second heartbeat from the same node does not extend the grace period.
   expect(call.next).toBe(4_000);
   call.busy(3_950);
   expect(call.next).toBe(4_950);
@@ -31,7 +31,7 @@ test("waits on while nodes come or cannot be heard, but not for ever", () => {
   expect(call.takeMissing(5_100)).toEqual([b, c]);
 });
 
-test("waits longer after the last who came while more than half are missing", () => {
+test("waits longer after each reconnect while more than half of the nodes are missing", () => {
   const nodes = Array.from({ length: 40 }, (_, at) => asId<"node">(`n${at}`));
   const times = { now: 0, patienceMs: 3_000, quietMs: 1_000, graceMs: 3_000, patienceMsMax: 30_000 };
   const [early, late] = [new RollCall(nodes, times), new RollCall(nodes, times)];
@@ -40,7 +40,7 @@ test("waits longer after the last who came while more than half are missing", ()
   expect([early.next, late.next]).toEqual([5_500, 3_500]);
 });
 
-test("spares who is there for a while after each who comes back, not after those who never left", () => {
+test("suppresses lease expiry after each reconnect, but not after an ordinary heartbeat", () => {
   const call = rollCall();
   expect(call.sparesUntil).toBe(Number.NEGATIVE_INFINITY);
   call.came(a, 200);
@@ -49,13 +49,13 @@ test("spares who is there for a while after each who comes back, not after those
   expect(call.sparesUntil).toBe(3_200);
 });
 
-test("is over when all have come", () => {
+test("ends when all nodes have reconnected", () => {
   const call = rollCall();
   for (const node of [a, b, c]) call.came(node, 200);
   expect(call.next).toBe(Number.POSITIVE_INFINITY);
 });
 
-test("time in which nobody could be heard is not counted", () => {
+test("extends the grace period by the time that the process was stalled", () => {
   const call = rollCall();
   call.postpone(10_000);
   expect(call.takeMissing(13_099)).toEqual([]);

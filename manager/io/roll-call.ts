@@ -2,26 +2,26 @@ import type { NodeId } from "../../base/id.ts";
 
 export interface RollCallTimes {
   readonly now: number;
-  /** No node is given up before this much time has passed. */
+  /** The minimum time before a missing node is marked down. */
   readonly patienceMs: number;
-  /** No node is given up until so much time has passed since the last one came back. */
+  /** No node is marked down until this long after the latest reconnect. */
   readonly quietMs: number;
   /**
-   * Counts instead of `quietMs` while so many nodes are missing that they must be late rather than lost. For the same
-   * time after a node has come back, those that are there are not given up either.
+   * Replaces `quietMs` while so many nodes are missing that they are probably late rather than down. Leases of
+   * connected nodes also do not expire for this long after a reconnect.
    */
   readonly graceMs: number;
-  /** After this much time all missing nodes are given up in any case. */
+  /** After this time, all missing nodes are marked down unconditionally. */
   readonly patienceMsMax: number;
 }
 
 /**
- * The nodes that have not come back yet after a change of leader. A leader of thousands needs time to welcome them all,
- * and a node that waits in line is not dead: the missing ones are given up only once no node comes any more.
+ * Tracks the nodes that have not reconnected after a leader change. A leader needs time to accept thousands of
+ * sessions, and a queued node is not dead, so missing nodes are marked down only once reconnects have stopped.
  */
 export class RollCall {
   readonly #missing: Set<NodeId>;
-  /** If more nodes than this are missing, they cannot all be lost. */
+  /** If more nodes than this are missing, assume that they are late rather than down. */
   readonly #lostMax: number;
   readonly #quietMs: number;
   readonly #graceMs: number;
@@ -38,19 +38,19 @@ export class RollCall {
     this.#latestEnd = now + Math.max(patienceMs, patienceMsMax);
   }
 
-  /** The node has sent a heartbeat. */
+  /** Records a heartbeat from the node. */
   came(node: NodeId, now: number): void {
     if (!this.#missing.delete(node)) return;
     this.#sparesUntil = now + this.#graceMs;
     this.#stayOpen(now);
   }
 
-  /** Until then a missing heartbeat means nothing: heartbeats wait in the same line as the nodes that come back. */
+  /** Missing heartbeats are ignored until this time, because heartbeats queue behind reconnecting nodes. */
   get sparesUntil(): number {
     return this.#sparesUntil;
   }
 
-  /** This process has so much to do that it may not have heard yet from a node that has come back. */
+  /** Extends the grace period, because an overloaded process may not have processed a node's reconnect yet. */
   busy(now: number): void {
     this.#stayOpen(now);
   }
@@ -60,7 +60,7 @@ export class RollCall {
     return this.#missing.size === 0 ? Number.POSITIVE_INFINITY : this.#end;
   }
 
-  /** The nodes that are given up: none before the end, then all that are missing. */
+  /** Returns the nodes to mark as down: none during the grace period, then all missing nodes. */
   takeMissing(now: number): readonly NodeId[] {
     if (now < this.next) return [];
     const missing = [...this.#missing];
@@ -68,7 +68,7 @@ export class RollCall {
     return missing;
   }
 
-  /** This process did not run for `ms`. It could not hear any node meanwhile, so all get that much more time. */
+  /** Extends the grace period after this process was stalled for `ms` and could not receive heartbeats. */
   postpone(ms: number): void {
     this.#end += ms;
     this.#latestEnd += ms;
@@ -80,5 +80,5 @@ export class RollCall {
   }
 }
 
-/** So many nodes may be lost at once, however few the cluster has. */
+/** Even in a small cluster, this many nodes can plausibly fail at once. */
 const fewMax = 10;

@@ -37,13 +37,13 @@ class Move {
     return cluster;
   }
 
-  /** The node's status and description, as its session tells it. */
+  /** Reports the node's status and description, as its session would. */
   says(id: NodeId, { state = "ready", ...more }: Partial<NodeDescription> & { state?: "ready" | "down" }): void {
     const description = { ...described, hostname: `host-${id}`, ...more };
     this.world.observe({ kind: "nodeStatus", nodeId: id, state, message: "", address: "", description });
   }
 
-  /** Asks for the root, signed by the present one. */
+  /** Starts a rotation to the named root CA, cross-signed by the current root CA. */
   to(name: string, from = this.cluster.rootCa.certificate): SkeinError | undefined {
     const root = { ...rootNamed(name), crossSigned: `${name} by ${from}` };
     return this.try({
@@ -59,7 +59,7 @@ class Move {
     return result instanceof SkeinError ? result : undefined;
   }
 
-  /** The node gets a certificate, as the leader signs them now. */
+  /** Issues each node a certificate from the leader's current signing CA. */
   certify(...ids: readonly NodeId[]): void {
     const tls = { trustRoot: getTrustedRoots(this.cluster), issuerSubject: "", issuerPublicKey: "" };
     for (const nodeId of ids) {
@@ -77,7 +77,7 @@ class Move {
     this.world.must({ kind: "finishRoot", certificate, joinTokens: { worker: `w ${certificate}`, manager: "m" } });
   }
 
-  /** The whole way to another root. */
+  /** Runs a complete CA rotation. */
   moved(name: string): void {
     expect(this.to(name)).toBeUndefined();
     this.certify(m1, w1);
@@ -86,7 +86,7 @@ class Move {
   }
 }
 
-test("the former root goes when all nodes have a certificate of the next one", () => {
+test("removes the previous root CA once all nodes have certificates from the new root CA", () => {
   const move = new Move();
   move.to("second");
   expect(getTrustedRoots(move.cluster)).toBe("second\n\n");
@@ -97,13 +97,13 @@ test("the former root goes when all nodes have a certificate of the next one", (
   move.finish();
   expect(move.cluster).toMatchObject({ rootCa: rootNamed("second"), joinTokens: { worker: "w second\n" } });
   expect(move.cluster.nextRoot).toBeUndefined();
-  // Now they have to forget the former one.
+  // The nodes must now stop trusting the previous root CA.
   expect(move.step(m1)).toBeUndefined();
   move.certify(m1, w1);
   expect(move.step(m1)).toBeUndefined();
 });
 
-test("a node that is away blocks nothing, and counts as moved in the end", () => {
+test("does not wait for a down node, and finally records it as rotated", () => {
   const move = new Move();
   move.to("second");
   move.certify(m1);
@@ -118,7 +118,7 @@ test("a node that is away blocks nothing, and counts as moved in the end", () =>
   expect(move.step(m1)).toBeUndefined();
 });
 
-test("a manager whose engine is off still votes, so it is waited for", () => {
+test("waits for a manager whose Docker Engine is down, because it still votes", () => {
   const move = new Move();
   move.to("second");
   move.certify(w1);
@@ -127,7 +127,7 @@ test("a manager whose engine is off still votes, so it is waited for", () => {
   expect(move.step()).toEqual({ kind: "finish" });
 });
 
-test("nodes of a former version that are there prevent a new root, and are named", () => {
+test("rejects a CA rotation and names the connected nodes that run an older version", () => {
   const move = new Move();
   move.says(w1, { followsRoot: false });
   expect(move.to("second")).toMatchObject({
@@ -139,7 +139,7 @@ test("nodes of a former version that are there prevent a new root, and are named
   expect(move.to("second")).toBeUndefined();
 });
 
-test("a rotation that was replaced meanwhile is not finished, and a root that was signed by a former one is refused", () => {
+test("does not finish a superseded rotation, and rejects a root CA cross-signed by a previous root CA", () => {
   const move = new Move();
   const first = move.cluster.rootCa.certificate;
   move.to("second");
@@ -151,7 +151,7 @@ test("a rotation that was replaced meanwhile is not finished, and a root that wa
   expect(move.to("fourth", first)).toMatchObject({ code: "OUT_OF_SEQUENCE" });
 });
 
-test("each former root keeps its successor's certificate, and one that is in use again is no former one", () => {
+test("stores each previous root CA with its successor's certificate, and drops the entry when that CA is reused", () => {
   const move = new Move();
   for (const name of ["second", "third", "second"]) move.moved(name);
   expect(move.cluster.formerRoots).toEqual([
@@ -160,7 +160,7 @@ test("each former root keeps its successor's certificate, and one that is in use
   ]);
 });
 
-test("the way back from the middle ends the rotation at once, and nodes follow", () => {
+test("ends a rotation immediately when it is reverted, and moves the nodes back", () => {
   const move = new Move();
   move.moved("second");
   move.to("third");

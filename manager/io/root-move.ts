@@ -3,21 +3,23 @@ import type { Cluster } from "../../model/cluster/cluster.ts";
 import { getTrustedRoots } from "../../model/cluster/root-ca.ts";
 import { isDownOrLocked, type Node } from "../../model/node/node.ts";
 
-/** A step of the nodes' move to another root certificate. */
+/** A step of a CA rotation. */
 export type RootStep =
-  /** Everybody who is there trusts the next root and has its certificate, so that the former one can go. */
+  /**
+   * Every reachable node trusts the new root CA and has a certificate from it, so the previous root CA can be removed.
+   */
   | { readonly kind: "finish" }
-  /** Only nodes that are away have not moved. They do so by themselves when they return. */
+  /** Only unreachable nodes have not rotated. They rotate automatically when they reconnect. */
   | { readonly kind: "expect"; readonly nodes: readonly NodeId[] };
 
 export interface RootMoveState {
   readonly cluster: Cluster;
   readonly nodes: Iterable<Node>;
-  /** Managers that answer in Raft, whatever their containers do. */
+  /** Managers that respond to Raft messages, regardless of their Docker Engine's state. */
   readonly reachable: ReadonlySet<NodeId>;
 }
 
-/** The next step, or undefined while nodes still have to move, and when all have. */
+/** Returns the next step, or undefined if nodes are still rotating or the rotation is complete. */
 export function nextRootStep({ cluster, nodes, reachable }: RootMoveState): RootStep | undefined {
   const roots = getTrustedRoots(cluster);
   const away: NodeId[] = [];

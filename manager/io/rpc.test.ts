@@ -6,12 +6,12 @@ import { callOnce, unary } from "./rpc.ts";
 
 afterEach(() => void vi.useRealTimers());
 
-test("a handler that throws at once says as much as one that rejects: callers must find the leader", async () => {
+test("reports a synchronous throw like a rejection, so that callers are redirected to the leader", async () => {
   const failing = unary(() => {
     throw new NotLeaderError("192.0.2.1:2377");
   });
   const { promise, resolve } = Promise.withResolvers<unknown>();
-  // The cast: only these fields are used.
+  // The cast is safe because only these fields are used.
   const call = { request: {}, on: () => undefined } as unknown as grpc.ServerUnaryCall<unknown, unknown>;
   failing(call, resolve);
   const error = await promise;
@@ -19,7 +19,7 @@ test("a handler that throws at once says as much as one that rejects: callers mu
   expect(getRedirect(error)).toEqual({ leaderAddress: "192.0.2.1:2377" });
 });
 
-test.each([1, -1])("a clock that was set by %i day since this process began ends no call", async (days) => {
+test.each([1, -1])("does not time out calls after the wall clock is changed by %i day", async (days) => {
   const server = new grpc.Server();
   server.addService({ ping: managers.ping }, { ping: unary(() => Promise.resolve({ nodeId: "n1" })) });
   const { promise: bound, resolve } = Promise.withResolvers<number>();

@@ -12,15 +12,15 @@ import {
 } from "../../proto/grpc-error.ts";
 import { channelNames } from "./trust.ts";
 
-/** Options of all gRPC clients and servers between nodes. */
+/** Options for all gRPC clients and servers between nodes. */
 export const channelOptions = {
   "grpc.max_receive_message_length": limits.grpcMessageBytesMax,
   "grpc.max_send_message_length": limits.grpcMessageBytesMax,
-  // Turns off statistics that are not used, but cost time for every connection, call and message.
+  // Disables unused statistics that add overhead to every connection, call and message.
   "grpc.enable_channelz": 0,
 } as const;
 
-/** The part of a method's definition that a call needs; matches every entry of proto/rpc.ts. */
+/** The part of a method definition that a call needs. Every entry in proto/rpc.ts satisfies it. */
 export interface Method<Request, Response> {
   readonly path: string;
   readonly requestSerialize: (message: Request) => Buffer;
@@ -34,17 +34,17 @@ export interface CallSettings {
   readonly timeoutMs?: number;
 }
 
-/** A client for one address. The server's certificate must contain the cluster's common name. */
+/** Creates a client for one address. The server's certificate must contain the cluster's common name. */
 export function clientTo(address: string, credentials: grpc.ChannelCredentials): grpc.Client {
   return new grpc.Client(address, credentials, {
     ...channelOptions,
     ...channelNames,
-    // A proxy in the environment is for the internet, and does not reach the other nodes.
+    // A proxy configured in the environment is for internet access, and cannot reach other nodes.
     "grpc.enable_http_proxy": 0,
-    // Reconnects soon to a manager that comes back.
+    // Reconnects quickly to a restarted manager.
     "grpc.initial_reconnect_backoff_ms": 100,
     "grpc.max_reconnect_backoff_ms": 1_000,
-    // Ends streams to a manager whose machine has vanished without closing its connections.
+    // Closes streams to a manager whose host disappeared without closing its connections.
     "grpc.keepalive_time_ms": 10_000,
     "grpc.keepalive_timeout_ms": 10_000,
   });
@@ -84,7 +84,7 @@ export async function callOn<Request, Response>(
     { deadline },
     (error, response) => {
       if (error !== null) reject(error);
-      else if (response === undefined) reject(new SkeinError("INTERNAL", { reason: `${path} gave no answer` }));
+      else if (response === undefined) reject(new SkeinError("INTERNAL", { reason: `${path} returned no response` }));
       else resolve(response);
     },
   );
@@ -98,21 +98,23 @@ export async function callOn<Request, Response>(
 }
 
 export interface LeaderCallSettings {
-  /** Addresses of managers to try. Any of them can tell the leader's address. */
+  /** Manager addresses to try. Any manager can redirect to the leader. */
   readonly addresses: readonly string[];
   readonly credentials: () => grpc.ChannelCredentials;
   readonly signal: AbortSignal;
   readonly patienceMs: number;
 }
 
-/** A handler throws this error when its work advances but takes longer than a call may. `callLeader` then repeats the call. */
+/**
+ * Thrown by a handler that is making progress but cannot finish within one call. `callLeader` then repeats the call.
+ */
 export class InProgressError extends Error {}
 
 const inProgressKey = "skein-in-progress";
 
 /**
- * Makes one unary call to the leader, which it finds by asking managers until `patienceMs` is over. That time starts again whenever the
- * leader reports progress. Throws SkeinError.
+ * Makes a unary call to the leader, trying managers and following redirects until the timeout. The timeout restarts
+ * whenever the leader reports progress. Throws SkeinError.
  */
 export async function callLeader<Request, Response>(
   method: Method<Request, Response>,
@@ -141,7 +143,7 @@ export async function callLeader<Request, Response>(
       }
       const redirect = getRedirect(error);
       last = redirect === undefined ? fromServiceError(error) : new SkeinError("NO_LEADER", {});
-      // The only known address leads to another swarm, and a retry would not change that.
+      // The only known address belongs to another swarm, so a retry would not help.
       if (isCertificateError(error) && addresses.length === 1) throw last;
       if (redirect === undefined && !(last instanceof SkeinError && last.code === "UNAVAILABLE")) throw last;
       const elsewhere = redirect?.leaderAddress;
@@ -154,13 +156,13 @@ export async function callLeader<Request, Response>(
 
 const retryMs = 150;
 
-/** Makes a unary handler from a function. What the function throws becomes the call's status. */
+/** Wraps a function as a unary handler. Errors that it throws become the call's gRPC status. */
 export function unary<Request, Response>(
   handle: (request: Request, call: grpc.ServerUnaryCall<Request, Response>, signal: AbortSignal) => Promise<Response>,
 ): grpc.handleUnaryCall<Request, Response> {
   return (call, reply) => {
     const cancelled = new AbortController();
-    call.on("cancelled", () => cancelled.abort(new SkeinError("UNAVAILABLE", { reason: "the caller has gone" })));
+    call.on("cancelled", () => cancelled.abort(new SkeinError("UNAVAILABLE", { reason: "the caller disconnected" })));
     const handled = async (): Promise<Response> => await handle(call.request, call, cancelled.signal);
     handled().then(
       (response) => reply(null, response),
@@ -170,7 +172,7 @@ export function unary<Request, Response>(
   };
 }
 
-/** Callers of older versions repeat the call, too, until their timeout. */
+/** Callers running older versions also retry, until their timeout. */
 function inProgressStatus({ message: reason }: InProgressError): grpc.ServerErrorResponse {
   const status = toServiceError(new SkeinError("UNAVAILABLE", { reason }));
   status.metadata?.set(inProgressKey, "1");

@@ -5,7 +5,7 @@ import { Scaling } from "./scaling.ts";
 
 const lookMs = 10_000;
 
-/** Two nodes and a service that is scaled between 1 and 4 replicas. Each of its tasks uses this many cores. */
+/** Creates two nodes and a service that autoscales between 1 and 4 replicas, with a configurable CPU usage per task. */
 function world(): {
   look: (cores: number) => Promise<void>;
   replicas: () => number | undefined;
@@ -23,8 +23,7 @@ function world(): {
     clock: { now: () => world.now },
     usageOf: async ({ serviceName, nodeId }) => {
       if (serviceName !== "web") throw new Error("nobody scales the others");
-      if (away.has(nodeId ?? ""))
-        throw new SkeinError("UNAVAILABLE", { reason: `node ${nodeId} is not reachable now` });
+      if (away.has(nodeId ?? "")) throw new SkeinError("UNAVAILABLE", { reason: `node ${nodeId} is not reachable` });
       return { cpuNanos: used, at: world.now };
     },
     submit: async (command) => world.must(command),
@@ -43,14 +42,14 @@ function world(): {
   };
 }
 
-test("what tasks use between two looks decides how many there are", async () => {
+test("scales a service by its tasks' CPU usage between two measurements", async () => {
   const { look, replicas, logged } = world();
   await look(2);
-  expect(replicas()).toBe(1); // One measurement is not enough to compute the current use.
+  expect(replicas()).toBe(1); // One measurement is not enough to compute the CPU usage.
   await look(2);
   expect(replicas()).toBe(3);
   expect(logged).toEqual([
-    'a service is scaled {"service":"web","from":1,"replicas":3,"reason":"tasks use 200 % of one core each, 80 % is wanted"}',
+    'autoscaled service {"service":"web","from":1,"replicas":3,"reason":"tasks use 200 % of one core each, 80 % is wanted"}',
   ]);
   await look(0.8);
   expect(replicas()).toBe(3);
@@ -58,7 +57,7 @@ test("what tasks use between two looks decides how many there are", async () => 
   expect(replicas()).toBe(1);
 });
 
-test("a service whose tasks cannot be measured stays as it is, and the leader says why", async () => {
+test("leaves a service unchanged and logs the cause when its tasks cannot be measured", async () => {
   const { look, replicas, logged, away } = world();
   for (const node of ["m1", "w1"]) away.add(node);
   await look(2);

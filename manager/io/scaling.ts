@@ -15,7 +15,7 @@ import { Autoscaler } from "../plan/reconcile/autoscale.ts";
 
 /** The CPU time of a container, as its engine reports it. */
 export interface Usage {
-  /** Since the container's start, in nanoseconds of one core. */
+  /** CPU time since the container started, in nanoseconds. */
   readonly cpuNanos: number;
   readonly at: Instant;
 }
@@ -23,19 +23,19 @@ export interface Usage {
 export interface ScalingPort {
   readonly view: () => View;
   readonly clock: Pick<Clock, "now">;
-  /** Rejects if the container or its node does not answer. */
+  /** Rejects if the container or its node does not respond. */
   readonly usageOf: (task: Task, signal: AbortSignal) => Promise<Usage>;
   readonly submit: (command: Command, signal: AbortSignal) => Promise<unknown>;
   readonly log: (message: string, fields: Record<string, unknown>) => void;
 }
 
 const periodMs = 10_000;
-/** Tasks of one service that are measured. The others are assumed to have the same load. */
+/** The maximum number of tasks sampled per service. The remaining tasks are assumed to have the same load. */
 const askedMax = 50;
 
 /**
- * Measures the load of autoscaled services and changes their replicas. The measurements are kept in memory only, so a new leader starts
- * without any.
+ * Measures the load of autoscaled services and adjusts their replica counts. Measurements are kept only in memory, so a
+ * new leader starts with none.
  */
 export class Scaling {
   readonly #port: ScalingPort;
@@ -60,7 +60,7 @@ export class Scaling {
     for (const service of services) {
       await this.#scale(service, before, signal).catch((error: unknown) => {
         if (signal.aborted) return;
-        this.#port.log("a service is not scaled now", { service: service.spec.Name, error: getErrorMessage(error) });
+        this.#port.log("failed to autoscale service", { service: service.spec.Name, error: getErrorMessage(error) });
       });
     }
   }
@@ -91,11 +91,11 @@ export class Scaling {
     if (next === undefined || mode.kind !== "replicated") return;
     const { replicas: from } = mode;
     await this.#port.submit({ kind: "autoscaleService", id, from, ...next }, signal);
-    this.#port.log("a service is scaled", { service: service.spec.Name, from, ...next });
+    this.#port.log("autoscaled service", { service: service.spec.Name, from, ...next });
   }
 }
 
-/** Whether the service is autoscaled. One whose row is invalid is not. */
+/** Whether the service is autoscaled. Returns false if its row is invalid. */
 function isScaled({ spec, removedAt }: Service): boolean {
   try {
     return removedAt === undefined && parseAutoscale(spec) !== undefined && !isStopped(spec);
@@ -108,7 +108,7 @@ function isAtWork({ desiredState, status }: Task): boolean {
   return desiredState === "running" && status.state === "running";
 }
 
-/** Reads the CPU time from the engines of the tasks' nodes. */
+/** Returns a function that reads a task's CPU time from the Docker Engine on its node. */
 export function usageFrom(engineOf: (node: NodeId) => Duplex): ScalingPort["usageOf"] {
   return async ({ nodeId = asId(""), status }, signal) => {
     const engine = createEngine(() => engineOf(nodeId));
@@ -118,7 +118,7 @@ export function usageFrom(engineOf: (node: NodeId) => Duplex): ScalingPort["usag
     const cpuNanos = memberOf(memberOf(memberOf(value, "cpu_stats"), "cpu_usage"), "total_usage");
     if (typeof cpuNanos === "number" && cpuNanos > 0 && !Number.isNaN(at)) return { at, cpuNanos };
     throw new SkeinError("UNAVAILABLE", {
-      reason: `the container does not run: ${textOf(memberOf(value, "message"))}`,
+      reason: `the container is not running: ${textOf(memberOf(value, "message"))}`,
     });
   };
 }

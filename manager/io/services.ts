@@ -26,7 +26,7 @@ type PublishHandler = grpc.handleClientStreamingCall<
   Parameters<typeof dispatcher.publishLog.responseSerialize>[0]
 >;
 
-/** Adds Skein's own gRPC services to a server. Callers were checked before, by manager/access/access.ts. */
+/** Adds Skein's gRPC services to a server. The access interceptor has already authorized each caller. */
 export function addServices(server: grpc.Server, manager: () => Manager): void {
   const formerKeys = new FormerKeys({
     keys: () => manager().options.unlockKeys?.() ?? [],
@@ -90,14 +90,16 @@ export function addServices(server: grpc.Server, manager: () => Manager): void {
   });
 }
 
-/** The leader, once it has applied all earlier entries. Earlier calls get an error that makes the caller retry. */
+/**
+ * Returns the leader once it has applied all earlier entries. Until then, throws an error that makes the caller retry.
+ */
 function settled(manager: Manager): Leader {
   const leading = manager.leading();
   if (leading.loop.isCaughtUp) return leading;
-  throw new SkeinError("UNAVAILABLE", { reason: "the leader has just been elected" });
+  throw new SkeinError("UNAVAILABLE", { reason: "a new leader was just elected and is not ready yet" });
 }
 
-/** Calls `start`, and ends the stream with the error that it throws. */
+/** Calls `start`, and fails the stream if it throws. */
 function started(call: SessionCall | TunnelCall, start: () => void): void {
   try {
     start();
@@ -110,7 +112,10 @@ function pong(manager: Manager): { nodeId: string; leaderAddress: string } {
   return { nodeId: manager.self, leaderAddress: manager.raft.status().leaderAddress ?? "" };
 }
 
-/** The root certificate whose digest is in join tokens. While another takes its place, managers trust both. */
+/**
+ * Returns the root CA certificate whose digest is in the join tokens. During a CA rotation, managers trust both root
+ * CAs.
+ */
 function rootOf({ store, options }: Manager): string {
   return store.state.cluster()?.rootCa.certificate ?? options.trust.credentials.root;
 }

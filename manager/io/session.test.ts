@@ -32,7 +32,7 @@ const quiet: SessionPort = {
   managers: () => [],
 };
 
-test("a node that can run nothing is down, for the reason that it says", () => {
+test("marks a node as down with its reported reason when it cannot run tasks", () => {
   const seen: Observation[] = [];
   const line = new Line();
   const port = {
@@ -42,7 +42,7 @@ test("a node that can run nothing is down, for the reason that it says", () => {
       return Promise.resolve();
     },
   };
-  new Session(asId("w1"), line as unknown as SessionCall, port, () => undefined); // The cast: see Line.
+  new Session(asId("w1"), line as unknown as SessionCall, port, () => undefined); // The cast is safe because the fake stream has everything that a session uses.
   line.emit("data", { hello: {} });
   line.emit("data", { unable: { reason: "no engine" } });
   line.emit("data", { hello: { unable: "still no engine" } });
@@ -53,7 +53,7 @@ test("a node that can run nothing is down, for the reason that it says", () => {
   ]);
 });
 
-test("a node whose skeind restarts has longer to come back, and is let go once that is written", async () => {
+test("extends the timeout of a restarting node, and closes its session after committing that status", async () => {
   const heard: number[] = [];
   const seen: Observation[] = [];
   const written = Promise.withResolvers<void>();
@@ -67,7 +67,7 @@ test("a node whose skeind restarts has longer to come back, and is let go once t
       return written.promise;
     },
   };
-  new Session(asId("w1"), line as unknown as SessionCall, port, () => undefined); // The cast: see Line.
+  new Session(asId("w1"), line as unknown as SessionCall, port, () => undefined); // The cast is safe because the fake stream has everything that a session uses.
   line.emit("data", { hello: {} });
   line.emit("data", { restarting: {} });
   const closed = once(line, "closed").then(() => isWritten);
@@ -79,7 +79,7 @@ test("a node whose skeind restarts has longer to come back, and is let go once t
   expect(await closed).toBe(true);
 });
 
-test("a node's time counts by the period that it was told, until it is told another", () => {
+test("uses the heartbeat period last sent to the node for its lease", () => {
   let heartbeatMs = 5_000;
   const heard: number[] = [];
   const line = new Line();
@@ -88,7 +88,7 @@ test("a node's time counts by the period that it was told, until it is told anot
     heartbeatMs: () => heartbeatMs,
     heard: (_: unknown, periodMs: number) => heard.push(periodMs),
   };
-  new Session(asId("w1"), line as unknown as SessionCall, port, () => undefined); // The cast: see Line.
+  new Session(asId("w1"), line as unknown as SessionCall, port, () => undefined); // The cast is safe because the fake stream has everything that a session uses.
   line.emit("data", { hello: {} });
   heartbeatMs = 1_000;
   line.emit("data", { reports: { reports: [], sequence: 1 } });

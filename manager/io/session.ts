@@ -21,27 +21,30 @@ export type SessionCall = grpc.ServerDuplexStream<
 type WorkerMessage = ReturnType<typeof dispatcher.session.requestDeserialize>;
 type ManagerMessage = Parameters<typeof dispatcher.session.responseSerialize>[0];
 
-/** What a session needs from the leader. */
+/** The leader functions that a session depends on. */
 export interface SessionPort {
   heartbeatMs(): number;
   /** The period over which workers reconnect if all lose their sessions at once. */
   spreadMs(): number;
   /**
-   * False while earlier entries are still being applied. The rows may then lack tasks that an earlier leader has assigned, and a worker
-   * would stop them.
+   * False while earlier entries are still being applied. The state may then lack tasks that a previous leader assigned,
+   * and a worker would stop those tasks.
    */
   isCaughtUp(): boolean;
-  /** Called for every message from a node. The node was told to send the next heartbeat after `periodMs`. */
+  /** Called for every message from a node. Its next heartbeat is due after `periodMs`. */
   heard(node: NodeId, periodMs: number): void;
   /** Resolves when the observation is committed. */
   observe(observation: Observation): Promise<void>;
-  /** Undefined if the node is no longer part of the swarm. */
+  /** Returns undefined if the node is no longer part of the swarm. */
   wantedOf(node: NodeId): Wanted | undefined;
   /** Returns the same array as long as nothing has changed. */
   managers(): ManagerAddresses;
 }
 
-/** The stream between the leader and one worker: reports and heartbeats arrive, assignments are sent. Decisions are made elsewhere. */
+/**
+ * The stream between the leader and a worker. It receives reports and heartbeats and sends assignments, but makes no
+ * decisions.
+ */
 export class Session {
   readonly node: NodeId;
   readonly questions = new Questions((question) => this.send({ question }));
@@ -52,9 +55,9 @@ export class Session {
   readonly #fragments = new FragmentReceiver(limits.workerMessageBytesMax);
   /** Undefined for a worker of an older version. */
   #sender: FragmentSender | undefined;
-  /** The worker needs another update when the assignments that are in transit have been sent. */
+  /** True if the worker needs another update once the in-flight assignments have been sent. */
   #isBehind = false;
-  /** The heartbeat period that the worker was last told. */
+  /** The heartbeat period last sent to the worker. */
   #periodMs: number;
   /** Resolves when the worker's last message is committed. */
   #said: Promise<void> = Promise.resolve();
@@ -97,7 +100,7 @@ export class Session {
     return { state: "ready", message: "" };
   }
 
-  /** Sends the worker what has changed in the committed rows. Called after every entry that may concern it. */
+  /** Sends the worker its changed assignments. Called after every entry that may affect the worker. */
   update(): void {
     const stream = this.#stream;
     if (stream === undefined || !this.#welcomed || this.#full || this.#ended || !this.#port.isCaughtUp()) return;
@@ -117,9 +120,10 @@ export class Session {
     }
   }
 
-  /** Sends a small message, ahead of the assignments that are in transit. */
+  /** Sends a small message ahead of any in-flight assignments. */
   send(message: ManagerMessage, done?: (error?: Error | null) => void): void {
-    // Written even if the buffer is full, because the message is not computed again. Further updates wait until the buffer is empty.
+    // Write even if the buffer is full, because the message will not be recomputed. Further updates wait for the buffer
+    // to drain.
     if (!this.#ended && !this.#call.write(message, done)) this.#full = true;
   }
 
@@ -141,7 +145,8 @@ export class Session {
     const { hello, heartbeat, describe, reports, unable, restarting, reply, inventory, fragment } = message;
     const isAnswered = hello != null || heartbeat != null;
     if (isAnswered) this.#periodMs = this.#port.heartbeatMs();
-    // The period that the worker was told, or is about to be told. Reports are not answered with a period, so they do not change it.
+    // Use the period that the worker has received or is about to receive. Responses to reports carry no period, so
+    // reports do not change it.
     this.#port.heard(this.node, restarting != null ? times.restartingHeartbeatMs : this.#periodMs);
     if (hello != null) this.#hello(hello);
     else if (!this.#welcomed) this.end(new SkeinError("BAD_REQUEST", { reason: "the first message must be hello" }));
@@ -149,14 +154,14 @@ export class Session {
     else if (reports != null) this.#reports(reports);
     else if (reply != null) this.questions.take(reply);
     else if (unable != null) this.#observe(this.#without("down", sanitizeText(unable.reason ?? "")));
-    else if (restarting != null) this.#observe(this.#without("unknown", "skeind restarts"));
+    else if (restarting != null) this.#observe(this.#without("unknown", "skeind is restarting"));
     else if (inventory != null) this.#startAssignments(inventory.shelves ?? []);
     else if (fragment == null)
       this.send({ heartbeat: { heartbeatMs: this.#periodMs, spreadMs: this.#port.spreadMs() } });
   }
 
   #hello(hello: NonNullable<WorkerMessage["hello"]>): void {
-    this.#welcomed = !hello.unable; // A worker that disconnects at once gets no assignments.
+    this.#welcomed = !hello.unable; // A worker that cannot run tasks disconnects immediately, so it gets no assignments.
     this.#stream = undefined;
     if (hello.incremental) {
       this.#sender ??= new FragmentSender({
@@ -199,7 +204,7 @@ export class Session {
     this.#said = this.#port.observe(observation).then(taken, (error: unknown) => this.end(error));
   }
 
-  /** The state that the node gets when it disconnects. */
+  /** Builds the status of a node that is about to disconnect. */
   #without(state: "down" | "unknown", message: string): Observation {
     return { kind: "nodeStatus", nodeId: this.node, state, message };
   }
@@ -229,15 +234,18 @@ export class Session {
   }
 }
 
-/** The session of a manager that waits for its unlock key. The node is not down, so its tasks stay, and not ready, so it gets no new tasks. */
+/**
+ * The session of a locked manager. The node is not down, so it keeps its tasks, and it is not ready, so it gets no new
+ * tasks.
+ */
 export class LockedManagerSession extends Session {
   protected override get connectedStatus(): Pick<NodeStatus, "state" | "message"> {
-    const message = "this manager is locked: it waits for `docker swarm unlock`, and keeps its running tasks";
+    const message = "this manager is locked: run `docker swarm unlock` on it; its tasks keep running";
     return { state: "disconnected", message };
   }
 }
 
-/** The IP address in grpc-js's "address:port". */
+/** Extracts the IP address from a grpc-js peer string ("address:port"). */
 export function addressOf(peer: string): string {
   return peer
     .replace(/:\d+$/, "")

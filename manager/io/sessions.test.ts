@@ -20,13 +20,13 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-test("a join is told to all at once, the next after a pause; what concerns one node is never late", async () => {
+test("broadcasts the first join immediately and delays the next, but never delays node-specific changes", async () => {
   const { world, told } = leader(["w1", "w2"], 10);
   await pass(1);
   join(world, "w3");
   await pass(1);
   expect(told()).toEqual(["w1 peer/w3", "w2 peer/w3"]);
-  // To tell two workers took 20 ms. So the leader does other things for 2 s, however many nodes join meanwhile.
+  // Updating two workers took 20 ms, so the next broadcast is delayed by 2 s, however many nodes join in between.
   for (const name of ["w4", "w5"]) join(world, name);
   await pass(1_900);
   expect(told()).toEqual([]);
@@ -37,7 +37,7 @@ test("a join is told to all at once, the next after a pause; what concerns one n
   expect(told()).toEqual(["w2 peer/w4,peer/w5"]);
 });
 
-test("a published port waits for a short pause only, and brings who has joined", async () => {
+test("broadcasts a published port after a short delay, together with pending joins", async () => {
   const { world, told } = leader(["w1", "w2"], 10);
   join(world, "w3");
   await pass(1);
@@ -50,7 +50,7 @@ test("a published port waits for a short pause only, and brings who has joined",
   expect(told()).toEqual(["w1 peer/w4,port/tcp/8080", "w2 peer/w4,port/tcp/8080"]);
 });
 
-test("of tasks that start one after the other nodes are told together; of one that is gone they are told at once", async () => {
+test("batches the updates for starting tasks, but sends the removal of a task immediately", async () => {
   const script = new Script();
   const { told } = leader(["w1"], 0, script.world);
   const run = async (ms: number, ...lines: readonly string[]): Promise<readonly string[]> => {
@@ -85,8 +85,8 @@ function join(world: World, name: string): void {
 }
 
 /**
- * A leader with sessions to some workers, where to make one worker's update takes `updateMs`. `told` returns what each
- * worker was sent since the last call.
+ * Creates a leader with worker sessions. Building one worker's update takes `updateMs`. The result can list the
+ * messages sent to each worker since the last call.
  */
 function leader(
   names: readonly string[],
@@ -111,7 +111,7 @@ function leader(
   const lines: string[] = [];
   for (const name of names) {
     const call = new Line((keys) => lines.push(`${name} ${keys}`));
-    sessions.open(asId(name), call as unknown as SessionCall); // As much of a gRPC stream as a session uses.
+    sessions.open(asId(name), call as unknown as SessionCall); // The fake stream implements only the parts that a session uses.
     call.emit("data", { hello: {} });
   }
   lines.splice(0);

@@ -7,14 +7,14 @@ import { Broadcast } from "./broadcast.ts";
 import { Drains } from "./drains.ts";
 import { LockedManagerSession, Session, type SessionCall, type SessionPort } from "./session.ts";
 
-/** The sessions of all workers with this leader, one per node. */
+/** The leader's worker sessions, at most one per node. */
 export class Sessions {
   readonly #port: SessionPort;
   readonly #assigner: Assigner;
   readonly #sessions = new Map<NodeId, Session>();
   #waiting = new Set<NodeId>();
   #due: NodeJS.Immediate | undefined;
-  /** Nodes with news that can wait, and when they are told. */
+  /** Nodes with deferrable changes, and the timer that flushes them. */
   #patient = new Set<NodeId>();
   #later: NodeJS.Timeout | undefined;
   readonly #pause = new AdaptiveDebounce(patienceMs);
@@ -40,8 +40,8 @@ export class Sessions {
   }
 
   /**
-   * A node's new session replaces its former one: a worker has only one, so the former connection has broken without
-   * notice.
+   * A new session replaces the node's previous session. A worker opens only one session at a time, so the previous
+   * connection must have failed silently.
    */
   open(node: NodeId, call: SessionCall, { isLocked = false } = {}): void {
     const session = new (isLocked ? LockedManagerSession : Session)(node, call, this.#port, (ended) => {
@@ -53,10 +53,7 @@ export class Sessions {
     this.#sessions.set(node, session);
   }
 
-  /**
-   * Updates all workers: something besides the assignments has changed for all of them, or the rows are up to date only
-   * now.
-   */
+  /** Updates all workers. Used when the manager list changes, and when a new leader has caught up. */
   updateAll(): void {
     if (!this.#closed) this.#broadcast.request("soon");
   }
@@ -65,15 +62,15 @@ export class Sessions {
     return this.#sessions.get(node);
   }
 
-  /** Ends the session of a node whose lease is over: when the node comes back, it has to register again. */
+  /** Closes the session of a node whose lease expired. The node must register again when it reconnects. */
   expire(node: NodeId): void {
-    this.#sessions.get(node)?.end(new SkeinError("UNAVAILABLE", { reason: "no sign of life for too long" }));
+    this.#sessions.get(node)?.end(new SkeinError("UNAVAILABLE", { reason: "heartbeat timeout" }));
   }
 
   /**
-   * Tells the workers concerned, once for all entries that are committed in one turn of the event loop. While more and
-   * more tasks start, those who need not know at once are told of many together. Changes that concern all workers alike (a peer, an ingress port) are sent less often, or the leader of thousands would do
-   * nothing else.
+   * Updates the affected workers, once for all entries committed in the same event loop iteration. Deferrable changes,
+   * such as new backends, are batched. Changes for all workers (a peer, an ingress port) are rate limited, because they
+   * would otherwise saturate the leader of a large cluster.
    */
   committed(changes: readonly CommittedChange[]): void {
     if (this.#closed) return;
@@ -101,7 +98,7 @@ export class Sessions {
     const nodes = this.#waiting;
     this.#waiting = new Set();
     for (const node of nodes) {
-      this.#patient.delete(node); // It is told everything.
+      this.#patient.delete(node); // This update includes the deferred changes.
       this.#sessions.get(node)?.update();
     }
   }
@@ -114,5 +111,5 @@ export class Sessions {
   }
 }
 
-/** How long nodes may not know of more tasks of a service that serves them already. */
+/** How long to defer announcing additional backends of a service that already has backends. */
 const patienceMs = { firstMs: 20, mostMs: 1_000 } as const;

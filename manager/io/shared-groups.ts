@@ -18,18 +18,21 @@ export interface SharedDelta {
 
 interface Made {
   readonly version: number;
-  /** Deltas to this version, by the version that they start from. */
+  /** Deltas to this version, keyed by their base version. */
   readonly news: Map<number, SharedDelta | undefined>;
 }
 
-/** Bytes of one message, unless a single item is larger. An interrupted transfer resumes after the last whole message. */
+/**
+ * The maximum bytes per message, unless a single item is larger. An interrupted transfer resumes after the last
+ * complete message.
+ */
 export const partBytesMax = 256 * 1024;
 
 const made = new WeakMap<SharedPart, Made>();
 
 /**
- * The difference between version `since` and the current one, computed once for all workers with the same version. Undefined if that
- * version is too old.
+ * Returns the delta from version `since` to the current version, computed once for all workers on that version. Returns
+ * undefined if that version is too old.
  */
 export function sharedDelta(part: SharedPart, since: number): SharedDelta | undefined {
   const known = made.get(part);

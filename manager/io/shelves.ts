@@ -4,7 +4,7 @@ import { type AssignmentBucket, getSharedBucket } from "../../model/task/assignm
 import type { SharedPart } from "../assign/shared-part.ts";
 import { groupsOf, type SharedGroup } from "./shared-groups.ts";
 
-/** The current shelves of a shared part. They must be read before the part changes again. */
+/** Returns the current assignment buckets of a shared part. They must be read before the part changes again. */
 export function shelvesIn(part: SharedPart): Iterable<StockedShelf> {
   const known = made.get(part) ?? new Shelves(part);
   made.set(part, known);
@@ -13,7 +13,9 @@ export function shelvesIn(part: SharedPart): Iterable<StockedShelf> {
 
 const made = new WeakMap<SharedPart, Shelves>();
 
-/** The shelves of one shared part. Each call processes only the items that have changed since the last one. */
+/**
+ * The assignment buckets of one shared part. Each call processes only the items that changed since the previous call.
+ */
 class Shelves {
   readonly #part: SharedPart;
   readonly #shelves = new Map<string, StockedShelf>();
@@ -37,7 +39,7 @@ class Shelves {
       for (const [name, shelf] of this.#shelves) if (shelf.drop(key)) this.#shelves.delete(name);
       return;
     }
-    const name = assertPresent(getSharedBucket(item), "the shelf of what many hold");
+    const name = assertPresent(getSharedBucket(item), "the bucket of a shared item");
     const shelf = this.#shelves.get(name) ?? new StockedShelf(name, this.#part);
     shelf.put(key);
     this.#shelves.set(name, shelf);
@@ -59,12 +61,12 @@ class StockedShelf implements AssignmentBucket {
 
   get digest(): string {
     this.#digest ??= digestStrings(
-      [...this.#keys].map((key) => assertPresent(this.#part.get(key), "what lies here").text),
+      [...this.#keys].map((key) => assertPresent(this.#part.get(key), "an item in the bucket").text),
     );
     return this.#digest;
   }
 
-  /** All items of the shelf, encoded. */
+  /** All items in the bucket, encoded. */
   get groups(): readonly SharedGroup[] {
     this.#groups ??= groupsOf(this.#part, this.#keys);
     return this.#groups;
@@ -76,7 +78,7 @@ class StockedShelf implements AssignmentBucket {
     this.#forget();
   }
 
-  /** Removes an item. Returns true if the shelf is empty. */
+  /** Removes an item. Returns true if the bucket is now empty. */
   drop(key: string): boolean {
     if (this.#keys.delete(key)) this.#forget();
     return this.#keys.size === 0;

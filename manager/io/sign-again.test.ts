@@ -15,7 +15,7 @@ import { dayMs } from "../ca/renewal.ts";
 import { createState } from "../store/state.ts";
 import { signAgain } from "./sign-again.ts";
 
-/* A manager whose certificate is of a former root, while nobody leads. */
+/* Tests a manager with a certificate from a previous root CA while there is no leader. */
 
 const now = Math.floor(realClock.now() / 1_000) * 1_000;
 const [former, current] = [createRoot(now - 50 * dayMs, realRandom), createRoot(now, realRandom)];
@@ -34,7 +34,7 @@ interface Case {
 }
 
 async function answerTo({ by = former, validity = valid, role = "manager", keys = [own], removed = false }: Case) {
-  // The casts: other fields are not read.
+  // The casts are safe because no other fields are read.
   const cluster = {
     id: who.clusterId,
     spec: defaultSwarmSpec,
@@ -54,7 +54,7 @@ async function answerTo({ by = former, validity = valid, role = "manager", keys 
   return await signAgain({ view, clock: realClock, signer }, { request: createRequest(key), expiredCertificate });
 }
 
-test("gets the same certificate of the current root: nothing else can change without a leader", async () => {
+test("reissues the same certificate from the current root CA when there is no leader", async () => {
   const { certificate = "", ...rest } = (await answerTo({})) ?? {};
   const leaf = new X509Certificate(certificate ?? "");
   expect(leaf.verify(new X509Certificate(current.certificate).publicKey)).toBe(true);
@@ -68,11 +68,11 @@ test.each([
   ["has one of the current root", { by: current }],
   ["has one that has expired", { validity: { ...valid, notAfter: now - dayMs } }],
   ["is to be a worker", { role: "worker" }],
-] as const)("has to wait for a leader if it %s", async (_, wrong) => {
+] as const)("requires a leader when the node %s", async (_, wrong) => {
   expect(await answerTo(wrong)).toBeUndefined();
 });
 
-test("gets nothing if it was removed, or has had newer certificates since", async () => {
+test("rejects a node that was removed or has since been issued newer certificates", async () => {
   await expect(answerTo({ removed: true })).rejects.toThrow("node m3 was removed from this swarm");
   await expect(answerTo({ keys: ["later", "newest"] })).rejects.toThrow("the node has had a newer one since");
 });

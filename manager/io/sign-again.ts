@@ -9,7 +9,7 @@ import type { Signer } from "../ca/io/signer.ts";
 import { requireNotRemoved } from "../ca/issue.ts";
 import { managerAddresses } from "./manager-addresses.ts";
 
-/** A manager that knows no leader. */
+/** The context of a manager that has no leader. */
 export interface Leaderless {
   readonly view: View;
   readonly clock: Clock;
@@ -17,9 +17,10 @@ export interface Leaderless {
 }
 
 /**
- * Signs a manager's certificate of a former root again, with the current one. The manager was away while the root changed, and its vote may be
- * the one that the others need for a leader. Nothing can be noted without a leader, so key, role and validity stay as they are. Returns undefined
- * for a certificate that only a leader can replace. Throws UNAUTHENTICATED, FORBIDDEN.
+ * Re-signs a manager's certificate from a previous root CA with the current root CA. The manager was offline during the
+ * CA rotation, and its vote may be needed to elect a leader. Nothing can be stored without a leader, so the key, role
+ * and validity period stay the same. Returns undefined if only a leader can replace the certificate. Throws
+ * UNAUTHENTICATED or FORBIDDEN.
  */
 export async function signAgain(
   { view, clock, signer }: Leaderless,

@@ -13,7 +13,7 @@ import { inventoryOf } from "../../worker/io/shelves.ts";
 import { credentialsOf, startManager } from "./test/lone-manager.ts";
 import { Trust } from "./trust.ts";
 
-/* The real leader and a real worker session, with large messages from the worker at 1 Mbit/s. */
+/* Runs the real leader and a real worker session, with large messages from the worker over a 1 Mbit/s link. */
 
 vi.setConfig({ testTimeout: 60_000 });
 const nodeId = asId<"node">("w1");
@@ -56,7 +56,7 @@ async function connect(more: Partial<SessionOptions>) {
   return { manager, leader: manager.leading(), link, session, warnings };
 }
 
-test("keeps the session while a large reply is sent, and sends a new description ahead of the reply", async () => {
+test("keeps the session open during a large reply, and sends a new description ahead of the reply", async () => {
   const text = "a".repeat(600_000);
   const { leader, link, session, warnings } = await connect({ topics: { large: () => Promise.resolve(text) } });
   const reply = leader.questionsOf(nodeId)?.ask("large", null, AbortSignal.timeout(30_000));
@@ -68,7 +68,7 @@ test("keeps the session while a large reply is sent, and sends a new description
   expect(warnings).toEqual([]);
 });
 
-test("keeps the session while a large inventory is sent", async () => {
+test("keeps the session open while a large inventory is sent", async () => {
   const shelves: AssignmentBucket[] = Array.from({ length: 15_000 }, (_, at) => ({
     name: `task/${at}`,
     digest: "d".repeat(22),
@@ -79,7 +79,7 @@ test("keeps the session while a large inventory is sent", async () => {
   expect(warnings).toEqual([]);
 });
 
-test("keeps the session while a tunnel fills the link in both directions", async () => {
+test("keeps the session open while a tunnel saturates the link in both directions", async () => {
   const bytes = 500_000;
   const received = { byNode: 0, byManager: 0 };
   const { leader, warnings, manager } = await connect({

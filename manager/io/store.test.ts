@@ -19,17 +19,17 @@ function specAfter(data: Uint8Array): Config["spec"] | undefined {
   return store.state.config(row.id)?.spec;
 }
 
-test("what this manager has proposed itself is not read from its bytes again, whatever memory they are in by now", () => {
+test("does not decode an entry that this manager proposed, even from a different buffer", () => {
   expect(specAfter(proposal.bytes)).toBe(row.spec);
   expect(specAfter(proposal.bytes.slice())).toBe(row.spec);
 });
 
-test("what another has proposed is read", () => {
+test("decodes an entry that another manager proposed", () => {
   const other = encodeEntry(7, [{ table: "config", id: "a", row: { ...row, spec: { ...row.spec, Data: "eQ==" } } }]);
   expect(specAfter(other)?.Data).toBe("eQ==");
 });
 
-test("the latest events are kept, of others' entries too; not for ever", () => {
+test("keeps a bounded list of recent events, including those from other managers' entries", () => {
   const store = new Store();
   const entries = Array.from({ length: limits.eventsMax + 2 }, (_, number) => ({
     index: number + 1,

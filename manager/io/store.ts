@@ -11,7 +11,10 @@ import { apply, createState, type State } from "../store/state.ts";
 type Proposed = Entry & { readonly bytes: Uint8Array };
 type ProposalOutcome = "committed" | "lost" | "unknown";
 
-/** This manager's copy of the committed rows. Only Raft changes it; other code reads the rows and listens for committed changes. */
+/**
+ * This manager's replica of the cluster state. Only Raft modifies it. Other code reads it and listens for committed
+ * changes.
+ */
 export class Store implements StateMachine {
   #state: State = createState();
   #latestEvents: readonly SwarmEvent[] = [];
@@ -33,37 +36,40 @@ export class Store implements StateMachine {
     return this.#state;
   }
 
-  /** Recent events. Every manager keeps them, because after a change of leader clients ask the new one for events that they have missed. */
+  /**
+   * Recent events. Every manager keeps them, because after a leader change clients request missed events from the new
+   * leader.
+   */
   get latestEvents(): readonly SwarmEvent[] {
     return this.#latestEvents;
   }
 
-  /** Calls `listener` synchronously after each entry. Returns a function that removes it. */
+  /** Calls `listener` synchronously after each entry. Returns an unsubscribe function. */
   onCommit(listener: CommitListener): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
 
   /**
-   * Called before this manager proposes an entry. If the same bytes are committed, they need not be decoded. There is one proposal at a
-   * time.
+   * Called before this manager proposes an entry. If the same bytes are committed, decoding is skipped. Only one
+   * proposal is in flight at a time.
    */
   propose(entry: Proposed): void {
-    // A manager that leads again has applied all earlier entries, and its last proposal was not among them.
+    // A re-elected leader has applied all earlier entries, so its last proposal was lost if it is still pending.
     this.#settle("lost");
     this.#proposed = entry;
   }
 
   /**
-   * Whether the last proposed entry was committed. Resolves when that is certain: the next entry that is applied here is either that one,
-   * or another leader's in its place.
+   * Resolves with the outcome of the last proposal. The next applied entry decides it: that entry is either the
+   * proposal, or another leader's entry that replaced it.
    */
   proposalOutcome(): Promise<ProposalOutcome> {
     if (this.#proposed === undefined) return Promise.resolve(this.#lastOutcome);
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
 
-  /** No further entries will be applied. */
+  /** Call when no further entries will be applied. */
   close(): void {
     this.#settle("unknown");
   }
@@ -79,7 +85,7 @@ export class Store implements StateMachine {
   }
 
   async *snapshot(): AsyncGenerator<Uint8Array> {
-    // Rows are immutable, so the references are a consistent snapshot, however long the reader takes.
+    // Rows are immutable, so the captured references remain a consistent snapshot however long the reader takes.
     this.#unverified = captureSnapshot(this.#state);
     yield* this.#unverified;
   }
@@ -113,9 +119,10 @@ export class Store implements StateMachine {
       try {
         listener(changes);
       } catch (error) {
-        // Thrown outside of apply(), because Raft would treat the error as its own. It is a bug of Skein and ends the process.
+        // Rethrow outside apply(), because Raft would treat the error as its own. A failing listener is a bug and
+        // terminates the process.
         queueMicrotask(() => {
-          throw new Error(`a listener of committed changes failed: ${getErrorMessage(error)}`, { cause: error });
+          throw new Error(`commit listener failed: ${getErrorMessage(error)}`, { cause: error });
         });
       }
     }

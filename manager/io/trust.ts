@@ -2,7 +2,7 @@ import tls from "node:tls";
 import * as grpc from "@grpc/grpc-js";
 import { commonServerName, identityOf } from "../ca/identity.ts";
 
-/** A node's certificate and key, and the root certificate that it trusts; all PEM. */
+/** A node's certificate, private key and trusted root CA certificate, all PEM-encoded. */
 export interface Credentials {
   readonly certificate: string;
   readonly key: string;
@@ -10,7 +10,8 @@ export interface Credentials {
 }
 
 /**
- * The node's current credentials. They can be replaced while the process runs: open connections continue, new ones use the new credentials.
+ * Holds the node's current credentials. They can be replaced at runtime: open connections continue, and new connections
+ * use the new credentials.
  */
 export class Trust {
   #credentials: Credentials;
@@ -32,22 +33,28 @@ export class Trust {
     for (const listener of this.#listeners) listener(credentials);
   }
 
-  /** Credentials for a connection to a manager. Called for every connection, because certificates are renewed while the process runs. */
+  /**
+   * Returns the credentials for connecting to a manager. Call it for every connection, because certificates are renewed
+   * at runtime.
+   */
   channel(): grpc.ChannelCredentials {
     return this.#channel;
   }
 
-  /** Calls `listener` with the new credentials after each renewal. Returns a function that removes it. */
+  /** Calls `listener` with the new credentials after each renewal. Returns an unsubscribe function. */
   onRenewed(listener: (credentials: Credentials) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
 }
 
-/** The only TLS version between nodes. */
+/** The only TLS version allowed between nodes. */
 export const tlsVersion = "TLSv1.3";
 
-/** Credentials for a node that knows the cluster's root, but has no certificate yet. The server must be a manager of that cluster. */
+/**
+ * Credentials for a node that has the root CA certificate but no certificate of its own yet. The server must be a
+ * manager of that cluster.
+ */
 export function anonymousChannel(root: string): grpc.ChannelCredentials {
   const context = tls.createSecureContext({ ca: root, minVersion: tlsVersion });
   return grpc.ChannelCredentials.createFromSecureContext(context, { checkServerIdentity: requireManager });
@@ -65,10 +72,13 @@ export function channelToManagers({ certificate, key, root }: Credentials): grpc
   return grpc.ChannelCredentials.createFromSecureContext(context, { checkServerIdentity: requireManager });
 }
 
-/** Checks that the server is a manager. A worker's certificate has the same root and common name, so the role must be checked, too. */
+/**
+ * Checks that the server is a manager. A worker's certificate has the same root CA and common name, so the role must
+ * also be checked.
+ */
 export function requireManager(host: string, certificate: tls.PeerCertificate): Error | undefined {
   const wrongName = tls.checkServerIdentity(host, certificate);
   if (wrongName !== undefined) return wrongName;
   if (identityOf(certificate.subject)?.role === "manager") return undefined;
-  return new Error("the certificate of the other end is not a manager's");
+  return new Error("the peer's certificate is not a manager certificate");
 }

@@ -12,19 +12,22 @@ export type TunnelCall = grpc.ServerDuplexStream<Part, Part>;
 
 export interface TunnelsPort {
   readonly sessionOf: (node: NodeId) => Pick<Session, "send"> | undefined;
-  /** The node's name in error messages. */
+  /** Returns the node's name for error messages. */
   readonly nameOf: (node: NodeId) => string;
   readonly mint: () => string;
 }
 
-/** A manager's call that waits for a node to connect to its engine. */
+/** A manager's call that is waiting for a node to connect to its Docker Engine. */
 interface Asked {
   readonly node: NodeId;
   readonly call: TunnelCall;
   readonly timer: NodeJS.Timeout;
 }
 
-/** Connects managers to the engines of nodes. A node opens its side of the connection when it is asked through its session. */
+/**
+ * Connects managers to the Docker Engines on nodes. A node opens its side of a tunnel when it receives a request over
+ * its session.
+ */
 export class Tunnels {
   readonly #port: TunnelsPort;
   readonly #asked = new Map<string, Asked>();
@@ -34,26 +37,28 @@ export class Tunnels {
     this.#port = port;
   }
 
-  /** Handles a manager's call. Its first message names the node. Further messages wait until the node has connected. */
+  /**
+   * Handles a manager's call. The first message identifies the node. Further messages are held until the node connects.
+   */
   open(call: TunnelCall): void {
     this.#first(call, ({ id }) => this.#ask(asId(id ?? ""), call));
   }
 
-  /** Handles a node's call. Its first message contains the id from the leader's request. */
+  /** Handles a node's call. The first message contains the ID from the leader's request. */
   answer(node: NodeId, call: TunnelCall): void {
     this.#first(call, ({ id, error }) => {
       const asked = this.#taken(id ?? "", node);
       if (asked === undefined) return refuse(call, new SkeinError("NOT_FOUND", { kind: "tunnel", name: id ?? "" }));
       if (!error) return join(asked.call, call);
-      const reason = `the Docker Engine of node ${this.#port.nameOf(node)} does not answer: ${sanitizeText(error)}`;
+      const reason = `failed to connect to Docker Engine on node ${this.#port.nameOf(node)}: ${sanitizeText(error)}`;
       refuse(asked.call, new SkeinError("UNAVAILABLE", { reason }));
       call.end();
     });
   }
 
-  /** Called when the node's session has ended, so that the node will not connect. */
+  /** Fails the node's pending tunnels after its session has closed. */
   nodeGone(node: NodeId): void {
-    for (const [id, asked] of this.#asked) if (asked.node === node) this.#giveUp(id, "is not reachable any more");
+    for (const [id, asked] of this.#asked) if (asked.node === node) this.#giveUp(id, "is no longer reachable");
   }
 
   close(error: unknown): void {
@@ -65,7 +70,8 @@ export class Tunnels {
   #first(call: TunnelCall, take: (part: Part) => void): void {
     this.#calls.add(call);
     for (const event of ["close", "cancelled"]) call.on(event, () => this.#calls.delete(call));
-    // Sends the headers at once, because until they arrive, grpc-js buffers everything that the caller has sent, for a possible retry.
+    // Send the headers immediately. Until they arrive, grpc-js on the caller buffers everything that it sends for a
+    // possible retry.
     call.sendMetadata(new grpc.Metadata());
     call.once("data", (part: Part) => {
       call.pause();
@@ -76,12 +82,12 @@ export class Tunnels {
   #ask(node: NodeId, call: TunnelCall): void {
     const session = this.#port.sessionOf(node);
     if (session === undefined) {
-      const reason = `node ${this.#port.nameOf(node)} is not reachable now`;
+      const reason = `node ${this.#port.nameOf(node)} is not reachable`;
       refuse(call, new SkeinError("UNAVAILABLE", { reason }));
       return;
     }
     const id = this.#port.mint();
-    const timer = setTimeout(() => this.#giveUp(id, "did not open its engine in time"), times.requestMs);
+    const timer = setTimeout(() => this.#giveUp(id, "timed out connecting to its Docker Engine"), times.requestMs);
     this.#asked.set(id, { node, call, timer });
     call.on("cancelled", () => this.#taken(id, node));
     session.send({ tunnelRequest: { id } });
@@ -104,7 +110,7 @@ export class Tunnels {
   }
 }
 
-/** Forwards messages in both directions. If one call ends, so does the other. */
+/** Forwards messages in both directions until either call ends. */
 function join(manager: TunnelCall, node: TunnelCall): void {
   manager.write({});
   for (const [from, to] of [
@@ -118,7 +124,9 @@ function join(manager: TunnelCall, node: TunnelCall): void {
     });
     from.on("end", () => to.end());
     from.resume();
-    from.on("cancelled", () => refuse(to, new SkeinError("UNAVAILABLE", { reason: "the other end has gone" })));
+    from.on("cancelled", () =>
+      refuse(to, new SkeinError("UNAVAILABLE", { reason: "the other end of the tunnel disconnected" })),
+    );
   }
 }
 

@@ -18,7 +18,7 @@ const onMistake = (error: unknown): never => {
 };
 const context: Context = { now: 0, mint: () => asId("new"), voters: [] };
 
-test("more reports than one entry holds are left for the next turn before anything is decided", () => {
+test("defers reports that do not fit into one entry to the next cycle, before planning", () => {
   let plans = 0;
   const plan = (): number => {
     plans += 1;
@@ -28,7 +28,7 @@ test("more reports than one entry holds are left for the next turn before anythi
   expect(
     decideTurn(createState(), [half, half, 1].map(reports), { context, plan, setAside: onMistake, onMistake }).outcomes,
   ).toHaveLength(2);
-  // A single message is taken, however large it is.
+  // A single message is always processed, regardless of its size.
   expect(
     decideTurn(createState(), [2 * half + 1, 1].map(reports), { context, plan, setAside: onMistake, onMistake })
       .outcomes,
@@ -36,7 +36,7 @@ test("more reports than one entry holds are left for the next turn before anythi
   expect(plans).toBe(2);
 });
 
-describe("what brings a mistake of ours to light", () => {
+describe("an internal error", () => {
   const service = (id: string): Change => ({ table: "service", id, row: rowOf(id) });
   const secret: Input = {
     kind: "command",
@@ -44,7 +44,7 @@ describe("what brings a mistake of ours to light", () => {
   };
   const create: Input = { kind: "command", command: { kind: "createService", spec: serviceSpec("bad", []) } };
 
-  /** Runs a turn over these services. No plan succeeds while one of the bad ones is part of it. */
+  /** Runs a planning cycle over these services. Planning fails whenever it includes a faulty service. */
   function decide(committed: readonly string[], inputs: readonly Input[]) {
     const aside: string[] = [];
     const mistakes: string[] = [];
@@ -64,17 +64,17 @@ describe("what brings a mistake of ours to light", () => {
     return { outcomes: turn.outcomes.map((one) => (one.kind === "done" ? "done" : one.error.code)), aside, mistakes };
   }
 
-  test("a service that is there is left out", () => {
+  test("quarantines an existing service that makes planning fail", () => {
     expect(decide(["good", "bad1", "bad2"], [secret])).toMatchObject({ outcomes: ["done"], aside: ["bad1", "bad2"] });
   });
 
-  test("a command that would make one is refused, and no other", () => {
+  test("rejects only the command that would create a faulty service", () => {
     expect(decide(["good"], [secret, create])).toMatchObject({ outcomes: ["done"], aside: [] });
     expect(decide(["good"], [create, secret])).toMatchObject({ outcomes: ["INTERNAL"], aside: [] });
   });
 
-  test("a command that fails in an unknown way changes nothing, and ends nobody", () => {
-    const nonsense = { kind: "command", command: { kind: "createService" } } as Input; // An invalid command, which no client of ours sends.
+  test("discards a command that throws an unexpected error, without crashing", () => {
+    const nonsense = { kind: "command", command: { kind: "createService" } } as Input; // An invalid command that no Skein client would send.
     const { outcomes, mistakes } = decide([], [nonsense, secret]);
     expect(outcomes).toEqual(["INTERNAL", "done"]);
     expect(mistakes).toHaveLength(1);
@@ -96,7 +96,7 @@ function reports(count: number): Input {
   return { kind: "observation", observation };
 }
 
-test("with a change that has a key, those are forgotten that nobody asks for any more, by age and by number", () => {
+test("evicts old idempotency keys by age and by count when a new key is stored", () => {
   const row = (id: string, createdAt: number): Change => {
     const meta = { version: 1, createdAt, updatedAt: createdAt };
     return { table: "keyedChange", id, row: { id, meta, digest: "d", result: { warnings: [] } } };

@@ -15,18 +15,18 @@ import { absorb, type Draft, draftOf } from "../store/draft.ts";
 import { EntrySize, jsonBytes } from "../store/entry-size.ts";
 import type { State } from "../store/state.ts";
 
-/** One input of the leader's turn. */
+/** An input to the leader's planning cycle. */
 export type Input =
   | { readonly kind: "command"; readonly command: Command }
   | { readonly kind: "observation"; readonly observation: Observation };
 
-/** The result of an input on the draft. It is valid only once the entry is committed. */
+/** The result of applying an input to the draft. It is valid only once the entry is committed. */
 export type Outcome =
   | { readonly kind: "done"; readonly result: CommandResult }
   | { readonly kind: "refused"; readonly error: SkeinError };
 
 export interface Turn {
-  /** One for each input that was taken, in their order. The remaining inputs are for the next turn. */
+  /** One outcome per processed input, in order. The remaining inputs are left for the next cycle. */
   readonly outcomes: readonly Outcome[];
   /** The entry to propose, with its content; undefined if nothing has changed. */
   readonly entry: (Entry & { readonly bytes: Uint8Array }) | undefined;
@@ -35,19 +35,23 @@ export interface Turn {
 
 export interface TurnOptions {
   readonly context: Context;
-  /** Writes all consequences of the inputs to the draft, and returns when to plan again. May throw UnplannableError. */
+  /**
+   * Writes all consequences of the inputs to the draft, and returns the time of the next plan. May throw
+   * UnplannableError.
+   */
   readonly plan: (draft: Draft) => Instant;
-  /** Excludes the rows that the error names from further plans. */
+  /** Quarantines the rows that the error identifies. */
   readonly setAside: (error: UnplannableError) => void;
-  /** Called with a bug of Skein. The cluster continues without the input that caused it. */
+  /** Called on an internal error. The cluster continues without the input that caused it. */
   readonly onMistake: (error: Error) => void;
   readonly entryBytesMax?: number;
 }
 
 /**
- * Decides one turn: applies each input to a draft of its own, then plans over all of them, and returns one entry. The number of reports is
- * limited to what fits into an entry. If the entry is still too large, half of the inputs are taken instead, down to one, which may
- * fill the largest entry that Raft accepts. The next turn takes the rest, and also continues an unfinished plan.
+ * Runs one planning cycle: applies each input to a separate draft, plans over the result, and returns one Raft entry.
+ * Reports are limited to what fits into an entry. If the entry is still too large, the cycle retries with half of the
+ * inputs, down to a single input, which may use Raft's maximum entry size. The next cycle processes the remaining
+ * inputs and continues an unfinished plan.
  */
 export function decideTurn(state: State, inputs: readonly Input[], options: TurnOptions): Turn {
   for (let take = fitting(inputs); ; take = Math.ceil(take / 2)) {
@@ -59,13 +63,14 @@ export function decideTurn(state: State, inputs: readonly Input[], options: Turn
   }
 }
 
-/** Undefined if one of several inputs makes planning fail. The caller then takes fewer, until it is clear which one it is. */
+/** Returns undefined if one of several inputs makes planning fail. The caller then bisects the inputs to find it. */
 function attemptPlannable(state: State, inputs: readonly Input[], options: TurnOptions): Turn | undefined {
   const { setAside, onMistake } = options;
   for (;;) {
     const turn = tryAttempt(state, inputs, options);
     if (!(turn instanceof UnplannableError)) return turn;
-    // Planning also fails without the inputs, so the cause is in the stored rows. Each pass excludes some of them, so the loop ends.
+    // If planning also fails without the inputs, the cause is in the stored rows. Each pass quarantines some rows, so
+    // the loop terminates.
     const before = turn.isOld || inputs.length === 0 ? turn : tryAttempt(state, [], options);
     if (before instanceof UnplannableError) {
       setAside(before);
@@ -73,7 +78,7 @@ function attemptPlannable(state: State, inputs: readonly Input[], options: TurnO
     }
     if (inputs.length > 1) return undefined;
     const isCommand = inputs[0]?.kind === "command";
-    // The plan without the input is committed, because the planner's cache has followed that plan.
+    // Commit the plan without the input, because the planner's cache reflects that plan.
     if (turn.cause instanceof EntryTooLargeError && (isCommand || turn.culprits.length === 0)) {
       return { ...before, outcomes: [{ kind: "refused", error: invalid(turn.cause.message) }] };
     }
@@ -98,7 +103,7 @@ function tryAttempt(state: State, inputs: readonly Input[], options: TurnOptions
   }
 }
 
-/** How many inputs to start with. A turn that is decided and then discarded costs as much as any other. */
+/** Returns how many inputs to try first. A discarded cycle costs as much as a committed one. */
 function fitting(inputs: readonly Input[]): number {
   let reports = 0;
   const tooMany = inputs.findIndex((input) => {
@@ -114,7 +119,7 @@ function attempt(state: State, inputs: readonly Input[], { context, plan, onMist
   const size = new EntrySize();
   const outcomes: Outcome[] = [];
   for (const input of inputs) {
-    // Otherwise a hundred large configs would be encoded, and discarded, in each of a hundred turns.
+    // Otherwise a hundred large configs would be encoded and discarded in each of a hundred cycles.
     if (size.bytes >= limits.entryBytesMax) break;
     outcomes.push(take(draft, input, { context, onMistake, size }));
   }
@@ -133,8 +138,8 @@ function attempt(state: State, inputs: readonly Input[], { context, plan, onMist
 class EntryTooLargeError extends Error {}
 
 /**
- * Names the service for which the plan has written most, so that it is set aside. Raft would reject the entry, and the leader would make
- * the same plan in every later turn. Only objects that an older version has accepted are large enough for this.
+ * Blames the service with the largest share of the entry, so that it is quarantined. Otherwise Raft would reject the
+ * same plan in every cycle. Only objects accepted by an older version can be this large.
  */
 function tooLarge(bytes: number, changes: readonly Change[], unplanned: readonly Change[]): UnplannableError {
   const cause = new EntryTooLargeError(
@@ -165,12 +170,12 @@ function isAsked(input: Input): boolean {
   return input.kind === "command" && input.command.by !== undefined;
 }
 
-/** About one turn in so many forgets old changes, because that takes a look at all of them. */
+/** Old audit entries are pruned about once in this many cycles, because pruning scans all entries. */
 const forgettingEvery = 32;
 
 type Taking = Pick<TurnOptions, "context" | "onMistake"> & { readonly size: EntrySize };
 
-/** Applies one input. If a user's command is refused, only that is noted. */
+/** Applies one input. If a user's command is rejected, only the rejection is recorded, in the audit log. */
 function take(draft: Draft, input: Input, options: Taking): Outcome {
   const outcome = tryInput(draft, input, options);
   if (outcome.kind === "done" || input.kind !== "command" || input.command.by === undefined) return outcome;
@@ -191,7 +196,7 @@ function tryInput(draft: Draft, input: Input, { context, onMistake, size }: Taki
     const result = input.kind === "command" ? execute(sub, input.command, context) : noResult;
     if (input.kind === "observation") observe(sub, input.observation, context);
     for (const change of sub.changes()) {
-      // All commands of a turn append to one audit record, which the entry contains once.
+      // All commands in a cycle append to one audit record, which appears once in the entry.
       if (change.table === "audit") size.addBytes(jsonBytes(change.row?.changes.at(-1)));
       else size.add(change);
     }
@@ -199,8 +204,7 @@ function tryInput(draft: Draft, input: Input, { context, onMistake, size }: Taki
     return { kind: "done", result };
   } catch (error) {
     if (error instanceof SkeinError) return { kind: "refused", error };
-    // The input's own draft is dropped. Ending the process would not help: the client would repeat the request, and end one manager after
-    // the other.
+    // Discard the input's draft. Crashing would not help: the client would retry and crash one manager after another.
     const mistake = error instanceof Error ? error : new Error(String(error));
     onMistake(mistake);
     return refusalOf(mistake);
@@ -208,7 +212,7 @@ function tryInput(draft: Draft, input: Input, { context, onMistake, size }: Taki
 }
 
 function refusalOf(mistake: Error): Outcome {
-  const reason = `a mistake in Skein, and nothing was changed: ${mistake.message}`;
+  const reason = `internal error, nothing was changed: ${mistake.message}`;
   return { kind: "refused", error: new SkeinError("INTERNAL", { reason }, mistake) };
 }
 

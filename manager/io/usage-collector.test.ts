@@ -17,7 +17,7 @@ beforeEach(() => {
 
 class FakeNode {
   history = new UsageHistory();
-  /** The cores that each task of the service "web" uses. */
+  /** The CPU usage in cores of each task of the service "web". */
   tasks: Readonly<Record<string, number>> = { t1: 2 };
   aheadMs = 0;
   readonly replyBytes: number[] = [];
@@ -56,7 +56,7 @@ async function cores(leader: UsageCollector, span: Span, subject: UsageSubject =
   return (await leader.chart(subject, span)).steps.map((step) => step?.cpu);
 }
 
-test("a day is kept in under 4 KB for each task, only news are sent, and a new leader has all of it", async () => {
+test("stores a day of history in under 4 KB per task, transfers only new samples, and restores it on a new leader", async () => {
   const leader = newLeader();
   await pass(2_000, leader);
   expect(Math.max(...w1.replyBytes)).toBeLessThan(300);
@@ -82,7 +82,7 @@ test("does not request a history again while the previous reply is in transit", 
   expect(w1.replyBytes).toHaveLength(1);
 });
 
-test("a service is the sum of its tasks, and an update does not double it", async () => {
+test("sums a service's tasks without double counting during an update", async () => {
   nodes.set("w2", Object.assign(new FakeNode(), { tasks: { t2: 1 } }));
   await pass(5);
   w1.tasks = { t3: 2 };
@@ -91,7 +91,7 @@ test("a service is the sum of its tasks, and an update does not double it", asyn
   expect((await cores(newLeader(), "day", { node: asId("w1"), task: asId("t1") })).at(-1)).toBe(2);
 });
 
-test("the leader keeps what a node has lost, and what a lost node had", async () => {
+test("keeps the history when a node loses it or goes down", async () => {
   const leader = newLeader();
   await pass(2, leader);
   w1.history = new UsageHistory();
@@ -102,7 +102,7 @@ test("the leader keeps what a node has lost, and what a lost node had", async ()
   expect((await leader.machines()).size).toBe(0);
 });
 
-test("a node's clock may be wrong by a year, and jump", async () => {
+test("tolerates a node clock that is off by a year or jumps", async () => {
   const leader = newLeader();
   for (const days of [365, -365, 0]) {
     w1.aheadMs = days * 1_440 * minuteMs;
@@ -111,13 +111,13 @@ test("a node's clock may be wrong by a year, and jump", async () => {
   }
 });
 
-test("a node that replies nonsense does not spoil the others' figures", async () => {
+test("ignores an invalid reply without affecting the metrics of other nodes", async () => {
   nodes.set("w2", Object.assign(new FakeNode(), { ask: async () => ({ now: -1, series: 7 }) }));
   await pass(1);
   expect((await cores(newLeader(), "hour")).at(-1)).toBe(2);
 });
 
-test("of too many tasks those that ended first are forgotten", async () => {
+test("evicts the tasks that ended first when there are too many", async () => {
   await pass(15);
   w1.tasks = Object.fromEntries(Array.from({ length: seriesMax }, (_, at) => [`new${at}`, 1]));
   await pass(1);

@@ -14,7 +14,7 @@ type Asked = Pick<Questions, "knows" | "ask">;
 
 export interface CollectorPort {
   readonly nodes: () => readonly NodeId[];
-  /** Undefined while the node has no session. Each session has an object of its own. */
+  /** Returns undefined while the node has no session. Each session has a distinct object. */
   readonly questionsOf: (node: NodeId) => Asked | undefined;
   readonly clock: Pick<Clock, "now">;
   readonly signal: AbortSignal;
@@ -23,46 +23,49 @@ export interface CollectorPort {
 /** The leader's copy of one node's history. */
 interface Copy {
   readonly history: UsageHistory;
-  /** The node's time at its last reply, and how far that was ahead of the leader's. */
+  /** The node's time at its last reply, and its offset from the leader's clock. */
   readonly now: Instant;
   readonly aheadMs: number;
   readonly machine: MachineUsage;
 }
 
-/** Nodes measure at the end of each minute, and are asked so much later. */
+/** Nodes sample at the end of each minute, and are queried after this delay. */
 const lagMs = 3_000;
 const replyMs = 5_000;
 const historyMs = 10 * minuteMs;
-/** Questions are sent in groups, so that thousands of replies do not keep the leader from its turns. */
+/** Queries are sent in batches, so that thousands of replies do not delay the planning cycles. */
 const group = { nodes: 25, pauseMs: 25 } as const;
 const seriesAtOnce = 100;
 
 /**
- * Copies the nodes' histories into the leader's memory once a minute, so that they can still be read when a node is lost.
- * A new leader has none, and gets the whole day with its first question.
+ * Copies each node's usage history into the leader's memory once a minute, so that it stays available if the node
+ * fails. A new leader fetches the whole day with its first query.
  */
 export class UsageCollector implements UsagePort {
   readonly #port: CollectorPort;
   readonly #copies = new Map<NodeId, Copy>();
-  /** Each session is asked once a minute, however many read. */
+  /** Each session is queried at most once a minute, regardless of the number of readers. */
   readonly #asked = new WeakMap<Asked, { readonly minute: number; readonly done: Promise<void> }>();
-  /** Sessions whose history is in transit. A day's history can take minutes on a slow link, and is not requested again meanwhile. */
+  /**
+   * Sessions with a history transfer in progress. A day's history can take minutes on a slow link, and must not be
+   * requested twice.
+   */
   readonly #copying = new WeakSet<Asked>();
 
   constructor(port: CollectorPort) {
     this.#port = port;
   }
 
-  /** Runs until the signal. */
+  /** Runs until the signal aborts. */
   async run(): Promise<void> {
     const { clock, signal } = this.#port;
     while (!signal.aborted) {
-      await wait(minuteMs - ((clock.now() - lagMs) % minuteMs) + 250, signal).catch(() => undefined); // Aborted.
+      await wait(minuteMs - ((clock.now() - lagMs) % minuteMs) + 250, signal).catch(() => undefined); // Rejects only when aborted.
       await this.collect();
     }
   }
 
-  /** Asks all nodes for their news, and forgets what is older than a day. */
+  /** Fetches new samples from all nodes, and evicts samples older than a day. */
   async collect(): Promise<void> {
     await this.#update(this.#port.nodes());
     for (const [node, { history, now, aheadMs }] of this.#copies) {
@@ -100,7 +103,8 @@ export class UsageCollector implements UsagePort {
         for (const [at, sum] of steps.entries()) {
           const sample = series[span].get(first + at + Math.round(aheadMs / stepMs));
           if (sample === undefined) continue;
-          // A task counts for the part of the step in which it ran. Otherwise each update would double the sum.
+          // Weight each task by the fraction of the step in which it ran. Otherwise a service update would double the
+          // sum.
           const share = isSum ? Math.min(1, (sample.minutes * minuteMs) / stepMs) : 1;
           steps[at] = buildUsage((measure) => (sum?.[measure] ?? 0) + sample.usage[measure] * share);
         }
@@ -118,7 +122,7 @@ export class UsageCollector implements UsagePort {
       if (known !== undefined && (known.minute === minute || this.#copying.has(questions))) return known.done;
       this.#copying.add(questions);
       const copy = this.#copy(node, questions).finally(() => this.#copying.delete(questions));
-      // Readers do not wait long, but a late reply is still stored.
+      // Readers time out quickly, but a late reply is still stored.
       const done = abortable(copy, AbortSignal.timeout(replyMs));
       this.#asked.set(questions, { minute, done });
       return done;
@@ -134,11 +138,11 @@ export class UsageCollector implements UsagePort {
   }
 
   #ask(questions: Asked, topic: string, body: unknown): Promise<unknown> {
-    // The question also ends with its session, and so with the leadership.
+    // The query also fails when its session closes, which includes a loss of leadership.
     return questions.ask(topic, body, AbortSignal.timeout(replyMs));
   }
 
-  /** A node that cannot be asked, or gives no usable reply, is left out. */
+  /** Skips nodes that cannot be queried or that return an invalid reply. */
   async #each(
     nodes: readonly NodeId[],
     topic: string,

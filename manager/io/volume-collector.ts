@@ -7,14 +7,14 @@ import { parseInventoryReply } from "../../model/parse/volume-message.ts";
 import type { NodeQuestions } from "../api/port.ts";
 
 interface CollectorPort {
-  /** Each session has an object of its own. */
+  /** Each session has a distinct object. */
   questionsOf(node: NodeId): NodeQuestions | undefined;
   submit(command: Command, signal: AbortSignal): Promise<unknown>;
 }
 
 interface CollectorOptions {
   readonly log: (message: string, details: Readonly<Record<string, string>>) => void;
-  /** Aborts when the leadership ends. */
+  /** Aborts when leadership is lost. */
   readonly signal: AbortSignal;
 }
 
@@ -60,7 +60,7 @@ export class VolumeCollector {
         logged = reason;
         delayMs = retryMs;
       }
-      if (isOpen()) await wait(delayMs, signal).catch(() => undefined); // Rejects when the leadership ends.
+      if (isOpen()) await wait(delayMs, signal).catch(() => undefined); // Rejects when leadership is lost.
     }
   }
 }

@@ -7,5 +7,5 @@ const timeoutMs = 15_000;
 export async function post({ url, headers, body }: WebhookRequest, signal: AbortSignal): Promise<void> {
   const response = await postOutbound(url, { headers, body, timeoutMs, signal });
   const { statusCode = 0 } = response.resume();
-  if (statusCode < 200 || statusCode >= 300) throw new Error(`the webhook answered ${statusCode}`);
+  if (statusCode < 200 || statusCode >= 300) throw new Error(`the webhook returned HTTP status ${statusCode}`);
 }

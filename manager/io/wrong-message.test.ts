@@ -12,11 +12,11 @@ import { callerKinds, type LoneManager, methods, startManager } from "./test/lon
 import { channelNames } from "./trust.ts";
 
 /*
- * Calls every RPC as a permitted caller, with every field of the message wrong: another type, another size, another content. The manager
- * must go on, and only the caller's own rows may change.
+ * Calls every RPC as an authorized caller, with a wrong type, size or content in each field. The manager must keep
+ * running, and only the caller's own rows may change.
  */
 
-/** An encoded protobuf field, whatever the message's definition says. */
+/** Encodes a protobuf field without regard to the message definition. */
 function field(number: number, wire: number, content: Buffer): Buffer {
   const size = wire === 2 ? varint(BigInt(content.length)) : Buffer.alloc(0);
   return Buffer.concat([varint(BigInt((number << 3) | wire)), size, content]);
@@ -58,7 +58,7 @@ const plain = places.flatMap((place) => [
   ...numbers.map((number) => field(place, 1, number)),
   ...contents.map((content) => field(place, 2, content)),
 ]);
-/** Half a message, an empty one, and each of the fields above in the place of a nested message. */
+/** A truncated message, an empty message, and each field above in place of a nested message. */
 const wrong = [Buffer.alloc(0), Buffer.from([0x0a, 0x7f]), ...plain];
 const nested = places.flatMap((place) => plain.map((part) => field(place, 2, part)));
 const hello = field(1, 2, Buffer.alloc(0));
@@ -104,7 +104,7 @@ test.each([
   ["description", Buffer.from('{"networks":["x"]}'), "networks[0] must be a subnet"],
   ["dataPathAddress", "10.0.0.1\nadd rule ip skein", "data path address must be an IPv4 address"],
   ["availability", "always", 'invalid Availability: "always"'],
-])("who may join with a token and says a wrong %s makes no row", async (name, value, why) => {
+])("creates no node when a join with a valid token has an invalid %s", async (name, value, why) => {
   const before = lone.manager.store.state.count("node");
   const settings = { address: lone.address, credentials: callerKinds.nobody(), signal: AbortSignal.timeout(10_000) };
   const question = { token: "w", request: createRequest(newKey()), [name]: value };
@@ -112,7 +112,7 @@ test.each([
   expect(lone.manager.store.state.count("node")).toBe(before);
 });
 
-/** What an administrator does next. It reads the hostnames, networks and ports that nodes have reported. */
+/** Runs an admin command that reads the hostnames, networks and ports that nodes reported. */
 async function decides(name: string): Promise<void> {
   const leading = lone.manager.leading();
   const signal = AbortSignal.timeout(10_000);
@@ -122,7 +122,7 @@ async function decides(name: string): Promise<void> {
   await leading.submit({ kind: "createNetwork", spec: networkSpec(name, []) }, signal);
 }
 
-/** All rows except the callers' own. Also ignores the state of nodes that were never started. */
+/** Returns all rows except the callers' own, ignoring the status of nodes that never started. */
 function rowsOf(state: State): readonly string[] {
   const nodes = [...state.nodes()].filter(({ id }) => id !== asId("w1") && id !== asId("m2"));
   const still = nodes.map(({ meta, status, ...row }) => row);

@@ -11,7 +11,7 @@ export interface Entry {
   readonly changes: readonly Change[];
 }
 
-/** Encodes one Raft entry: everything that one turn has decided. Rows are encoded as JSON (docs/adr/0003). */
+/** Encodes the changes of one planning cycle as a Raft entry. Rows are encoded as JSON (docs/adr/0003). */
 export function encodeEntry(nowMs: Instant, changes: readonly Change[]): Uint8Array {
   const packer = new Packer();
   for (const change of changes) packer.add(change);
@@ -19,8 +19,8 @@ export function encodeEntry(nowMs: Instant, changes: readonly Change[]): Uint8Ar
 }
 
 /**
- * The reverse of encodeEntry. The bytes come from this manager's log or from another manager, so their shape is
- * trusted.
+ * The inverse of encodeEntry. The bytes come from this manager's log or from another manager, so they are not
+ * validated.
  */
 export function decodeEntry(bytes: Uint8Array): Entry {
   const { nowMs, changes, shared } = v1.Entry.decode(bytes);
@@ -29,8 +29,8 @@ export function decodeEntry(bytes: Uint8Array): Entry {
 }
 
 /**
- * Encodes rows into one entry, or into one chunk of a snapshot. What the tasks of one service have in common is encoded
- * once, and decoded into one object that they share again.
+ * Encodes rows into an entry or a snapshot chunk. Fields that a service's tasks have in common are encoded once, and
+ * decoded into a single shared object.
  */
 export class Packer {
   readonly #changes: { table: string; id: string; row: Uint8Array; shared: number }[] = [];
@@ -43,7 +43,7 @@ export class Packer {
     return this.#changes.length === 0;
   }
 
-  /** False, and the row is left out, if the result would have more than `bytesMax`. The first row is always taken. */
+  /** Returns false without adding the row if the result would exceed `bytesMax`. The first row is always added. */
   add(change: Change, bytesMax = Number.POSITIVE_INFINITY): boolean {
     const { table, id } = change;
     const part = change.table === "task" && change.row !== undefined ? this.#partOf(change.row) : nothingShared;
@@ -59,7 +59,7 @@ export class Packer {
     return v1.Entry.encode({ nowMs, changes: this.#changes, shared: this.#shared }).finish();
   }
 
-  /** The part that a task shares with others: its place among the shared parts, or its text if it has no place yet. */
+  /** Returns the task's shared fields, with their position if they are already in the entry. */
   #partOf({ spec, serviceLabels }: Task): Part {
     const known = this.#parts.get(spec);
     if (known?.place !== undefined && known.labels === serviceLabels) return known;
@@ -79,19 +79,19 @@ export class Packer {
 interface Part {
   readonly text: string;
   readonly labels?: Task["serviceLabels"];
-  /** Counted from 1; 0 if nothing is shared, undefined if the part is not in the entry yet. */
+  /** A 1-based position. 0 if nothing is shared, and undefined if the part is not in the entry yet. */
   place: number | undefined;
 }
 
 const nothingShared: Part = { text: "", place: 0 };
 
-/** The row as JSON, without the fields that it shares with others. */
+/** Returns the row as JSON, without its shared fields. */
 export function textOf({ table, row }: Change): string {
   if (table !== "task" || row === undefined) return JSON.stringify(row);
   return JSON.stringify({ ...row, spec: undefined, serviceLabels: undefined });
 }
 
-/** The fields that the tasks of one service and spec have in common, and that are most of a task's row. */
+/** The fields shared by tasks of the same service and spec. They make up most of a task's row. */
 export type Shared = Pick<Task, "spec" | "serviceLabels">;
 
 const noRow = new Uint8Array();
@@ -108,12 +108,12 @@ export interface Wire {
 }
 
 export function decodeShared(bytes: Uint8Array): Shared {
-  return JSON.parse(decoder.decode(bytes)) as Shared; // Our own bytes.
+  return JSON.parse(decoder.decode(bytes)) as Shared; // The cast is safe because Skein encoded these bytes.
 }
 
 export function decodeChange({ table, id, row, shared }: Wire, parts: readonly Shared[]): Change {
-  if (row === undefined || row === null || row.length === 0) return { table, id } as Change; // Our own bytes.
-  const own = JSON.parse(decoder.decode(row)) as object; // Likewise.
+  if (row === undefined || row === null || row.length === 0) return { table, id } as Change; // The cast is safe because Skein encoded these bytes.
+  const own = JSON.parse(decoder.decode(row)) as object; // See above.
   const part = shared ? assertPresent(parts[shared - 1], "the shared part that a row refers to") : undefined;
-  return { table, id, row: part === undefined ? own : Object.assign(own, part) } as Change; // Likewise.
+  return { table, id, row: part === undefined ? own : Object.assign(own, part) } as Change; // See above.
 }

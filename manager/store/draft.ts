@@ -3,30 +3,30 @@ import type { Change, Rows, TableName } from "../../model/cluster/view.ts";
 import { type IndexName, tableNames } from "./index.ts";
 import { emptyTables, type IndexedView, type IsHidden, Reads } from "./reads.ts";
 
-/** Writes on top of a view that nobody else sees until Raft commits them. */
+/** A set of uncommitted writes on top of a view. The writes are invisible elsewhere until Raft commits them. */
 export interface Draft extends IndexedView {
   put<Name extends TableName>(table: Name, row: Rows[Name]): void;
-  /** Like `put`, for callers that have just read the row that is to be replaced. */
+  /** Like `put`, but skips the lookup for callers that already have the current row. */
   replace<Name extends TableName>(table: Name, before: Rows[Name] | undefined, row: Rows[Name]): void;
   drop(table: TableName, id: string): void;
-  /** One change per row, however often it was written. */
+  /** Returns one change per row, even if the row was written several times. */
   changes(): readonly Change[];
   /** True if nothing was written. */
   readonly empty: boolean;
   /**
-   * Whether this draft, or one below it, has written or dropped the row: then its version is no longer the committed
-   * one.
+   * Whether this draft or a parent draft has written or deleted the row. If so, the row differs from its committed
+   * version.
    */
   touched(table: TableName, id: string): boolean;
-  /** What this draft is written on top of. */
+  /** The underlying view. */
   readonly base: IndexedView;
-  /** The row without this draft's writes. */
+  /** Returns the row as it was before this draft's writes. */
   before<Name extends TableName>(table: Name, id: string): Rows[Name] | undefined;
-  /** Calls `listener` for every write from now on. There can be only one. */
+  /** Calls `listener` for every subsequent write. Only one listener is supported. */
   onWrite(listener: (write: Write) => void): void;
 }
 
-/** One row before and after it was written; `undefined` where there is none. */
+/** A row before and after a write. Either side is undefined if the row does not exist. */
 export type Write = {
   readonly [Table in TableName]: {
     readonly table: Table;
@@ -37,7 +37,8 @@ export type Write = {
 }[TableName];
 
 /**
- * A draft that sees `base` through its own writes. `base` may be a draft itself and must not be written to meanwhile.
+ * Creates a draft on top of `base`. `base` may itself be a draft, and must not be modified while the new draft is in
+ * use.
  */
 export function draftOf(base: IndexedView): Draft {
   return new Overlay(base);
@@ -52,8 +53,8 @@ export function absorb(draft: Draft, sub: Draft): void {
 }
 
 /**
- * Notes the version in which the row's spec last changed. Managers write to these rows as well, but only another user's
- * change may make a user's update fail.
+ * Records the version at which the row's spec last changed. Managers also write to these rows, but only another user's
+ * change should cause a version conflict.
  */
 function withSpecIndex<Row extends { readonly meta: Meta; readonly spec?: unknown }>(
   before: Row | undefined,
@@ -66,7 +67,7 @@ function withSpecIndex<Row extends { readonly meta: Meta; readonly spec?: unknow
 
 class Overlay extends Reads implements Draft {
   readonly base: IndexedView;
-  readonly #written = emptyTables("when asked");
+  readonly #written = emptyTables("lazy");
   readonly #dropped = new Map<TableName, Set<string>>();
   /** The collected changes, valid until the next write. */
   #changes: readonly Change[] | undefined;
@@ -87,7 +88,7 @@ class Overlay extends Reads implements Draft {
     this.#changes = undefined;
     this.#dropped.get(table)?.delete(row.id);
     this.#written[table].put(after);
-    this.#listener?.({ table, id: row.id, before, after } as Write); // The signature says that they belong together.
+    this.#listener?.({ table, id: row.id, before, after } as Write); // The signature guarantees that the rows belong to the table.
   }
 
   drop(table: TableName, id: string): void {
@@ -96,7 +97,7 @@ class Overlay extends Reads implements Draft {
     this.#changes = undefined;
     this.#written[table].drop(id);
     if (this.base.get(table, id) !== undefined) this.#hide(table, id);
-    this.#listener?.({ table, id, before, after: undefined } as Write); // Likewise.
+    this.#listener?.({ table, id, before, after: undefined } as Write); // The signature guarantees that the row belongs to the table.
   }
 
   before<Name extends TableName>(table: Name, id: string): Rows[Name] | undefined {
@@ -123,7 +124,7 @@ class Overlay extends Reads implements Draft {
     for (const table of tableNames) {
       for (const id of this.#dropped.get(table) ?? []) changes.push({ table, id });
       for (const row of this.#written[table].all()) {
-        changes.push({ table, id: row.id, row } as Change); // Table and row are of one kind: they come from one table.
+        changes.push({ table, id: row.id, row } as Change); // The cast is safe because the row comes from this table.
       }
     }
     return changes;
@@ -184,5 +185,5 @@ class Overlay extends Reads implements Draft {
 }
 
 function put<Name extends TableName>(draft: Draft, table: Name, row: Rows[TableName]): void {
-  draft.put(table, row as Rows[Name]); // A change pairs table and row; the pair is lost when both become arguments.
+  draft.put(table, row as Rows[Name]); // A change's row always matches its table, but separate arguments lose that type relationship.
 }

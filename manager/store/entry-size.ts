@@ -1,12 +1,14 @@
 import type { Change } from "../../model/cluster/view.ts";
 import type { Task } from "../../model/task/task.ts";
 
-/** The fields of a task that decide the size of its row. A task that is not created yet has no status. */
+/** The task fields that determine the size of its row. A task that has not been created yet has no status. */
 export type SizedTask = Pick<Task, "spec" | "ports"> & {
   readonly [Field in "serviceLabels" | "status" | "restart" | "genericResources"]?: Task[Field] | undefined;
 };
 
-/** Estimates the bytes of a Raft entry while it grows. Encoding thousands of task rows only to measure them would take too long. */
+/**
+ * Estimates the size of a growing Raft entry. Encoding thousands of task rows just to measure them would be too slow.
+ */
 export class EntrySize {
   #bytes = 0;
   /** An entry holds each pair of spec and labels once, however many tasks have the pair. */
@@ -22,7 +24,7 @@ export class EntrySize {
     else this.addBytes(jsonBytes(change.row));
   }
 
-  /** Tolerates missing fields, as rows of older versions may have. */
+  /** Tolerates missing fields in rows written by older versions. */
   addTask({ spec, serviceLabels, ports = [], status, restart, genericResources = [] }: SizedTask): void {
     if (!this.#shared.has(spec) || this.#shared.get(spec) !== serviceLabels) {
       this.#shared.set(spec, serviceLabels);
@@ -42,7 +44,7 @@ export class EntrySize {
 
 const measured = new WeakMap<object, number>();
 
-/** The bytes of an immutable value as JSON. Each object is measured once. */
+/** Returns the JSON size of an immutable value in bytes. The result is cached per object. */
 export function jsonBytes(value: object | undefined): number {
   if (typeof value !== "object" || value === null) return 0;
   const bytes = measured.get(value) ?? Buffer.byteLength(JSON.stringify(value));
@@ -54,5 +56,8 @@ export function textBytes(text: string | undefined): number {
   return typeof text === "string" ? Buffer.byteLength(text) : 0;
 }
 
-/** Upper bounds in practice: a task's row without its spec and texts, a port or generic resource, a network attachment, a deletion. */
+/**
+ * Practical upper bounds for a task row without its spec and strings, a port or generic resource, a network attachment,
+ * and a deletion.
+ */
 const [taskBytes, itemBytes, attachmentBytes, dropBytes] = [670, 100, 160, 40];

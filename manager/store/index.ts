@@ -8,24 +8,22 @@ import type { PortConfig, TaskSpec } from "../../model/service/spec.ts";
 import { isTerminal, type Task } from "../../model/task/task.ts";
 import type { Keys } from "./table.ts";
 
-/**
- * The secondary indexes: for each table, the keys under which a row is found. Rows may stand under no key or several.
- */
+/** The secondary indexes of each table. An index maps a row to zero or more keys. */
 export const indexes = {
   cluster: {},
   node: {
     slice: (node: Node) => `${node.slice}`,
-    /** The block of the mesh, of 256 slices, that has the node's slice. */
+    /** The block of 256 node indexes that contains this node's index. */
     block: (node: Node) => `${node.slice >>> 8}`,
   },
   service: {
     name: (service: Service) => (service.removedAt === undefined ? nameKey(service.spec.Name) : undefined),
     network: (service: Service) => networksOf(service).map(({ Target }) => Target),
-    /** Virtual addresses, held until the row is gone. */
+    /** Virtual IPs stay reserved until the row is deleted. */
     address: (service: Service) => service.endpoint.virtualIps.map((ip) => addressKey(ip.networkId, ip.address)),
     /**
-     * Published ports of both modes, whether the user or Skein chose them. They are free as soon as a user removes the
-     * service.
+     * Published ports in both modes, whether chosen by the user or by Skein. They are released as soon as a user
+     * removes the service.
      */
     port: (service: Service) => (service.removedAt === undefined ? publishedPorts(service).map(portKey) : undefined),
     trait: traitsOf,
@@ -36,7 +34,7 @@ export const indexes = {
   task: {
     service: (task: Task) => task.serviceId,
     node: (task: Task) => task.nodeId,
-    /** The tasks of standalone containers, by node. A damaged row without a spec must still be applied. */
+    /** Tasks of standalone containers, by node. A corrupt row without a spec must still be applied. */
     standalone: ({ spec, nodeId }: Partial<Task>) => (spec?.Runtime === "attachment" ? nodeId : undefined),
     network: ({ attachments }: Task) =>
       attachments.length === 0 ? undefined : attachments.map(({ networkId }) => networkId),
@@ -63,12 +61,12 @@ export const indexes = {
   keyedChange: {},
 } as const satisfies { readonly [Table in TableName]: Readonly<Record<string, Keys<Rows[Table]>>> };
 
-/** All tables that this version knows. */
-export const tableNames = Object.keys(indexes) as readonly TableName[]; // Its type requires every table and no other.
+/** All tables that this version supports. */
+export const tableNames = Object.keys(indexes) as readonly TableName[]; // The cast is safe because `indexes` has exactly one key per table.
 
 export type IndexName<Table extends TableName> = keyof (typeof indexes)[Table] & string;
 
-/** The key of a name: as in DNS, names that differ only in case are the same. */
+/** Returns the index key for a name. As in DNS, names are case-insensitive. */
 export function nameKey(name: string): string {
   return name.toLowerCase();
 }
@@ -83,7 +81,7 @@ export function portKey(port: PortConfig): string {
   return `${port.Protocol}/${port.PublishedPort}`;
 }
 
-/** The networks of a service's tasks, whether the spec names them in the template or outside of it. */
+/** Returns a service's networks, from either the task template or the top level of the spec. */
 export function networksOf(service: Pick<Service, "spec">): NonNullable<Service["spec"]["Networks"]> {
   const { TaskTemplate, Networks = [] } = service.spec;
   const wanted = TaskTemplate.Networks ?? [];
@@ -95,7 +93,7 @@ function publishedPorts(service: Service): readonly PortConfig[] {
   return [...asked, ...service.endpoint.ports].filter((port) => (port.PublishedPort ?? 0) > 0);
 }
 
-/** Kinds of service that have to be found quickly when something happens to a node, or on every node. */
+/** Service categories that must be found quickly when a node changes, or that affect every node. */
 function traitsOf(service: Service): readonly ("everywhere" | "balanced" | "ingress" | "removed")[] {
   if (service.removedAt !== undefined) return ["removed"];
   const { Global, GlobalJob } = service.spec.Mode;
@@ -107,7 +105,7 @@ function traitsOf(service: Service): readonly ("everywhere" | "balanced" | "ingr
   ];
 }
 
-/** An older version may have stored an invalid spec, which must not keep an entry from being applied. */
+/** An older version may have stored an invalid spec, which must not prevent an entry from being applied. */
 function keysInSpec(keysOf: (spec: TaskSpec) => readonly string[] | undefined): Keys<Service> {
   return ({ removedAt, spec }) => {
     try {

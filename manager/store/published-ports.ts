@@ -9,10 +9,7 @@ import type { PortConfig, ServiceSpec } from "../../model/service/spec.ts";
 import { portKey } from "./index.ts";
 import type { IndexedView } from "./reads.ts";
 
-/**
- * Throws unless every port that the spec publishes is free: no other service, no part of the cluster and no process on
- * a host uses it.
- */
+/** Throws if a port that the spec publishes is used by another service, by the cluster itself or by a host process. */
 export function refuseTakenPorts(view: IndexedView, spec: ServiceSpec, own: Service | undefined): void {
   const ports = spec.EndpointSpec?.Ports ?? [];
   if (ports.some((port) => port.PublishMode === "ingress") && !hasIngress(view)) {
@@ -21,7 +18,7 @@ export function refuseTakenPorts(view: IndexedView, spec: ServiceSpec, own: Serv
     });
   }
   const published = ports.filter((port) => (port.PublishedPort ?? 0) > 0);
-  // A port that the service's spec has already is not checked: what listens there may be the service's own process.
+  // Skip ports that the service already publishes, because the listener may be the service's own process.
   const held = new Set(own?.spec.EndpointSpec?.Ports?.map(portKey));
   const fresh = published.filter((port) => !held.has(portKey(port)));
   const nodes = fresh.length === 0 ? [] : [...view.nodes()];
@@ -36,7 +33,10 @@ export function refuseTakenPorts(view: IndexedView, spec: ServiceSpec, own: Serv
   }
 }
 
-/** Whether managers must not choose a port, given as "udp/30000": a service publishes it, or the nodes' tunnels use it. */
+/**
+ * Whether a port such as "udp/30000" is unavailable for automatic assignment, because a service publishes it or the
+ * overlay tunnels use it.
+ */
 export function isPortTaken(view: IndexedView, key: string): boolean {
   return view.has("service", "port", key) || isTunnelPort(view, key);
 }
@@ -54,8 +54,8 @@ function hasIngress(view: IndexedView): boolean {
 }
 
 /**
- * Refuses the cluster's own ports. The mesh answers on every node, and would take what other members and workers send
- * to managers.
+ * Rejects ports that the cluster itself uses. The routing mesh runs on every node, and would intercept the traffic
+ * between nodes.
  */
 function refuseClusterPort(
   { Protocol, PublishedPort }: PortConfig,
@@ -66,12 +66,12 @@ function refuseClusterPort(
     Protocol === "tcp"
       ? nodes.some(({ manager }) => manager?.address.endsWith(`:${PublishedPort}`))
       : Protocol === "udp" && tunnelPortsOf(cluster).includes(PublishedPort);
-  if (isOwn) throw invalid(`port '${PublishedPort}' is the cluster's own: publish another one`);
+  if (isOwn) throw invalid(`port '${PublishedPort}' is reserved for cluster communication: publish a different port`);
 }
 
 /**
- * Refuses ports on which processes of the hosts listen. To publish port 22, for example, would lock everybody out of
- * ssh, on all nodes at once.
+ * Rejects ports that host processes listen on. For example, publishing port 22 would block SSH access to all nodes at
+ * once.
  */
 function refuseListeners({ Protocol, PublishMode, PublishedPort = 0 }: PortConfig, nodes: readonly Node[]): void {
   if (Protocol !== "tcp" || PublishMode !== "ingress") return;
@@ -79,14 +79,14 @@ function refuseListeners({ Protocol, PublishMode, PublishedPort = 0 }: PortConfi
   if (names.length === 0) return;
   const shown = names.length > 3 ? `${names.slice(0, 3).join(", ")} and ${names.length - 3} more` : names.join(", ");
   throw invalid(
-    `port '${PublishedPort}' belongs to a process of the host on ${shown}, which would get no connections any more: ` +
-      `publish another one, or stop the process (nodes look every 20 seconds), or say label ${takePortsLabel}=true`,
+    `port '${PublishedPort}' is in use by a host process on ${shown}, which would stop receiving connections: ` +
+      `publish a different port, stop the process (nodes check every 20 seconds), or set the label ${takePortsLabel}=true`,
   );
 }
 
 /**
- * Refuses a port that another service has. Only in host mode may two services publish the same port: the scheduler
- * keeps their tasks on different nodes.
+ * Rejects a port that another service publishes. Two services may share a port only in host mode, where the scheduler
+ * places their tasks on different nodes.
  */
 function refuseSharedPort(port: PortConfig, other: Service): void {
   const theirs = [...other.endpoint.ports, ...(other.spec.EndpointSpec?.Ports ?? [])].filter(

@@ -14,13 +14,13 @@ import type { Task } from "../../model/task/task.ts";
 import { addressKey, type IndexName, indexes, nameKey } from "./index.ts";
 import { type Indexed, Table } from "./table.ts";
 
-/** A view that can also be searched through its indexes. Rows with `removedAt` are in it, but are not found by name. */
+/** A view with secondary index lookups. It includes rows with `removedAt`, but name lookups do not return them. */
 export interface IndexedView extends View {
   get<Name extends TableName>(table: Name, id: string): Rows[Name] | undefined;
   all<Name extends TableName>(table: Name): Iterable<Rows[Name]>;
-  /** The rows under `key`, as a copy: callers may write while they go through it. */
+  /** Returns a copy of the rows under `key`, so callers may write while they iterate. */
   find<Name extends TableName>(table: Name, index: IndexName<Name>, key: string): readonly Rows[Name][];
-  /** Whether there is a row under `key` for which `isHidden` is not true. */
+  /** Whether any row under `key` is not hidden by `isHidden`. */
   has<Name extends TableName>(table: Name, index: IndexName<Name>, key: string, isHidden?: IsHidden<Name>): boolean;
   tasksOfService(id: ServiceId): readonly Task[];
   tasksOfNode(id: NodeId): readonly Task[];
@@ -48,7 +48,10 @@ export function emptyTables(indexed: Indexed): Tables {
   };
 }
 
-/** The model's View, built on four generic reads: the committed state and drafts differ only in those. */
+/**
+ * Implements View on top of four generic read methods, which are all that the committed state and drafts need to
+ * provide.
+ */
 export abstract class Reads implements IndexedView {
   abstract get<Name extends TableName>(table: Name, id: string): Rows[Name] | undefined;
   abstract all<Name extends TableName>(table: Name): Iterable<Rows[Name]>;
@@ -141,7 +144,7 @@ export abstract class Reads implements IndexedView {
   }
 }
 
-/** Whether a task or a service holds that address of the network. */
+/** Whether a task or a service uses this address on the network. */
 export function isAddressTaken(view: IndexedView, networkId: NetworkId, address: string): boolean {
   const key = addressKey(networkId, address);
   return view.has("task", "address", key) || view.has("service", "address", key);

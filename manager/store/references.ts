@@ -7,8 +7,8 @@ import { refuseTakenPorts } from "./published-ports.ts";
 import type { IndexedView } from "./reads.ts";
 
 /**
- * The spec with ids instead of names for its networks. Throws Docker's error if a secret, config or network in the spec
- * does not exist, or a port is taken. `service` is the service that is changed, if there is one.
+ * Replaces network names in the spec with IDs. Throws Docker's error if a referenced secret, config or network does not
+ * exist, or if a port is in use. `service` is the service being updated, if any.
  */
 export function resolvedSpec(view: IndexedView, spec: ServiceSpec, service: Service | undefined): ServiceSpec {
   requirePayloads(view, spec);
@@ -28,11 +28,9 @@ function resolve(view: IndexedView, networks: readonly NetworkAttachmentConfig[]
   return networks.map((network) => ({ ...network, Target: resolveNetwork(view, network.Target).id }));
 }
 
-/**
- * The network that a spec names, by id or name. Throws Docker's error if it does not exist or services may not use it.
- */
+/** Looks up a network by ID or name. Throws Docker's error if it does not exist or services cannot attach to it. */
 export function resolveNetwork(view: IndexedView, target: string): Network {
-  // A name that is also the start of an id still means the name: only whole ids are looked up.
+  // Only full IDs match, so a name that is also an ID prefix is treated as a name.
   const byId = view.get("network", target);
   const network = byId?.removedAt === undefined ? (byId ?? view.networkByName(target)) : undefined;
   if (network === undefined) throw new SkeinError("UNKNOWN", { reason: `network ${target} not found` });
@@ -42,7 +40,7 @@ export function resolveNetwork(view: IndexedView, target: string): Network {
   return network;
 }
 
-/** Throws if a secret or config does not exist, or has another name than the spec says. */
+/** Throws if a secret or config does not exist, or if its name differs from the name in the spec. */
 function requirePayloads(view: IndexedView, spec: ServiceSpec): void {
   const { Secrets = [], Configs = [] } = spec.TaskTemplate.ContainerSpec;
   const secrets = Secrets.filter(({ SecretID, SecretName }) => !isNamed(view.get("secret", SecretID), SecretName));

@@ -7,11 +7,11 @@ const changeTag = 0x12;
 const sharedTag = 0x1a;
 
 /**
- * Decodes a snapshot from a byte stream that may be cut at any point.
+ * Decodes a snapshot from a byte stream that may be split at any point.
  *
- * A snapshot is a sequence of `Entry` messages without delimiters. Each contains its changes and then its shared parts,
- * which are numbered per message. So a message ends where a change follows a shared part. The end of a message without
- * shared parts cannot be seen, and does not matter.
+ * A snapshot is a sequence of `Entry` messages without delimiters. Each message contains its changes and then its
+ * shared parts, which are numbered per message. A message therefore ends where a change follows a shared part. The end
+ * of a message without shared parts is undetectable, but also irrelevant.
  */
 export class SnapshotDecoder {
   readonly #onRow: (change: Change) => void;
@@ -75,7 +75,7 @@ interface Field {
   readonly end: number;
 }
 
-/** Undefined if the field's tag and length have not arrived completely. */
+/** Returns undefined if the field's tag and length are incomplete. */
 function fieldAt(bytes: Uint8Array, at: number): Field | undefined {
   const tag = bytes[at];
   if (tag === undefined) return undefined;

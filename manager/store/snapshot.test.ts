@@ -46,7 +46,7 @@ function imagesOf(of: State): readonly string[] {
   return [...of.all("task")].map(({ id, spec }) => `${id} ${spec.ContainerSpec.Image}`);
 }
 
-test("restores every task with its own spec when a large snapshot is cut at arbitrary points", () => {
+test("restores every task with the correct spec when a large snapshot is split at arbitrary points", () => {
   expect([...captureSnapshot(state)].length).toBeGreaterThan(5);
   const sizes = fc.array(fc.integer({ min: 1, max: 400_000 }), { maxLength: 8 }).map((more) => [50_021, ...more]);
   const property = fc.property(sizes, (cuts) => {

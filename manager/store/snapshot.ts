@@ -8,7 +8,7 @@ import { type State, stateOf } from "./state.ts";
 
 const chunkBytesMax = 1_000_000;
 
-/** Consumes the bytes of a snapshot in order. They may be cut at any point. */
+/** Consumes the bytes of a snapshot in order. The chunks may be split at any point. */
 export interface SnapshotSink {
   push(bytes: Uint8Array): void;
 }
@@ -19,8 +19,8 @@ export interface CapturedSnapshot extends Iterable<Uint8Array> {
 }
 
 /**
- * The whole state as chunks of at most 1 MB (more only where one row is larger). The rows are those at the time of the
- * call: they are immutable, so keeping them is enough, and encoding can take its time while new entries are applied.
+ * Captures the whole state as chunks of at most 1 MB, unless a single row is larger. Rows are immutable, so holding
+ * references is enough, and encoding can proceed while new entries are applied.
  */
 export function captureSnapshot(state: State): CapturedSnapshot {
   const captured = state.tableNames.flatMap((table) => changesOf(state, table));
@@ -37,7 +37,7 @@ export function restoreSnapshot(): SnapshotSink & { finish(index: number): State
       decoder.finish();
       assert(
         rows.every((change) => (change.row?.meta.version ?? 0) <= index),
-        "a snapshot holds nothing younger than itself",
+        "a snapshot contains no row newer than its index",
       );
       return stateOf(rows, index);
     },
@@ -59,7 +59,7 @@ function verifierOf(captured: readonly Change[]): SnapshotSink & { finish(): voi
     if (decoded.table !== original?.table || decoded.id !== original.id) return false;
     if (textOf(decoded) !== textOf(original)) return false;
     if (decoded.table !== "task") return true;
-    const [left, right] = [decoded.row as Task, original.row as Task]; // Snapshots contain no dropped rows.
+    const [left, right] = [decoded.row as Task, original.row as Task]; // The casts are safe because snapshots contain no deletions.
     return isSamePart(left.spec, right.spec) && isSamePart(left.serviceLabels, right.serviceLabels);
   };
   const decoder = new SnapshotDecoder((change) => {
@@ -78,7 +78,7 @@ function verifierOf(captured: readonly Change[]): SnapshotSink & { finish(): voi
 
 function changesOf(state: IndexedView, table: TableName): Change[] {
   const rows = [...state.all(table)];
-  return rows.map((row) => ({ table, id: row.id, row }) as Change); // Both are of one kind: they come from one table.
+  return rows.map((row) => ({ table, id: row.id, row }) as Change); // The cast is safe because the row comes from this table.
 }
 
 function* chunks(captured: readonly Change[]): Generator<Uint8Array> {

@@ -8,11 +8,11 @@ import { Table } from "./table.ts";
 
 /** The committed rows. */
 export interface State extends IndexedView {
-  /** Raft index of the entry that was applied last. */
+  /** The Raft index of the last applied entry. */
   readonly index: number;
-  /** The number of rows in a table, without a look at any of them. */
+  /** Returns the number of rows in a table in constant time. */
   count(table: TableName): number;
-  /** The names of all tables, including those that only a newer version knows. */
+  /** The names of all tables, including tables that only a newer version supports. */
   readonly tableNames: readonly TableName[];
 }
 
@@ -21,28 +21,28 @@ type Row = Rows[TableName];
 export interface AppliedChange {
   readonly change: Change;
   readonly before?: Row;
-  /** Who asked for the change of this row; absent if nobody did. */
+  /** The user who requested the change, if any. */
   readonly by?: string;
   /** The entry's time. */
   readonly at: Instant;
 }
 
-/** The state of a new cluster: no rows at all. */
+/** Creates the empty state of a new cluster. */
 export function createState(): State {
   return new Committed();
 }
 
 /**
- * Applies an entry. Nothing else writes to the committed state. All managers must come to the same result, so this
- * function reads nothing but its two arguments. Every row that is put gets the entry's index as version and its time as
- * updatedAt. Returns the changes, each with the row before.
+ * Applies an entry. This is the only function that writes to the committed state. It must be deterministic, so it reads
+ * only its two arguments. Each written row gets the entry's index as its version and the entry's time as `updatedAt`.
+ * Returns the changes, each with the previous row.
  */
 export function apply(
   state: State,
   entry: { readonly index: number; readonly nowMs: Instant; readonly changes: readonly Change[] },
 ): readonly AppliedChange[] {
-  assert(state instanceof Committed, "apply writes to committed state, not to a draft");
-  assert(entry.index > state.index, `entries arrive in order: ${entry.index} comes after ${state.index}`);
+  assert(state instanceof Committed, "apply requires the committed state, not a draft");
+  assert(entry.index > state.index, `entries are applied in order: ${entry.index} must be greater than ${state.index}`);
   const { index, nowMs: at } = entry;
   const stamp = stamper(index, at);
   const authors = authorsIn(entry.changes);
@@ -58,7 +58,7 @@ export function apply(
   return applied;
 }
 
-/** The users who have asked for this entry, by the ids of the rows that they have changed. Most entries have none. */
+/** Maps the ID of each changed row to the user who requested the change. Most entries have no such user. */
 function authorsIn(changes: readonly Change[]): ReadonlyMap<string, string> | undefined {
   let authors: Map<string, string> | undefined;
   for (const { table, row } of changes) {
@@ -69,7 +69,7 @@ function authorsIn(changes: readonly Change[]): ReadonlyMap<string, string> | un
   return authors;
 }
 
-/** A state rebuilt from rows that were committed before, versions and all. For snapshots. */
+/** Rebuilds a state from the rows of a snapshot, keeping their versions. */
 export function stateOf(rows: Iterable<Change>, index: number): State {
   const state = new Committed();
   for (const change of rows) alter(state, change);
@@ -85,7 +85,7 @@ class Committed extends Reads implements State {
     return this.tables[table].size;
   }
   get tableNames(): readonly TableName[] {
-    return Object.keys(this.tables) as TableName[]; // Other tables have rows as well.
+    return Object.keys(this.tables) as TableName[]; // Tables from newer versions hold rows too.
   }
   override get<Name extends TableName>(table: Name, id: string): Rows[Name] | undefined {
     return this.tables[table].get(id);
@@ -106,7 +106,10 @@ class Committed extends Reads implements State {
   }
 }
 
-/** Rows with the same createdAt share one `meta`: that holds for most rows of an entry, and there are very many. */
+/**
+ * Rows with the same `createdAt` share one `meta` object. This saves memory, because it applies to most rows in an
+ * entry.
+ */
 function stamper(version: number, updatedAt: Instant): (change: Change) => Change {
   let meta: Meta = { version, createdAt: updatedAt, updatedAt };
   return ({ table, id, row }) => {
@@ -117,18 +120,18 @@ function stamper(version: number, updatedAt: Instant): (change: Change) => Chang
       return { table, id, row: { ...row, meta: own } } as Change; // See below.
     }
     if (createdAt !== meta.createdAt) meta = { version, createdAt, updatedAt };
-    return { table, id, row: { ...row, meta } } as Change; // TypeScript loses that table and row belong together.
+    return { table, id, row: { ...row, meta } } as Change; // TypeScript cannot infer that the row matches the table.
   };
 }
 
-/** Writes one change. Returns the row before. */
+/** Writes one change and returns the previous row. */
 function alter(state: Committed, { table, id, row }: Change): Row | undefined {
-  // While a cluster is upgraded, a newer leader may write to a table that this version does not know. Its rows are kept
-  // for the versions that do.
+  // During an upgrade, a newer leader may write to a table that this version does not support. Its rows are preserved
+  // for newer versions.
   if (!Object.hasOwn(state.tables, table)) Object.assign(state.tables, { [table]: new Table({}, "always") });
   return row === undefined ? state.tables[table].drop(id) : write(state, table, row);
 }
 
 function write<Name extends TableName>(state: Committed, table: Name, row: Row): Row | undefined {
-  return state.tables[table].put(row as Rows[Name]); // TypeScript loses that table and row belong together.
+  return state.tables[table].put(row as Rows[Name]); // TypeScript cannot infer that the row matches the table.
 }

@@ -35,7 +35,7 @@ function commit(state: State, write: (draft: Draft) => void): ReturnType<typeof 
   return apply(state, { index: state.index + 1, nowMs: 5_000, changes: draft.changes() });
 }
 
-test("apply stamps every row with the entry's index and time, and answers the row before", () => {
+test("apply stamps every row with the entry's index and time, and returns the previous row", () => {
   const state = stateWith((draft) => draft.put("config", config("a")));
   expect(state.config(asId("a"))?.meta).toEqual({ version: 1, createdAt: 1, updatedAt: 5_000 });
   const before = state.config(asId("a"));
@@ -47,21 +47,21 @@ test("apply stamps every row with the entry's index and time, and answers the ro
   expect(state.index).toBe(3);
 });
 
-test("apply refuses an entry that does not move forward, and a draft as state", () => {
+test("apply rejects an out-of-order entry, and rejects a draft", () => {
   const state = stateWith((draft) => draft.put("config", config("a")));
   expect(() => apply(state, { index: 1, nowMs: 0, changes: [] })).toThrow(AssertionError);
   expect(() => apply({ ...state, index: 9 }, { index: 10, nowMs: 0, changes: [] })).toThrow(AssertionError);
 });
 
-test.each(createState().tableNames)("what is written to the table %s is among a draft's changes", (table) => {
+test.each(createState().tableNames)("includes writes to the %s table in a draft's changes", (table) => {
   const draft = draftOf(createState());
   const row = { id: "a", meta: newMeta(1) };
-  draft.put(table, row as never); // Whatever else a row of this table has is not read.
+  draft.put(table, row as never); // No other fields of the row are read.
   expect(draft.empty).toBe(false);
   expect(draft.changes()).toMatchObject([{ table, id: "a", row: { id: "a" } }]);
 });
 
-test("a draft sees its own writes and leaves the base alone; absorbed, they are the outer draft's", () => {
+test("isolates a draft's writes from its base until they are merged into the parent draft", () => {
   const state = stateWith((draft) => {
     draft.put("service", service("s1", "web"));
     draft.put("config", config("a"));
@@ -84,7 +84,7 @@ test("a draft sees its own writes and leaves the base alone; absorbed, they are 
   expect(state.serviceByName("web")?.id).toBe("s1");
 });
 
-test("what is put and dropped again was never written", () => {
+test("records no change for a row that is created and deleted in the same draft", () => {
   const draft = draftOf(createState());
   draft.put("config", config("a"));
   expect(draft.empty).toBe(false);
@@ -92,7 +92,7 @@ test("what is put and dropped again was never written", () => {
   expect([draft.empty, draft.changes()]).toEqual([true, []]);
 });
 
-test("an entry comes back from its bytes as it was", () => {
+test("decodes an encoded entry to the original value", () => {
   const changes = [
     { table: "config", id: "ä", row: config("ä") },
     { table: "task", id: "t", row: sampleTask("t") },
@@ -101,7 +101,7 @@ test("an entry comes back from its bytes as it was", () => {
   expect(decodeEntry(encodeEntry(1_700_000_000_123, changes))).toEqual({ nowMs: 1_700_000_000_123, changes });
 });
 
-test("a snapshot is of the moment it was asked for, in chunks, and restores to the same state", () => {
+test("captures a point-in-time snapshot in chunks, and restores the same state", () => {
   const big = "x".repeat(400_000);
   const state = stateWith((draft) => {
     for (let number = 0; number < 10; number += 1) draft.put("config", config(`c${number}`, big));
@@ -122,7 +122,7 @@ test("a snapshot is of the moment it was asked for, in chunks, and restores to t
   expect(() => restored.finish(0)).toThrow(AssertionError);
 });
 
-test("rows of a table that only a newer leader knows are kept for those who know it", () => {
+test("preserves the rows of a table that only a newer version supports", () => {
   const row = config("v1");
   const { id } = row;
   const written = [{ table: "volume", id, row }] as unknown as readonly Change[];
@@ -137,7 +137,7 @@ test("rows of a table that only a newer leader knows are kept for those who know
   expect([...copy.all("volume" as "config")]).toEqual([]);
 });
 
-/* Compares the indexes with a search through all rows, on a state and on two drafts on top of each other. */
+/* Compares index lookups with a full scan, on a state and on two nested drafts. */
 const move = fc.tuple(
   fc.constantFrom("t1", "t2", "t3"),
   fc.constantFrom("a", "b", undefined),
@@ -145,9 +145,9 @@ const move = fc.tuple(
   fc.boolean(),
 );
 
-test("indexes find what looking through everything finds", () => {
+test("returns the same rows from an index as from a full scan", () => {
   fc.assert(
-    // A draft keeps an index from its first use on, which may come before, between or after its writes.
+    // A draft builds an index on first use, which may happen before, between or after its writes.
     fc.property(fc.array(fc.tuple(fc.constantFrom(0, 1, 2), move, fc.boolean()), { maxLength: 30 }), (moves) => {
       const state = createState();
       let outer = draftOf(state);

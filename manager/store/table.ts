@@ -1,14 +1,15 @@
-/** The keys under which an index has a row: one, several, or none. */
+/** Returns a row's index keys: none, one or several. */
 export type Keys<Row> = (row: Row) => string | readonly string[] | undefined;
 
 /**
- * Holds a row's newest version. Indexes point to the place, so that a new version with the same keys leaves them alone.
+ * Holds the latest version of a row. Indexes point to this cell, so an update that keeps the same keys does not touch
+ * them.
  */
 interface Place<Row> {
   row: Row;
 }
 
-/** The places under each key. Most keys have only one: it is stored without a set, which costs a tenth. */
+/** Maps each key to its cells. Most keys have a single cell, which is stored without a Set at a tenth of the cost. */
 type Found<Row> = Map<string, Place<Row> | Set<Place<Row>>>;
 
 interface Index<Row> {
@@ -17,16 +18,14 @@ interface Index<Row> {
   readonly found: Found<Row>;
 }
 
-/**
- * Whether a table keeps its indexes from the beginning or from their first use: a draft hardly ever needs most of them.
- */
-export type Indexed = "always" | "when asked";
+/** Whether a table builds its indexes up front or on first use. A draft rarely needs most of its indexes. */
+export type Indexed = "always" | "lazy";
 
-/** Rows by id, which are also found by the keys that the table's indexes give them. */
+/** Stores rows by ID, with secondary indexes. */
 export class Table<Row extends { readonly id: string }> {
   readonly #places = new Map<string, Place<Row>>();
   readonly #definitions: Readonly<Record<string, Keys<Row>>>;
-  /** The indexes that are kept. They are few, and every write goes through all of them. */
+  /** The indexes built so far. There are few, and every write updates all of them. */
   readonly #indexes: Index<Row>[] = [];
 
   constructor(definitions: Readonly<Record<string, Keys<Row>>>, indexed: Indexed) {
@@ -46,7 +45,7 @@ export class Table<Row extends { readonly id: string }> {
     for (const { row } of this.#places.values()) yield row;
   }
 
-  /** Returns the row that this one replaces. */
+  /** Returns the replaced row. */
   put(row: Row): Row | undefined {
     const place = this.#places.get(row.id);
     if (place === undefined) {
@@ -63,7 +62,7 @@ export class Table<Row extends { readonly id: string }> {
     return before;
   }
 
-  /** Returns the row that was dropped. */
+  /** Returns the deleted row. */
   drop(id: string): Row | undefined {
     const place = this.#places.get(id);
     if (place === undefined) return undefined;
@@ -74,14 +73,14 @@ export class Table<Row extends { readonly id: string }> {
     return place.row;
   }
 
-  /** The rows under `key`, as an array: the table may be written to while the caller goes through it. */
+  /** Returns a copy of the rows under `key`, so the caller may write to the table while iterating. */
   find(name: string, key: string): Row[] {
     const found = this.#index(name)?.found.get(key);
     if (found === undefined) return [];
     return found instanceof Set ? rowsOf(found) : [found.row];
   }
 
-  /** Whether there is a row under `key` for which `isHidden` is not true. */
+  /** Whether any row under `key` is not hidden by `isHidden`. */
   has(name: string, key: string, isHidden?: (row: Row) => boolean): boolean {
     const found = this.#index(name)?.found.get(key);
     if (found === undefined || isHidden === undefined) return found !== undefined;
@@ -97,7 +96,7 @@ export class Table<Row extends { readonly id: string }> {
     }
   }
 
-  /** The index of that name. On first use it is built, and kept up to date from then on. */
+  /** Returns the named index. It is built on first use and maintained from then on. */
   #index(name: string): Index<Row> | undefined {
     for (const index of this.#indexes) if (index.name === name) return index;
     const keys = this.#definitions[name];
@@ -130,14 +129,17 @@ function relink<Row>(found: Found<Row>, then: readonly string[], now: readonly s
   for (const key of now) if (!wasKey(key)) link(found, key, place);
 }
 
-/** Most rows have one or two keys. A service with a port range has thousands, too many to compare each with each. */
+/**
+ * Most rows have one or two keys. A service with a port range has thousands, which is too many for a quadratic
+ * comparison.
+ */
 function lookupIn(keys: readonly string[]): (key: string) => boolean {
   if (keys.length <= 8) return (key) => keys.includes(key);
   const set = new Set(keys);
   return (key) => set.has(key);
 }
 
-/** A row may have the same key twice: the second time nothing changes. */
+/** Idempotent, because a row may have the same key twice. */
 function link<Row>(found: Found<Row>, key: string, place: Place<Row>): void {
   const there = found.get(key);
   if (there instanceof Set) there.add(place);

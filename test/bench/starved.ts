@@ -92,7 +92,7 @@ function told(): string {
   const elections = lines.filter(
     ({ message, role }) => message === "role or leader changed" && role === "leader",
   ).length;
-  const down = lines.filter(({ message }) => message === "a node is down").length;
+  const down = lines.filter(({ message }) => message === "marking node as down").length;
   const failed = [...failures.values()].reduce((sum, count) => sum + count, 0);
   const slow = waits.filter((ms) => ms > slowMs).length;
   const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;

@@ -88,7 +88,7 @@ test("managers are killed, come back locked and are unlocked, and no request fai
   expect((await dockerTry(first, "node", "ls")).stderr).toContain('Please use "docker swarm unlock" to unlock it.');
   await eventually("the locked manager's session", () => isDisconnected(first, second));
   const said = await docker(second, "node", "inspect", "--format", "{{.Status.Message}}", first);
-  expect(said).toContain("it waits for `docker swarm unlock`");
+  expect(said).toContain("run `docker swarm unlock` on it");
   // Its containers find others by name, and reach them.
   const ping = "echo PING | nc -w 5 redis 6379";
   expect(await engine(first, "exec", agent, "sh", "-c", ping)).toContain("PONG");

@@ -32,8 +32,8 @@ test.each([-1_500, 1_500])(
   "a worker whose clock is off by %i days names it, and works once it is set",
   async (days) => {
     await restart("w1", days);
-    await eventually("the cause", async () => (await stateOf("w1")).includes("set the one that is wrong"));
-    expect(await stateOf("w1")).toMatch(/^error: .*this machine's clock says/);
+    await eventually("the cause", async () => (await stateOf("w1")).includes("correct the wrong clock"));
+    expect(await stateOf("w1")).toMatch(/^error: .*the clock on this host is/);
     await restart("w1", 0);
     await workerStarts(`after${days}`);
   },

@@ -26,7 +26,7 @@ function setUp(more: Partial<LogsRequest> = {}) {
   const send = ({ logRequest }: { logRequest?: (typeof requests)[number] }): void => {
     if (logRequest !== undefined) requests.push({ tail: logRequest.tail, since: logRequest.since });
   };
-  // The cast: the follower uses only this part of a session.
+  // The cast is safe because the follower uses only this part of a session.
   const newSession = (): Session => ({ send }) as unknown as Session;
   const node: { session: Session | undefined; exists: boolean } = { session: newSession(), exists: true };
   let notify = (_changes: readonly CommittedChange[]): void => undefined;

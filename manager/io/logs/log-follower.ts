@@ -6,7 +6,9 @@ import { type FollowContext, TaskFollower } from "./task-follower.ts";
 
 /** The period of retries and heartbeats. */
 export const followTickMs = 1_000;
-/** Ticks before a warning about a node that is not marked down. Workers need a moment to connect to a new leader. */
+/**
+ * Ticks to wait before warning about a node that is not marked down. Workers need a moment to connect to a new leader.
+ */
 const reconnectGraceTicks = 3;
 
 /** Follows the logs of a service or a task, including tasks that start later, and warns about unavailable nodes. */
@@ -71,7 +73,7 @@ export class LogFollower {
     }
   }
 
-  /** A task that is still being read finishes when its stream ends. */
+  /** A task whose log is still being read finishes when its stream ends. */
   #removed(id: TaskId): void {
     if (this.#finished.has(id)) this.#forget(id);
     else if (this.#context.request.target.id === id && !this.#followers.has(id)) this.#finish(id);
@@ -86,7 +88,7 @@ export class LogFollower {
     else if (port.view().task(taskId) === undefined) this.#forget(taskId);
   }
 
-  /** Keeps the memory of a long-running stream bounded. */
+  /** Bounds the memory usage of a long-running stream. */
   #forget(taskId: TaskId): void {
     this.#finished.delete(taskId);
     this.#context.reader.records.push({ kind: "removed", taskId });

@@ -16,7 +16,7 @@ export interface RelayPort {
   readonly mint: () => string;
 }
 
-/** Bytes that are buffered for a slow client. Above this, the workers are paused. */
+/** The maximum bytes buffered for a slow client. Above this limit, the workers' streams are paused. */
 const bufferBytesMax = 4 * 1024 * 1024;
 /** Estimated bytes of a log record without its text. */
 const recordBytes = 400;
@@ -57,13 +57,13 @@ export function tasksOfTarget(view: View, { target }: LogsRequest): readonly Tas
   return task === undefined ? [] : [task];
 }
 
-/** The node's hostname, or its id if it has none. */
+/** Returns the node's hostname, or its ID if it has no hostname. */
 export function nodeName(view: View, id: NodeId): string {
   const node = view.node(id);
   return (node === undefined ? "" : getHostname(node)) || id;
 }
 
-/** The buffer of one client, and the requests to workers that fill the buffer. */
+/** Holds a client's log buffer and the worker requests that fill it. */
 export class LogReader {
   readonly records: AsyncQueue<LogRecord>;
   readonly #port: RelayPort;
@@ -85,7 +85,7 @@ export class LogReader {
     });
   }
 
-  /** Registers cleanup. Call it before the reader can close. */
+  /** Registers a cleanup function. Must be called before the reader can close. */
   onClose(listener: () => void): void {
     this.#closed.signal.addEventListener("abort", listener, { once: true });
   }

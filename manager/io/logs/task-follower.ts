@@ -19,7 +19,7 @@ export interface FollowContext {
   readonly reader: LogReader;
   readonly request: LogsRequest;
   readonly port: RelayPort;
-  /** When the client began to follow, perhaps under a previous leader. */
+  /** When the client started following, possibly under a previous leader. */
   readonly startedAt: Instant;
   warn(task: PlacedTask, message: string): void;
   /** Called once, when the task has no more lines. */
@@ -27,7 +27,7 @@ export interface FollowContext {
 }
 
 const retryTicksMax = 16;
-/** Failed reads after which the log of a terminated task is abandoned. */
+/** The log of a terminated task is abandoned after this many failed reads. */
 const failuresMax = 3;
 
 type Range = Pick<LogsRequest, "tail" | "since">;
@@ -38,7 +38,10 @@ export class TaskFollower {
   readonly #context: FollowContext;
   #position: LogPosition | undefined;
   #source: LogSource | undefined;
-  /** Whether the next request is made later than the client's, so that `tail` could cut off lines written in between. */
+  /**
+   * Whether the next worker request is sent later than the client's request. If so, `tail` could drop lines written in
+   * between.
+   */
   #isLate: boolean;
   #ignoresTail = false;
   #isFinished = false;

@@ -15,7 +15,7 @@ import { nodeValidity } from "../../ca/renewal.ts";
 import { Manager, type ManagerOptions } from "../manager.ts";
 import { type Credentials, Trust } from "../trust.ts";
 
-/* The only manager of a swarm, and every kind of caller. */
+/* Test fixtures: a single-manager swarm, and credentials for every kind of caller. */
 
 const clusterId = asId<"cluster">("c1");
 export const root = createRoot(realClock.now(), realRandom);
@@ -38,7 +38,9 @@ export function credentialsOf(
   return { certificate: signNode(by, node, realRandom), key, root: root.certificate };
 }
 
-/** A channel for one caller. It accepts the server's root, whichever root has signed the caller's own certificate. */
+/**
+ * Creates a caller's channel. It trusts the server's root CA, regardless of which CA signed the caller's certificate.
+ */
 function channelOf({ certificate: cert, key }: Credentials): grpc.ChannelCredentials {
   return grpc.ChannelCredentials.createFromSecureContext(tls.createSecureContext({ ca: root.certificate, cert, key }));
 }
@@ -60,7 +62,7 @@ export type CallerKind = keyof typeof callerKinds;
 export interface LoneManager {
   readonly manager: Manager;
   readonly address: string;
-  /** Errors that would have ended the process. */
+  /** Errors that would have terminated the process. */
   readonly fatal: readonly unknown[];
   close(): Promise<void>;
 }
@@ -84,7 +86,7 @@ export async function startManager(log: ManagerOptions["log"] = () => undefined)
     clock: realClock,
     random: realRandom,
     log,
-    handle: () => Promise.reject(new Error("nothing is forwarded here")),
+    handle: () => Promise.reject(new Error("this test manager does not handle forwarded requests")),
     onFatal: (error) => fatal.push(error),
     onRemoved: () => undefined,
   });
