@@ -22,7 +22,7 @@ test("a socket that systemd holds outlives skeind: whoever calls meanwhile is an
   for (const signal of ["SIGKILL", "SIGTERM"] as const) {
     const early = ping();
     systemd.startSkeind();
-    const { pid } = await systemd.heard("skeind serves");
+    const { pid } = await systemd.heard("API is listening");
     expect([await early, await ping()]).toEqual(["OK", "OK"]);
     process.kill(assertPresent(pid, "the process id"), signal);
     await systemd.heard("ended");
@@ -31,13 +31,13 @@ test("a socket that systemd holds outlives skeind: whoever calls meanwhile is an
   expect(statSync(socket).ino).toBe(ino);
 });
 
-test("beside it there is a socket that only reads", async () => {
+test("serves a read-only API on the second activated socket", async () => {
   const systemd = await hold(socket);
   systemd.startSkeind();
-  await systemd.heard("skeind is up");
+  await systemd.heard("skeind started");
   const view = { socket: viewSocketOf(socket), timeoutMs: 20_000 };
   expect(await call({ ...view, path: "/_ping" })).toMatchObject({ status: 200, body: "OK" });
-  expect(await call({ ...view, path: "/services" })).toMatchObject({ status: 503 }); // It is in no swarm.
+  expect(await call({ ...view, path: "/services" })).toMatchObject({ status: 503 }); // The node is not in a swarm.
   const refused = await call({ ...view, method: "POST", path: "/swarm/init" });
   expect(refused).toMatchObject({ status: 403, body: expect.stringContaining("skein.docker-socket=view") });
   await systemd.kill();
@@ -48,7 +48,7 @@ test.each([
   [{ LISTEN_FDS: "1", LISTEN_PID: "7" }, [{ fd: 3 }, undefined]],
   [{ LISTEN_FDS: "2", LISTEN_PID: "7" }, [{ fd: 3 }, { fd: 4 }]],
   [{ LISTEN_FDS: "1", LISTEN_PID: "6" }, [undefined, undefined]],
-])("what is given by %o is for process 7: %o", (environment, expected) => {
+])("takes the sockets that %o passes to process 7: %o", (environment, expected) => {
   const given = new ActivatedSocket(environment, 7);
   expect([given.take(), given.take(), given.take()]).toEqual([...expected, undefined]);
 });
@@ -57,12 +57,12 @@ test.each([
   [
     "a setting is wrong",
     { SKEIND_LOG_LEVEL: "loud" },
-    /SKEIND_LOG_LEVEL: "loud" is none of .* systemctl restart skeind/,
+    /SKEIND_LOG_LEVEL: "loud" must be one of .* systemctl restart skeind/,
   ],
-  ["its parts do not start", { SKEIND_PLUGIN_DIR: "/dev/null" }, /skeind does not start: .*\/dev\/null/],
-])("when %s, whoever calls hears why", explains);
+  ["its parts do not start", { SKEIND_PLUGIN_DIR: "/dev/null" }, /skeind failed to start: .*\/dev\/null/],
+])("returns the cause to clients when %s", explains);
 
-test.runIf(process.getuid?.() === 0)("when the machine lacks a program, whoever calls hears which", async () => {
+test.runIf(process.getuid?.() === 0)("names the missing command to clients when the host lacks one", async () => {
   const programs = mkdtempSync(join(folder, "programs-"));
   for (const name of ["sh", "unshare", "uname", "ip", "bridge"]) {
     symlinkSync(execFileSync("sh", ["-c", `command -v ${name}`], { encoding: "utf8" }).trim(), join(programs, name));
@@ -70,7 +70,7 @@ test.runIf(process.getuid?.() === 0)("when the machine lacks a program, whoever 
   await explains(
     "",
     { PATH: programs },
-    /skeind does not start: this machine lacks the program nft.* install or upgrade nftables/,
+    /skeind failed to start: this host is missing the nft command.* install or upgrade nftables/,
   );
 });
 
@@ -83,7 +83,7 @@ async function explains(_: string, environment: Readonly<Record<string, string>>
   await systemd.kill();
 }
 
-/** Does what systemd does: a process holds the listening socket and starts skeind with it on request. */
+/** Emulates systemd: holds the listening socket and starts skeind with it on demand. */
 async function hold(path: string, environment: Readonly<Record<string, string>> = {}) {
   const server = createServer().listen(`${path}.first`);
   await once(server, "listening");
@@ -104,7 +104,7 @@ async function hold(path: string, environment: Readonly<Record<string, string>> 
     startSkeind: () => orders.write("\n"),
     async heard(message: string): Promise<{ readonly pid?: number }> {
       for (;;) {
-        const line = JSON.parse((await lines.next()).value ?? "") as { message: string; pid?: number }; // The shape of skeind's log lines.
+        const line = JSON.parse((await lines.next()).value ?? "") as { message: string; pid?: number }; // skeind logs JSON lines with these fields.
         if (line.message === message) return line;
       }
     },

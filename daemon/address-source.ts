@@ -8,7 +8,7 @@ export interface InterfaceAddress {
   readonly address: string;
 }
 
-/** This machine's addresses that other nodes could know it by. */
+/** Returns the addresses of this host that other nodes could use to reach it. */
 export function interfaceAddresses(): readonly InterfaceAddress[] {
   const expiring = expiringAddresses();
   return Object.entries(networkInterfaces()).flatMap(([name, addresses = []]) =>
@@ -18,7 +18,10 @@ export function interfaceAddresses(): readonly InterfaceAddress[] {
   );
 }
 
-/** The address that this machine sends from to the host. Where that is a temporary one, a lasting one of the same subnet. */
+/**
+ * Returns the source address for packets to `host`. A temporary address is replaced with a stable address from the same
+ * subnet.
+ */
 export async function sourceTowards(host: string, family: IpFamily): Promise<string> {
   const source = await routedSource(host, family);
   const name = expiringAddresses().get(source);
@@ -30,7 +33,7 @@ function subnetOf(address: string): string {
   return ipv6Groups(address).slice(0, 4).join();
 }
 
-/** Asks the kernel's routes. Connecting a datagram socket sends nothing, so any port will do. */
+/** Queries the kernel's routing table. Connecting a UDP socket sends no packets, so the port is arbitrary. */
 function routedSource(host: string, family: IpFamily): Promise<string> {
   const { promise, resolve, reject } = Promise.withResolvers<string>();
   const socket = createSocket(`udp${family}`);
@@ -41,7 +44,7 @@ function routedSource(host: string, family: IpFamily): Promise<string> {
 
 const [temporary, deprecated] = [0x01, 0x20];
 
-/** The IPv6 addresses that the machine will soon lose, such as those of privacy extensions, each with its interface. */
+/** Maps each temporary or deprecated IPv6 address, such as a privacy address, to its interface. */
 function expiringAddresses(): ReadonlyMap<string, string> {
   const path = "/proc/net/if_inet6";
   const rows = existsSync(path) ? readFileSync(path, "utf8").split("\n") : [];

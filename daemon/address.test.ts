@@ -6,8 +6,8 @@ const defaults = { advertise: "", dataPath: "", listen: "0.0.0.0:2377" };
 const choose = (request: Partial<AddressRequest>) =>
   chooseAddresses({ advertise: "", dataPath: "", listen: "0.0.0.0:2377", defaults, ...request });
 
-describe("addresses", () => {
-  test("what the client says comes first", async () => {
+describe("chooseAddresses", () => {
+  test("prefers the addresses in the request", async () => {
     const own = { ...defaults, advertise: "10.0.0.9" };
     expect(await choose({ advertise: "10.0.0.1:4000", dataPath: "10.1.0.1", defaults: own })).toEqual({
       advertise: "10.0.0.1:4000",
@@ -16,7 +16,7 @@ describe("addresses", () => {
     });
   });
 
-  test("the daemon's flags come next, with the port that it listens on", async () => {
+  test("falls back to the daemon's flags and its listen port", async () => {
     const own = { advertise: "10.0.0.9", dataPath: "", listen: "0.0.0.0:4000" };
     expect(await choose({ defaults: own })).toEqual({
       advertise: "10.0.0.9:4000",
@@ -25,11 +25,11 @@ describe("addresses", () => {
     });
   });
 
-  test("the route to the manager to join decides when nobody said anything", async () => {
+  test("uses the route to the manager when no address is specified", async () => {
     expect((await choose({ peer: "127.0.0.1:2377" })).advertise).toBe("127.0.0.1:2377");
   });
 
-  test("an interface stands for its address", async () => {
+  test("resolves an interface name to its address", async () => {
     await expect(choose({ advertise: "no-such-link" })).rejects.toThrow('invalid advertise address "no-such-link"');
   });
 
@@ -37,25 +37,25 @@ describe("addresses", () => {
     [{ advertise: "0.0.0.0" }, "non-zero"],
     [{ advertise: "10.0.0.1:0" }, "between 1 and 65535"],
     [{ advertise: "[::]:2377" }, "non-zero"],
-    [{ advertise: "fe80::1" }, "other nodes cannot send to it"],
-    [{ advertise: "::ffff:10.0.0.1" }, "other nodes cannot send to it"],
+    [{ advertise: "fe80::1" }, "it is not reachable from other nodes"],
+    [{ advertise: "::ffff:10.0.0.1" }, "it is not reachable from other nodes"],
     [{ advertise: "fd00::1", dataPath: "10.0.0.1" }, "an IPv6 address with --data-path-addr"],
     [{ advertise: "10.0.0.1", listen: "[fd00::1]:2377" }, "an IPv4 address with --listen-addr"],
     [{ listen: "somewhere:1" }, "listen address"],
     [{ advertise: "10.0.0.1", dataPath: "x" }, "data path address"],
-    [{ advertise: "10.0.0.1", dataPath: "0.0.0.0" }, "other nodes cannot send to it"],
-  ])("%j is refused", async (request, reason) => {
+    [{ advertise: "10.0.0.1", dataPath: "0.0.0.0" }, "it is not reachable from other nodes"],
+  ])("rejects %j", async (request, reason) => {
     await expect(choose(request)).rejects.toThrow(reason);
   });
 
-  test("a manager's address may come without its port", () => {
+  test("accepts a manager address without a port", () => {
     expect([withPort("10.0.0.1"), withPort("10.0.0.1:4000")]).toEqual(["10.0.0.1:2377", "10.0.0.1:4000"]);
     expect(["fd00::1", "[fd00::1]", "[fd00::1]:2377"].map(withPort)).toEqual(Array(3).fill("[fd00::1]:2377"));
   });
 });
 
 test.each(["FD00:0::11", "[fd00::11]", "[fd00::11]:2377"])(
-  "a node that advertises %s listens on IPv6",
+  "listens on IPv6 when the node advertises %s",
   async (advertise) => {
     expect(await choose({ advertise })).toEqual({
       advertise: "[fd00::11]:2377",
@@ -65,8 +65,8 @@ test.each(["FD00:0::11", "[fd00::11]", "[fd00::11]:2377"])(
   },
 );
 
-describe.runIf(process.getuid?.() === 0)("on a machine with a lasting and a temporary IPv6 address", () => {
-  /** The data path address, or the refusal, for each request in a new network namespace. */
+describe.runIf(process.getuid?.() === 0)("on a host with a stable and a temporary IPv6 address", () => {
+  /** Runs each request in a new network namespace, and returns its data path address or error. */
   function chosenAfter(command: string, requests: readonly Partial<AddressRequest>[]): readonly string[] {
     const setup = `ip link add eth0 type veth peer name veth0
       cd /proc/sys/net/ipv6/conf/eth0; echo 0 >accept_dad; echo 2 >use_tempaddr
@@ -86,14 +86,14 @@ describe.runIf(process.getuid?.() === 0)("on a machine with a lasting and a temp
     { advertise: "eth0", peer: "[fd00::1]:2377" },
   ];
 
-  test("the lasting one is found, and a manager with IPv4 is out of reach", () => {
+  test("chooses the stable address, and reports an IPv4 manager as unreachable", () => {
     expect(chosenAfter("true", [...requests, { peer: "192.0.2.1:2377" }])).toEqual([
       ...requests.map(() => "fd00::7"),
       expect.stringContaining("no route to 192.0.2.1:2377 over IPv4"),
     ]);
   });
 
-  test("an IPv4 address beside them comes first, unless the manager has IPv6", () => {
+  test("prefers an IPv4 address, unless the manager uses IPv6", () => {
     expect(chosenAfter("ip address add 192.0.2.7/24 dev eth0", requests)).toEqual([
       "192.0.2.7",
       "192.0.2.7",

@@ -6,11 +6,11 @@ import { type InterfaceAddress, interfaceAddresses, sourceTowards } from "./addr
 import { isAny } from "./hosts.ts";
 
 export interface AddressRequest {
-  /** What the client sent: "", an address or an interface's name, each with or without a port. */
+  /** The value from the client: empty, an address or an interface name, with an optional port. */
   readonly advertise: string;
   readonly dataPath: string;
   readonly listen: string;
-  /** The daemon's own flags, which apply where the client sent nothing. */
+  /** The daemon's flags, which apply to values that the client left empty. */
   readonly defaults: { readonly advertise: string; readonly dataPath: string; readonly listen: string };
   /** The address of a node that must be able to reach this one, if known. */
   readonly peer?: string;
@@ -20,7 +20,7 @@ export interface Addresses {
   /** "host:port", with an IPv6 address in brackets. */
   readonly advertise: string;
   readonly listen: string;
-  /** Without port. */
+  /** An IP address without a port. */
   readonly dataPath: string;
 }
 
@@ -30,7 +30,7 @@ const standardListen = "0.0.0.0:2377";
 /** Chooses the addresses that this node listens on and advertises. Throws SkeinError BAD_REQUEST if they cannot be determined. */
 export async function chooseAddresses(request: AddressRequest): Promise<Addresses> {
   const { defaults } = request;
-  // Docker's clients send the standard address if their user named none, so the daemon's flag applies then.
+  // Docker clients send the default address if the user specified none, so the daemon's flag overrides it.
   const listenWish = request.listen === "" || request.listen === standardListen ? defaults.listen : request.listen;
   const wanted = [request.advertise, defaults.advertise].find((text) => text !== "");
   const dataPathWish = [request.dataPath, defaults.dataPath].find((text) => text !== "");
@@ -45,11 +45,11 @@ export async function chooseAddresses(request: AddressRequest): Promise<Addresse
   const dataPath = addressOf(dataPathWish ?? advertise.host, { what: "data path address", family: own });
   if (!isMachineAddress(dataPath)) {
     throw refuse(
-      `invalid data path address "${dataPath}": other nodes cannot send to it - specify one with --data-path-addr`,
+      `invalid data path address "${dataPath}": it is not reachable from other nodes - specify one with --data-path-addr`,
     );
   }
   requireFamily(advertise.host, { "--data-path-addr": dataPath, "--listen-addr": listen.host });
-  // For Docker, 0.0.0.0 stands for the addresses of both families.
+  // Docker treats 0.0.0.0 as all addresses of both IP families.
   const listenHost = own === 6 && isAny(listen.host) ? "::" : listen.host;
   return {
     listen: joinHostPort(listenHost, listen.port),
@@ -58,18 +58,18 @@ export async function chooseAddresses(request: AddressRequest): Promise<Addresse
   };
 }
 
-/** Whether this machine has the address. */
+/** Whether the address is assigned to an interface of this host. */
 export function isOwnAddress(address: string): boolean {
   return Object.values(networkInterfaces()).some((all = []) => all.some((own) => own.address === address));
 }
 
-/** Adds the standard port if the address has none. */
+/** Adds the default port if the address has none. */
 export function withPort(address: string): string {
   const { host, port = standardPort } = splitHostPort(address);
   return joinHostPort(host, port);
 }
 
-/** The family of the first of these that is a particular address; IPv4 if none is. */
+/** Returns the IP family of the first non-wildcard address, or IPv4 if there is none. */
 function familyIn(texts: readonly (string | undefined)[]): IpFamily {
   return familyOf(texts.map((text = "") => getHost(text)).find((host) => isIpAddress(host) && !isAny(host)) ?? "");
 }
@@ -79,7 +79,7 @@ function requireFamily(advertised: string, byFlag: Readonly<Record<string, strin
   for (const [flag, address] of Object.entries(byFlag)) {
     if (isAny(address) || familyOf(address) === family) continue;
     throw refuse(
-      `the advertise address ${advertised} is IPv${family} and ${address} is not: a swarm uses one family between its nodes - ` +
+      `the advertise address ${advertised} is IPv${family} but ${address} is not: all nodes in a swarm must use the same IP family - ` +
         `specify an IPv${family} address with ${flag}`,
     );
   }
@@ -87,7 +87,7 @@ function requireFamily(advertised: string, byFlag: Readonly<Record<string, strin
 
 interface Wish {
   readonly what: string;
-  /** The family to take where an interface has addresses of both. */
+  /** The IP family to prefer if an interface has both IPv4 and IPv6 addresses. */
   readonly family: IpFamily;
 }
 
@@ -104,7 +104,7 @@ function addressOf(text: string, { what, family }: Wish): string {
     interfaceAddresses().filter(({ name }) => name === text),
   );
   if (found !== undefined) return found.address;
-  throw refuse(`invalid ${what} "${text}": it is neither an IP address nor an interface with one`);
+  throw refuse(`invalid ${what} "${text}": must be an IP address or the name of an interface that has one`);
 }
 
 function preferring(family: IpFamily, all: readonly InterfaceAddress[]): readonly InterfaceAddress[] {
@@ -112,10 +112,10 @@ function preferring(family: IpFamily, all: readonly InterfaceAddress[]): readonl
   return preferred.length > 0 ? preferred : all;
 }
 
-/** The source address of packets to `peer`, or this machine's only address. */
+/** Returns the source address for packets to `peer`. Without a peer, returns this host's only address. */
 async function ownAddress(peer: string | undefined, family: IpFamily): Promise<string> {
   if (peer !== undefined) return addressTowards(peer, family);
-  // Addresses of container bridges are left out: they come and go, and no other node can reach them.
+  // Skips container bridges, because their addresses are short-lived and unreachable from other nodes.
   const found = interfaceAddresses().filter(({ name }) => !/^(docker|br-|veth|mesh|cni|virbr)/.test(name));
   const candidates = preferring(family, found);
   const [only] = candidates;
@@ -132,7 +132,7 @@ async function ownAddress(peer: string | undefined, family: IpFamily): Promise<s
 
 async function addressTowards(peer: string, preferred: IpFamily): Promise<string> {
   const host = getHost(peer);
-  // A name may have addresses of either family.
+  // A hostname may resolve to either IP family.
   const families = isIpAddress(host) ? [familyOf(host)] : new Set([preferred, 4, 6] as const);
   const reasons: string[] = [];
   for (const family of families) {
@@ -143,7 +143,7 @@ async function addressTowards(peer: string, preferred: IpFamily): Promise<string
     }
   }
   throw refuse(
-    `no route to ${peer} ${reasons.join("; ")} - every node needs an address of the managers' family, and a route to them`,
+    `no route to ${peer} ${reasons.join("; ")} - every node needs an address in the managers' IP family and a route to the managers`,
   );
 }
 

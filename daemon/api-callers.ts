@@ -14,52 +14,58 @@ import { refuseWebPages, requireLocalName } from "./web-page.ts";
 
 export interface ApiCallersOptions {
   readonly node: Pick<NodePort, "access" | "appliedRows" | "onCommit"> & {
-    /** Whether this node is a manager that knows who leads. */
+    /** Whether this node is a manager with a known leader. */
     readonly hasLeader: boolean;
   };
-  /** Whom these CAs have certified is an admin. */
+  /** Clients with a certificate signed by one of these CAs get the admin role. */
   readonly authorities: readonly X509Certificate[];
   readonly clock: Clock;
 }
 
-/** The latest caller on a connection. */
+/** The most recent caller on a connection. */
 interface Session {
   readonly credential: Credential;
   readonly grant: Grant;
   readonly caller: Caller;
-  /** All grants that the connection was used with: a client may send its next request while the last one is answered. */
+  /**
+   * Every grant used on the connection, because a client may send a request while an earlier response is still in
+   * progress.
+   */
   readonly grants: ReadonlyMap<string, Grant>;
-  /** The value of `#period` when the managers confirmed the grant. */
+  /** The value of `#epoch` when the managers confirmed the grant. */
   readonly period: number;
 }
 
 const checkMs = 1_000;
-/** How long a manager that is behind the leader lets its callers wait. */
+/** How long requests wait for a lagging manager to catch up with the leader. */
 const catchUpMs = 5_000;
 const retryMs = 50;
-/** Longer than an election. A manager that is cut off does not learn which grants were revoked. */
+/** Longer than an election. A partitioned manager does not receive revocations. */
 const leaderlessMsMax = 15_000;
 
-/** Says who calls the API over TCP, and ends the connections of callers whose grant holds no longer. */
+/** Authenticates API clients on TCP, and closes their connections when their grant is revoked or expires. */
 export class ApiCallers {
   readonly #options: ApiCallersOptions;
   readonly #sessions = new Map<Socket, Session>();
-  /** Whom a CA has certified, by connection; undefined for others. */
+  /** Caches the CA-certified caller of each connection, or undefined if no CA signed the client's certificate. */
   readonly #admins = new WeakMap<Socket, Caller | undefined>();
   #checks: NodeJS.Timeout | undefined;
-  /** Grows whenever there was no leader, because this manager may then have missed something. */
+  /** Incremented whenever there is no leader, because this manager may then have missed changes. */
   #period = 0;
   #leaderlessSince: number | undefined;
 
   constructor(options: ApiCallersOptions) {
     this.#options = options;
     options.node.onCommit((changes) => {
-      // No changes are listed after a snapshot, which may contain any.
+      // A snapshot lists no changes, but may have changed any grant.
       if (changes.length === 0 || changes.some(({ change }) => change.table === "grant")) this.#endInvalid();
     });
   }
 
-  /** Whom the request is from. Throws SkeinError if they may not call, or if nobody can tell now. */
+  /**
+   * Authenticates the request. Throws SkeinError if the caller has no access, or if access cannot be verified right
+   * now.
+   */
   callerOf(request: IncomingMessage): Caller | Promise<Caller> {
     const { socket } = request;
     const token = takeToken(request);
@@ -69,12 +75,12 @@ export class ApiCallers {
     if (shown !== undefined) {
       return this.#certified(socket, shown.certificate) ?? this.#granted(socket, shown.credential);
     }
-    if ("encrypted" in socket) throw refuse("it needs a client certificate or a bearer token");
+    if ("encrypted" in socket) throw refuse("a client certificate or bearer token is required");
     requireLocalName(request);
     return { name: "localhost", role: "admin" };
   }
 
-  /** Looks once for each connection, as dockerd does, because signatures take long to check. */
+  /** Verifies the certificate once per connection, as dockerd does, because signature checks are slow. */
   #certified(socket: Socket, certificate: X509Certificate): Caller | undefined {
     const { authorities, clock } = this.#options;
     if (authorities.length === 0) return undefined;
@@ -92,19 +98,19 @@ export class ApiCallers {
     return isKnown && !this.#isExpired(session.grant) ? session.caller : this.#ask(socket, credential);
   }
 
-  /** Looks for the grant once this manager has all that was committed before. */
+  /** Looks up the grant after this manager has applied all committed entries. */
   async #ask(socket: Socket, credential: Credential): Promise<Caller> {
     const period = this.#period;
     const rows = await this.#currentRows();
     const grant = grantFor(credential, rows.grants());
-    if (grant === undefined) throw refuse(`this ${nounOf(credential)} gives no access, or does no longer`);
+    if (grant === undefined) throw refuse(`the ${nounOf(credential)} is invalid or has been revoked`);
     const { id, name, role, stacks, privileged, expiresAt } = grant;
     if (this.#isExpired(grant)) {
-      throw refuse(`the access of ${name} has expired on ${new Date(expiresAt ?? 0).toISOString()}`);
+      throw refuse(`access for ${name} expired at ${new Date(expiresAt ?? 0).toISOString()}`);
     }
     const open = [...this.#sessions.values()].filter((other) => other.grant.id === id).length;
     if (open >= limits.connectionsPerCallerMax && !this.#sessions.has(socket)) {
-      throw new SkeinError("BUSY", { queue: `the list of ${name}'s connections`, limit: String(open) });
+      throw new SkeinError("BUSY", { queue: `the connection list for ${name}`, limit: String(open) });
     }
     const caller = {
       name,
@@ -130,7 +136,7 @@ export class ApiCallers {
       const rows = await access.rows(signal);
       if (rows !== undefined) return rows.view();
       await wait(retryMs, patience).catch(() => {
-        const reason = "this manager has not caught up with the leader, so it cannot tell who has access";
+        const reason = "cannot verify access, because this manager has not caught up with the leader";
         throw new SkeinError("UNAVAILABLE", { reason: `${reason}: retry in a moment, or connect to another manager` });
       });
     }
@@ -176,7 +182,7 @@ export class ApiCallers {
   }
 }
 
-/** Where the caller sits, for the list of who changed what. */
+/** Returns the client's address for the audit log. */
 function placeOf({ remoteAddress }: Socket): Pick<Caller, "from"> {
   return remoteAddress === undefined ? {} : { from: remoteAddress.replace(/^::ffff:(?=[\d.]+$)/, "") };
 }
@@ -186,15 +192,15 @@ function nounOf({ kind }: Credential): string {
 }
 
 function refuse(reason: string): SkeinError {
-  const remedy = "let an administrator of the swarm give you one with `skein access grant`";
-  return new SkeinError("UNAUTHENTICATED", { reason: `the API refuses the request: ${reason}: ${remedy}` });
+  const remedy = "ask a swarm administrator to run `skein access grant`";
+  return new SkeinError("UNAUTHENTICATED", { reason: `authentication failed: ${reason}: ${remedy}` });
 }
 
-/** Only managers know grants. */
+/** Rewrites the error of a non-manager node, because only managers store grants. */
 function explained(error: unknown): unknown {
   if (!(error instanceof SkeinError)) return error;
-  const where = { WORKER_ONLY: "is a worker", NOT_MANAGER: "is in no swarm" }[String(error.code)];
+  const where = { WORKER_ONLY: "is a worker", NOT_MANAGER: "is not part of a swarm" }[String(error.code)];
   if (where === undefined) return error;
-  const reason = `this node ${where}, so it cannot tell who has access: connect to one of the swarm's managers`;
+  const reason = `cannot verify access, because this node ${where}: connect to a swarm manager`;
   return new SkeinError("UNAVAILABLE", { reason }, error);
 }

@@ -29,7 +29,7 @@ async function connected(port: number, more: tls.ConnectionOptions = {}): Promis
   return { socket, certificate };
 }
 
-test("the swarm's CA certifies all names and addresses of the machine", async () => {
+test("issues a certificate from the swarm's CA for all of the host's names and addresses", async () => {
   const { certificate } = await connected(await endpoint.listen({}));
   for (const name of [hostname(), "localhost"]) expect(certificate.checkHost(name)).toBe(name);
   const own = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address));
@@ -39,7 +39,7 @@ test("the swarm's CA certifies all names and addresses of the machine", async ()
   expect(certificate.checkHost("example.com")).toBeUndefined();
 });
 
-test("before the node is in a swarm, its certificate is not trusted, and the log says why; then it is", async () => {
+test("serves an untrusted certificate and logs the reason until the node joins a swarm", async () => {
   const { credentials } = endpoint.node;
   endpoint.node.credentials = undefined;
   const port = await endpoint.listen({});
@@ -47,12 +47,12 @@ test("before the node is in a swarm, its certificate is not trusted, and the log
     await expect(connected(port)).rejects.toThrow();
   }
   const refusals = endpoint.logged.filter((line) => line.includes("the API has no trusted certificate"));
-  expect(refusals).toEqual([expect.stringContaining("this node is in no swarm: create or join one")]);
+  expect(refusals).toEqual([expect.stringContaining("this node is not part of a swarm: create or join a swarm")]);
   endpoint.node.credentials = credentials;
   await connected(port);
 });
 
-test("new addresses get into a new certificate, and open connections stay", async () => {
+test("reissues the certificate for new addresses without closing open connections", async () => {
   const port = await endpoint.listen({});
   endpoint.grant("ci", { kind: "token", digest: sha256("skein_1") });
   const before = await connected(port);
@@ -65,7 +65,7 @@ test("new addresses get into a new certificate, and open connections stay", asyn
   expect(String((await once(before.socket, "data"))[0])).toContain("200 OK");
 });
 
-test("a certificate is renewed long before it expires, and else stays the same", async () => {
+test("reuses the certificate, and renews it well before it expires", async () => {
   const port = await endpoint.listen({});
   const serial = async (days: number): Promise<string> => {
     endpoint.clock.now = () => realClock.now() + days * dayMs;
@@ -79,7 +79,7 @@ test("a certificate is renewed long before it expires, and else stays the same",
   expect(await serial(80)).toBe(second);
 });
 
-test("clients that trust a former root accept the server after the root has changed", async () => {
+test("stays valid for clients that trust the previous root CA after a CA rotation", async () => {
   const port = await endpoint.listen({});
   const first = await connected(port);
   const next = createRoot(realClock.now(), realRandom);
@@ -92,7 +92,7 @@ test("clients that trust a former root accept the server after the root has chan
   await connected(port, { ca: next.certificate });
 });
 
-test("while nobody signs a new certificate, the former one is used", async () => {
+test("keeps the previous certificate while a new certificate cannot be signed", async () => {
   const port = await endpoint.listen({});
   const first = await connected(port);
   const rootCa = { certificate: endpoint.root.certificate, key: "" };
@@ -100,10 +100,10 @@ test("while nobody signs a new certificate, the former one is used", async () =>
   endpoint.node.swarm = { ...endpoint.node.swarm, nodeAddress: "203.0.113.7" };
   endpoint.letSecondPass();
   expect((await connected(port)).certificate.serialNumber).toBe(first.certificate.serialNumber);
-  expect(endpoint.logged.join("")).toContain("the API keeps its former certificate for now");
+  expect(endpoint.logged.join("")).toContain("failed to renew the API certificate; keeping the current certificate");
 });
 
-test("a node without the cluster state serves clients that skip verification when it reaches no manager", async () => {
+test("serves clients that skip verification when the node has no cluster state and reaches no manager", async () => {
   endpoint.node.rows = undefined;
   const port = await endpoint.listen({});
   await expect(connected(port)).rejects.toThrow();
@@ -111,15 +111,15 @@ test("a node without the cluster state serves clients that skip verification whe
   expect(reply.statusCode).toBe(401);
 });
 
-test("--tlscert and --tlskey name the server's own certificate", async () => {
+test("uses the certificate from --tlscert and --tlskey", async () => {
   const [own, other] = [endpoint.client("server"), endpoint.client("other")];
   const port = await endpoint.listen({ server: { certificate: own.cert, key: own.key } });
   const { certificate } = await connected(port, { ca: readFileSync(own.cert), checkServerIdentity: () => undefined });
   expect(certificate.subject).toBe("CN=server");
   const wrong = [
-    [{ server: { certificate: own.cert, key: other.key } }, "is not the private key of the certificate in"],
-    [{ server: { certificate: "/none.pem", key: own.key } }, "/none.pem cannot be used for TLS: ENOENT"],
-    [{ clientCa: own.key }, "there is no certificate (PEM) in it"],
+    [{ server: { certificate: own.cert, key: other.key } }, "the key does not match the certificate in"],
+    [{ server: { certificate: "/none.pem", key: own.key } }, "/none.pem: ENOENT"],
+    [{ clientCa: own.key }, "the file contains no PEM certificate"],
   ] as const;
   for (const [files, reason] of wrong) await expect(endpoint.listen(files)).rejects.toThrow(reason);
 });

@@ -18,34 +18,34 @@ import type { Logger } from "./log.ts";
 
 export interface ApiCertificateOptions {
   readonly node: Pick<NodePort, "appliedRows" | "onCommit" | "settled" | "state"> & {
-    /** The node's own; undefined outside of a swarm. */
+    /** The node's credentials. Undefined outside a swarm. */
     readonly credentials: Credentials | undefined;
     readonly apiRelayTarget?: ApiRelayTarget | undefined;
     readonly memory?: MemoryCredentials;
   };
   /** With --tlscacert, a worker serves some clients itself, so it relays no connections. */
   readonly hasClientCa: boolean;
-  /** Names of this machine that its administrator has given, besides its hostname. */
+  /** Additional names that the administrator has configured for this host. */
   readonly names: readonly string[];
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
 }
 
-/** The result of a lookup: a certificate of the swarm's CA, or the reason why there is none. */
+/** A certificate signed by the swarm's CA, or the reason why none is available. */
 type Lookup = { readonly subject: ServerNames } & (
   | { readonly certificate: ServerCertificate }
   | { readonly certificate?: undefined; readonly reason: string }
 );
 
-/** How long an answer is taken for granted. With thousands of containers it takes milliseconds to list the addresses. */
+/** How long a lookup is cached. Listing the addresses takes milliseconds on a host with thousands of containers. */
 const lookMs = 1_000;
-/** After this time, a refusal for the same reason is logged again. */
+/** The minimum interval between two identical warnings. */
 const repeatMs = 60_000;
 
 /**
- * The certificate by which clients know this node's API, with all names and addresses of the machine, from the swarm's CA. It is looked at
- * when somebody connects, and replaced when it is due or no longer fits. It is never stored on a disk.
+ * The API's server certificate, signed by the swarm's CA for all of the host's names and addresses. It is checked when
+ * a client connects, and reissued when it is due for renewal or out of date. It is never written to disk.
  */
 export class ApiCertificate {
   readonly #options: ApiCertificateOptions;
@@ -75,8 +75,9 @@ export class ApiCertificate {
   }
 
   /**
-   * The certificate for a connection that begins now. Without a certificate, returns a relay to a manager, which tells the client why this
-   * node cannot serve it. Without a manager either, returns an untrusted certificate that contains the reason.
+   * Returns the certificate for a new connection. Without a certificate, returns a relay to a manager, which explains
+   * to the client why this node cannot serve it. If no manager is reachable either, returns an untrusted certificate
+   * that contains the reason.
    */
   async current(): Promise<ServerCertificate | Duplex> {
     const { clock, node, hasClientCa } = this.#options;
@@ -144,19 +145,19 @@ export class ApiCertificate {
       this.#issued = { ...(await this.#sign(cluster, subject, credentials)), clusterId: cluster.id, purpose };
       this.#retry = { failures: 0, at: 0 };
       node.memory?.write("api", this.#issued);
-      log.info("the API has a new certificate", { ...subject });
+      log.info("issued a new API certificate", { ...subject });
       return this.#issued;
     } catch (error) {
       if (former === undefined) throw error;
       const { failures } = this.#retry;
       this.#retry = { failures: failures + 1, at: clock.monotonic() + renewalRetryMs(failures) };
-      log.warn("the API keeps its former certificate for now", { error: getErrorMessage(error) });
+      log.warn("failed to renew the API certificate; keeping the current certificate", { error: getErrorMessage(error) });
       return former;
     }
   }
 
   async #sign(cluster: Cluster, subject: ServerNames, credentials: Credentials): Promise<SignedServerCertificate> {
-    // Imported here, because it loads the DER reader.
+    // Imported lazily, because it loads the DER parser.
     const { signServerCertificate } = await import("../manager/ca/io/server-certificate.ts");
     return await signServerCertificate(cluster, subject, { ...this.#options, credentials: () => credentials });
   }
@@ -173,12 +174,14 @@ export class ApiCertificate {
   }
 }
 
-const notInSwarm = "this node is in no swarm: create or join one, or start skeind with --tlscert and --tlskey";
+const notInSwarm =
+  "this node is not part of a swarm: create or join a swarm, or start skeind with --tlscert and --tlskey";
 
-/** The names and addresses by which clients may connect to this machine. */
+/** Returns the names and addresses that clients may use to connect to this host. */
 function namesOf(more: readonly string[]): ServerNames {
   const own = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address));
-  // An address that is valid on one link alone comes and goes with every container, and no certificate can name the link.
+  // Skips link-local addresses, because they change with every container and a certificate cannot specify their
+  // interface.
   const lasting = own.filter((address) => !/^fe[89ab]/i.test(address));
   return splitNames([hostname(), "localhost", "127.0.0.1", "::1", ...lasting, ...more]);
 }

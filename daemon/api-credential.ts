@@ -4,15 +4,14 @@ import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 import type { Grant } from "../model/cluster/access.ts";
 
-/** What a caller shows: the digest of a client certificate's public key, or of a bearer token. */
+/** A caller's credential: the digest of a client certificate's public key, or of a bearer token. */
 export interface Credential {
   readonly kind: Grant["credential"]["kind"];
   readonly digest: Buffer;
 }
 
 /**
- * Takes the bearer token out of a request, so that nobody whom the request is passed on to sees it. Another kind of authorization is dropped,
- * too.
+ * Extracts the bearer token and removes the Authorization header, whatever its scheme, so that it is never forwarded.
  */
 export function takeToken(request: IncomingMessage): Credential | undefined {
   const { authorization } = request.headers;
@@ -33,7 +32,7 @@ interface Shown {
 
 const shown = new WeakMap<Socket, Shown>();
 
-/** The certificate that the client has shown on this connection. TLS has proved that the client has the key, and nothing else. */
+/** Returns the client certificate of this connection. TLS has only proved that the client holds the private key. */
 export function certificateOf(socket: Socket): Shown | undefined {
   const known = shown.get(socket);
   if (known !== undefined || !(socket instanceof TLSSocket)) return known;
@@ -48,7 +47,7 @@ export function certificateOf(socket: Socket): Shown | undefined {
   return found;
 }
 
-/** The grant for the credential. Looks at all of them, so that the time tells nothing of their digests. */
+/** Finds the grant for the credential. Compares every grant, so that timing reveals nothing about the digests. */
 export function grantFor(credential: Credential, grants: Iterable<Grant>): Grant | undefined {
   let found: Grant | undefined;
   for (const grant of grants) {

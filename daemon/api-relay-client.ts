@@ -5,7 +5,7 @@ import { type ApiRelayRequest, apiRelayProtocol } from "../manager/io/api-relay.
 import { type Credentials, requireManager, tlsVersion } from "../manager/io/trust.ts";
 import { getHost } from "../model/network/host-port.ts";
 
-/** Where a node that cannot serve the API relays its clients. */
+/** The managers to which a node relays API clients that it cannot serve. */
 export interface ApiRelayTarget extends Pick<ApiRelayRequest, "nodeId" | "reason"> {
   readonly managers: readonly string[];
   /** A locked manager has no certificate after a reboot. */

@@ -22,7 +22,7 @@ import { createLogger } from "./log.ts";
 import { inNewWorlds } from "./test/new-worlds.ts";
 import { freePort, type Machine, until, type World } from "./test/world.ts";
 
-/* docker swarm init --autolock, update --autolock, unlock, unlock-key */
+/* Covers docker swarm init --autolock, update --autolock, unlock and unlock-key. */
 
 let world: World;
 inNewWorlds((fresh) => {
@@ -35,7 +35,7 @@ const wrongKey = `SWMKEY-1-${"A".repeat(43)}`;
 const locked =
   'Swarm is encrypted and needs to be unlocked before it can be used. Please use "docker swarm unlock" to unlock it.';
 
-/** The bytes of all files in a folder, those that its links lead out of it left out. */
+/** Returns the contents of all files in a directory, without following symlinks out of it. */
 function everythingIn(folder: string): string {
   const parts = readdirSync(folder).map((name) => {
     const path = join(folder, name);
@@ -46,7 +46,7 @@ function everythingIn(folder: string): string {
   return parts.join("\n");
 }
 
-/** Nothing if the file has just gone, as old files of the Raft log do. */
+/** Returns an empty string if the file was just deleted, which happens to old Raft log files. */
 function bytesOf(path: string): string {
   try {
     return readFileSync(path, "latin1");
@@ -88,7 +88,7 @@ async function serviceNames(machine: Machine): Promise<readonly string[]> {
 
 async function identityOf({ stateDir }: Machine): Promise<Identity | LockedIdentity> {
   const identity = await readIdentity(stateDir);
-  if (identity === undefined) throw new Error("it is in no swarm");
+  if (identity === undefined) throw new Error("it is not part of a swarm");
   return identity;
 }
 
@@ -108,18 +108,18 @@ async function lockedBy(key: string, machines: readonly Machine[]): Promise<void
   }
 }
 
-/** Those of the texts that are in the machine's state directory, as they are or in Base64. */
+/** Returns the strings that occur in the node's state directory, either verbatim or Base64-encoded. */
 function found({ stateDir }: Machine, texts: readonly string[]): readonly string[] {
   const everything = everythingIn(stateDir);
   return texts.filter((text) => everything.includes(text) || everything.includes(Buffer.from(text).toString("base64")));
 }
 
-/** A line from the middle of a PEM text, which is the same however line ends are written. */
+/** Returns a line from the middle of a PEM block, so that the match does not depend on line endings. */
 function bodyOf(pem: string): string {
   return pem.split("\n")[2] ?? "";
 }
 
-test("a manager alone is locked after a restart, until it gets its key", async () => {
+test("keeps a single manager locked after a restart until it receives the unlock key", async () => {
   const first = await world.start("m1");
   expect((await first.ask("POST", "/swarm/init", { AutoLockManagers: true })).status).toBe(200);
   const key = await keyOf(first);
@@ -143,7 +143,7 @@ test("a manager alone is locked after a restart, until it gets its key", async (
   expect((await unlock(again, key)).body.message).toBe("swarm is not locked");
 });
 
-test("a locked disk gives away nothing, though it was not locked before", async () => {
+test("leaves no secrets on disk when autolock is enabled on an existing swarm", async () => {
   const first = await world.start("m1");
   await first.ask("POST", "/swarm/init", {});
   const texts = { secret: "the launch codes", config: "the greeting of the day" };
@@ -159,7 +159,7 @@ test("a locked disk gives away nothing, though it was not locked before", async 
     Configs: [{ ConfigID: ids.get("config"), ConfigName: "config", File }],
   };
   const Secrets = [{ SecretID: ids.get("secret"), SecretName: "secret", File }];
-  // Its task gets the secret, but runs only where /run is a tmpfs.
+  // The task receives the secret, but only runs if /run is a tmpfs.
   const sealed = { Name: "sealed", TaskTemplate: { ContainerSpec: { ...ContainerSpec, Secrets } } };
   await first.ask("POST", "/services/create", sealed);
   await first.ask("POST", "/services/create", { Name: "web", TaskTemplate: { ContainerSpec } });
@@ -180,7 +180,7 @@ test("a locked disk gives away nothing, though it was not locked before", async 
   await update(first, { locks: true });
   const key = await keyOf(first);
   expect(found(first, [...inClear, ...always, key])).toEqual([]);
-  // Raft's former key was in clear, and opens none of the files that are left.
+  // The previous Raft key was stored unencrypted, so it must not decrypt any remaining file.
   const formerKey = Buffer.from(nameOfKey(Buffer.from(identity.raft?.key ?? "", "base64")), "hex").toString("latin1");
   await first.ask("POST", "/services/create", service("later"));
   await until("Raft's former key to be of no use", async () => found(first, [formerKey]).length === 0);
@@ -202,12 +202,12 @@ test("a locked disk gives away nothing, though it was not locked before", async 
   expect(await serviceNames(open)).toEqual(["later", "sealed", "web"]);
 });
 
-test("the newest key that a user was told opens the disk at any moment", async () => {
+test("can always be unlocked with the latest key shown to a user", async () => {
   const first = await world.start("m1");
   await first.ask("POST", "/swarm/init", {});
   const { nodeId } = first.node.state();
   let known = "";
-  /** Looks at the disk as a crash would leave it now. */
+  /** Reads the disk in the state that a crash would leave it in. */
   const opens = async (): Promise<boolean> => {
     const identity = await identityOf(first);
     return (isLocked(identity) ? unlocked(identity, known) : identity)?.nodeId === nodeId;
@@ -221,7 +221,7 @@ test("the newest key that a user was told opens the disk at any moment", async (
   }
 });
 
-test("after a restart, rows from before the lock changed do not change it back", async () => {
+test("does not revert the lock when older cluster records are replayed after a restart", async () => {
   const rowAt = (version: number, unlockKeys: readonly string[]): Cluster => {
     const EncryptionConfig = { AutoLockManagers: unlockKeys.length > 0 };
     const meta = { version, createdAt: 0, updatedAt: 0 };
@@ -235,7 +235,7 @@ test("after a restart, rows from before the lock changed do not change it back",
   const changed: DiskLock[] = [];
   const identity = { managers: [], lock: { unlockKeys: ["new", "old"], version: 9 } };
   const member = {
-    identity: identity as unknown as Identity, // Nothing else is read.
+    identity: identity as unknown as Identity, // Autolock reads no other fields.
     lockWith: async (lock: DiskLock) => void changed.push(lock),
   };
   const log = createLogger({ level: "error", now: () => 0, print: () => undefined });
@@ -247,7 +247,7 @@ test("after a restart, rows from before the lock changed do not change it back",
   expect(changed).toEqual([{ unlockKeys: ["newest", "new", "old"], version: 10 }]);
 });
 
-test("a manager that was off while the key changed is unlocked with the old key, or with the new one", async () => {
+test("accepts the old or the new key on a manager that was down during key rotation", async () => {
   const first = await world.start("m1");
   await first.ask("POST", "/swarm/init", { AutoLockManagers: true });
   const [second, third] = await joinTwo(first);
@@ -272,7 +272,7 @@ test("a manager that was off while the key changed is unlocked with the old key,
   await lockedBy(newest, [again]);
 });
 
-test("a new key opens the disks of all running managers at the moment when it is shown", async () => {
+test("locks all running managers with a new key before showing it", async () => {
   const first = await world.start("m1");
   await first.ask("POST", "/swarm/init", { AutoLockManagers: true });
   const machines = [first, ...(await joinTwo(first))];
@@ -280,14 +280,14 @@ test("a new key opens the disks of all running managers at the moment when it is
   for (let round = 0; round < 3; round += 1) {
     await update(first, { locks: true, rotates: true });
     const name = nameOfUnlockKey(await keyOf(first));
-    // Read without a pause, this is what a power failure would leave.
+    // Reads synchronously, to see the state that a power failure would leave.
     const others = machines.filter(({ stateDir }) => !bytesOf(statePaths(stateDir).identity).includes(name));
     behind.push(...others.map((machine) => `${machine.name} in round ${round}`));
   }
   expect(behind).toEqual([]);
 });
 
-test("a node's disk is locked while it is a manager", async () => {
+test("locks a node's disk only while it is a manager", async () => {
   const first = await world.start("m1");
   await first.ask("POST", "/swarm/init", { AutoLockManagers: true });
   const { Worker } = (await first.ask("GET", "/swarm")).body.JoinTokens;
@@ -300,14 +300,14 @@ test("a node's disk is locked while it is a manager", async () => {
     expect(changed.status).toBe(200);
     await until(`a ${Role}`, async () => other.node.state().role === Role);
     await until("its disk to follow", async () => isLocked(await identityOf(other)) === (Role === "manager"));
-    // While it moves, there is none for a moment.
+    // The directory is briefly absent while it is being moved.
     const isInMemory = (): boolean | undefined =>
       lstatSync(statePaths(other.stateDir).worker, { throwIfNoEntry: false })?.isSymbolicLink();
     await until("its worker's folder to follow", async () => isInMemory() === (Role === "manager"));
   }
 });
 
-test("a manager that was locked goes on alone when the others are lost, and stays locked", async () => {
+test("keeps autolock enabled when a locked manager forces a new cluster", async () => {
   const first = await world.start("m1");
   await first.ask("POST", "/swarm/init", {});
   const { Manager } = (await first.ask("GET", "/swarm")).body.JoinTokens;
@@ -329,7 +329,7 @@ test("a manager that was locked goes on alone when the others are lost, and stay
   expect((await again.ask("GET", "/nodes")).status).toBe(200);
 });
 
-test("a locked manager can leave, if its user insists", async () => {
+test("lets a locked manager leave with --force", async () => {
   const first = await world.start("m1");
   await first.ask("POST", "/swarm/init", { AutoLockManagers: true });
   await first.ask("POST", "/services/create", service("web"));
@@ -348,7 +348,7 @@ test("a locked manager can leave, if its user insists", async () => {
   expect((await again.ask("POST", "/swarm/init", {})).status).toBe(200);
 });
 
-test("the state of a version without autolock can be locked", async () => {
+test("locks state written by a version without autolock", async () => {
   const archive = fileURLToPath(new URL("../test/data/state-format-1.tgz", import.meta.url));
   execFileSync("tar", ["-C", world.directory, "-xzf", archive, "./m1"]);
   const { identity: path } = statePaths(join(world.directory, "m1"));
@@ -358,7 +358,7 @@ test("the state of a version without autolock can be locked", async () => {
   const first = await world.start("m1");
   const here = { ForceNewCluster: true, AdvertiseAddr: address, ListenAddr: address };
   expect((await first.ask("POST", "/swarm/init", here)).status).toBe(200);
-  // Its row tells that it can lock its disk as soon as its new worker has been heard.
+  // The node's record shows autolock support once its upgraded worker has connected.
   await until("the node to be ready", async () => {
     const { body }: { body: readonly { readonly Status: { readonly State: string } }[] } = await first.ask(
       "GET",

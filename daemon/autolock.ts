@@ -12,7 +12,7 @@ import type { Logger } from "./log.ts";
 /** The manager whose disk is locked. */
 export interface LockedMember {
   readonly identity: Identity;
-  /** `managers` are the addresses that a locked manager asks for a former key. */
+  /** A locked manager requests a previous unlock key from the addresses in `managers`. */
   lockWith(lock: DiskLock, managers: readonly string[]): Promise<void>;
 }
 
@@ -21,7 +21,7 @@ type Rows = Pick<Store, "state" | "onCommit">;
 const retryMs = 1_000;
 const lookMs = 50;
 
-/** Keeps a manager's disk locked as the cluster's row says. */
+/** Keeps a manager's disk lock in sync with the cluster's autolock settings. */
 export class Autolock {
   readonly #member: LockedMember;
   readonly #log: Logger;
@@ -36,7 +36,7 @@ export class Autolock {
     this.#ended = ended;
   }
 
-  /** Follows the rows of this node's manager part. */
+  /** Subscribes to the store of this node's manager. */
   follow(store: Rows): void {
     this.#stopListening();
     this.#store = store;
@@ -46,37 +46,39 @@ export class Autolock {
     this.#ask();
   }
 
-  /** The manager part has ended. Resolves when nothing here is under way any more. */
+  /** Called when the manager stops. Resolves when pending work has finished. */
   async stop(): Promise<void> {
     this.#stopListening();
     this.#store = undefined;
     await this.idle();
   }
 
-  /** Resolves when the lock is not being changed. */
+  /** Resolves when no lock change is in progress. */
   async idle(): Promise<void> {
     await this.#job.idle();
   }
 
-  /** Resolves when the disk is locked with this key. Throws UNAVAILABLE if it cannot be, or the signal's reason. */
+  /**
+   * Resolves when the disk is locked with this key. Throws UNAVAILABLE if locking fails, or the signal's abort reason.
+   */
   async lockedWith(unlockKey: string, signal: AbortSignal): Promise<void> {
     for (;;) {
       await this.#job.request().catch((error: unknown) => {
-        const reason = `the unlock key is not told, because this manager's disk cannot be locked: ${getErrorMessage(error)}`;
+        const reason = `cannot return the unlock key: failed to lock this manager's disk: ${getErrorMessage(error)}`;
         throw new SkeinError("UNAVAILABLE", { reason }, error);
       });
       if (this.#member.identity.lock?.unlockKeys[0] === unlockKey) return;
-      await wait(lookMs, signal); // The leader's rows may be a moment ahead of the ones here.
+      await wait(lookMs, signal); // The local store may lag slightly behind the leader.
     }
   }
 
   #ask(): void {
     this.#job.request().catch(async (error: unknown) => {
       if (this.#ended.aborted) return;
-      this.#log.error("this manager's disk could not be locked or unlocked yet", { error: getErrorMessage(error) });
+      this.#log.error("failed to lock or unlock this manager's disk; retrying", { error: getErrorMessage(error) });
       await wait(retryMs, this.#ended).then(
         () => this.#ask(),
-        () => undefined, // The node stops.
+        () => undefined, // The node is shutting down.
       );
     });
   }
@@ -99,7 +101,7 @@ export class Autolock {
 function concernsLock({ change, before }: CommittedChange): boolean {
   if (change.table === "cluster") return true;
   if (change.table !== "node") return false;
-  // The casts: both are rows of this table.
+  // The casts are safe because both rows are from the node table.
   const [row, former] = [change.row as Node | undefined, before as Node | undefined];
   return row?.manager?.address !== former?.manager?.address;
 }

@@ -12,7 +12,7 @@ import { skein } from "../cli/test/session.ts";
 import { inNewWorlds } from "./test/new-worlds.ts";
 import { type Machine, until, type World } from "./test/world.ts";
 
-/* skein swarm backup, restore, reconnect and resume: the real CLI against real managers and workers. */
+/* Runs the real CLI against real managers and workers: skein swarm backup, restore, reconnect and resume. */
 
 let world: World;
 inNewWorlds((fresh) => {
@@ -42,7 +42,7 @@ async function joined(manager: Machine, name: string): Promise<Machine> {
   return machine;
 }
 
-/** Writes swarm.age, and the command's output as the key file. */
+/** Writes the backup to swarm.age, and the command's output to the key file. */
 async function backUp(manager: Machine): Promise<void> {
   const { stdout, stderr, exitCode } = await run(manager, "swarm", "backup", "swarm.age");
   expect({ stderr, exitCode }).toEqual({ stderr: "", exitCode: 0 });
@@ -90,7 +90,7 @@ test("restores on a new address, and reconnects a worker and a previous manager 
   await joined(restored, "m3");
 }, 90_000);
 
-test("workers reconnect automatically when a rebuilt host has the previous manager's address", async () => {
+test("reconnects workers automatically when a rebuilt host has the previous manager's address", async () => {
   const first = await firstManager();
   const worker = await joined(first, "w1");
   await backUp(first);
@@ -108,7 +108,7 @@ test("workers reconnect automatically when a rebuilt host has the previous manag
   await until("the task to run", async () => (await rebuilt.ask("GET", "/tasks")).body[0]?.Status.State === "running");
 }, 60_000);
 
-test("the restored manager is a new node that inherits the labels of the node with its hostname", async () => {
+test("creates a new node for the restored manager, with the labels of the node that had its hostname", async () => {
   const first = await firstManager();
   const previousId = first.node.state().nodeId ?? "";
   await run(first, "node", "update", "--label-add", "zone=a", previousId);
@@ -163,7 +163,7 @@ test("locks the restored manager with the unlock key from the time of the backup
   expect((await locked.ask("GET", "/nodes")).body).toHaveLength(2);
 }, 60_000);
 
-test("the stock age command decrypts a backup for each of its recipients", async () => {
+test("writes a backup that the stock age command can decrypt for each recipient", async () => {
   const first = await firstManager();
   const recipients = ["a.key", "b.key"].flatMap((name) => {
     execFileSync("age-keygen", ["-o", path(name)], { stdio: "ignore" });
@@ -185,18 +185,18 @@ test("the stock age command decrypts a backup for each of its recipients", async
   expect(await restore(await world.start("r1"), "swarm.age", "windows.key")).toMatchObject({ exitCode: 0 });
 });
 
-test("the restore command reads the key from standard input, and exits when it has finished", async () => {
+test("reads the restore key from standard input, and exits when the restore has finished", async () => {
   await backUp(await firstManager());
   const { socket } = await world.start("r1");
   const main = fileURLToPath(new URL("../cli/main.ts", import.meta.url));
-  // The timeout is shorter than the time for which the daemon keeps an idle connection open.
+  // The timeout is shorter than the daemon's keep-alive timeout.
   const options = { env: { SKEIN_HOST: `unix://${socket}` }, timeout: 60_000 };
   const restoring = promisify(execFile)(process.execPath, [main, "swarm", "restore", path("swarm.age")], options);
   restoring.child.stdin?.end(readFileSync(path("key")));
   expect((await restoring).stdout).toContain("is now the only manager");
 });
 
-test("rejects bad input with its cause, and changes nothing", async () => {
+test("rejects bad input with the cause, and changes nothing", async () => {
   const first = await firstManager();
   for (const Name of ["a", "b", "c"]) {
     await first.ask("POST", "/configs/create", { Name, Data: randomBytes(900_000).toString("base64") });

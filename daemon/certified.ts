@@ -6,8 +6,9 @@ const anyUse = "2.5.29.37.0";
 const clientUse = "1.3.6.1.5.5.7.3.2";
 
 /**
- * The common name in a client's certificate, if one of these CAs has signed it for clients. Intermediate CAs have to be among `authorities`.
- * A node's certificate is none: every worker has one, by the swarm's CA, whose root may be among them by mistake.
+ * Returns the common name of a client certificate that one of these CAs has signed for client authentication.
+ * Intermediate CAs must be listed in `authorities`. Node certificates are rejected, because every worker has one and
+ * the swarm's root CA may be listed by mistake.
  */
 export function certifiedName(
   leaf: X509Certificate,
@@ -15,7 +16,7 @@ export function certifiedName(
   now: Instant,
 ): string | undefined {
   const { subject } = leaf.toLegacyObject();
-  const uses = leaf.keyUsage as readonly string[] | undefined; // Undefined if the certificate is for any use.
+  const uses = leaf.keyUsage as readonly string[] | undefined; // Undefined if the certificate does not restrict its usage.
   const isForClients = uses === undefined || uses.includes(clientUse) || uses.includes(anyUse);
   if (!isForClients || !isValid(leaf, now) || identityOf(subject) !== undefined) return undefined;
   const isSigned = authorities.some(

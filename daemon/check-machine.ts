@@ -4,8 +4,8 @@ import { probeScript, type Shortfall, shortfallsIn } from "./kernel-needs.ts";
 import type { Logger } from "./log.ts";
 
 /**
- * Logs what this machine lacks for the data path. Throws SkeinError if no task could ever have a network here. A node that is in a swarm
- * starts all the same, because its manager and its running containers may do without.
+ * Logs the data plane requirements that this host does not meet. Throws SkeinError if no task could have a network
+ * here. A node that is already in a swarm still starts, because its manager and running containers may work anyway.
  */
 export async function checkMachine(log: Logger, isInSwarm: boolean): Promise<void> {
   const shortfalls = await lookForShortfalls();
@@ -19,8 +19,8 @@ async function lookForShortfalls(): Promise<readonly Shortfall[]> {
   try {
     return shortfallsIn(await run(["unshare", "--net", "sh", "-c", probeScript]));
   } catch (error) {
-    // Not vital, because a manager can do without.
-    const text = `skeind cannot make network namespaces, which tasks need; remedy: run it as root, with util-linux installed`;
+    // Not fatal, because a manager does not need network namespaces.
+    const text = `failed to create a network namespace, which tasks require: run skeind as root, and install util-linux`;
     return [{ text: `${text} (${getErrorMessage(error).slice(-200)})`, isVital: false }];
   }
 }

@@ -5,8 +5,8 @@ import { splitHostPort } from "../model/network/host-port.ts";
 const connectMs = 5_000;
 
 /**
- * The manager to join through: the first of the addresses that accepts a connection. If none does, returns the first address, so that the
- * attempt to join reports the cause.
+ * Returns the first manager address that accepts a connection. If none does, returns the first address, so that the
+ * join attempt reports the cause.
  */
 export async function chooseRemote(addresses: readonly string[], aborted: AbortSignal): Promise<string> {
   const [first = ""] = addresses;

@@ -9,13 +9,14 @@ import { statePaths } from "./identity.ts";
 import type { Logger } from "./log.ts";
 import { memoryFolder } from "./memory-folder.ts";
 
-/** How long a starting engine may take to answer. */
+/** How long to wait for a starting engine to respond. */
 const engineMsMax = 30_000;
 const retryMs = 500;
 
 /**
- * For `skeind --clear`: removes the swarm's containers, networks and packet rules, so that the engine works without skeind. The node's
- * identity and its assignments stay on disk. If the engine refuses to remove something, the rest is still removed, and then this throws.
+ * Implements `skeind --clear`: removes the swarm's containers, networks and firewall rules, so that the engine works
+ * without skeind. The node's identity and assignments stay on disk. If the engine fails to remove an object, this
+ * removes the rest and then throws.
  */
 export async function clearMachine({ stateDir, pluginDir, engineSocket }: Settings, log: Logger): Promise<void> {
   const tell = (message: string, error?: unknown): void => {
@@ -28,7 +29,7 @@ export async function clearMachine({ stateDir, pluginDir, engineSocket }: Settin
     log: tell,
   };
   const dataplane = createDataplane({ ...options, engineSocket });
-  // The network driver must run first: a starting engine calls it, and also calls it for each network that it removes.
+  // The network driver must start first, because the engine calls it at startup and for each network that it removes.
   await dataplane.start();
   const engine = new DockerEngine(engineSocket);
   try {

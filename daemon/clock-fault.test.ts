@@ -6,7 +6,7 @@ import { realClock, realRandom } from "../base/io/real.ts";
 import { createRoot } from "../manager/ca/io/certificate.ts";
 import { clockFault } from "./clock-fault.ts";
 
-/** A manager whose clock says whatever `time` is. */
+/** The current time on the fake manager's clock. */
 let time = 0;
 const root = createRoot(realClock.now(), realRandom);
 const manager = http2.createSecureServer({ key: root.key, cert: root.certificate });
@@ -22,20 +22,20 @@ beforeAll(async () => {
   });
   manager.listen(0, "127.0.0.1");
   await once(manager, "listening");
-  address = `127.0.0.1:${(manager.address() as AddressInfo).port}`; // It listens on a port, not on a path.
+  address = `127.0.0.1:${(manager.address() as AddressInfo).port}`; // The server listens on a TCP port, so its address is not a path.
 });
 afterAll(() => manager.close());
 
 const look = () => clockFault([address], AbortSignal.timeout(5_000));
 
-test("a clock that is wrong by years is named, with the manager's", async () => {
+test("reports both clocks when they differ by years", async () => {
   time = Date.parse("2019-04-02T10:20:30Z");
   expect(await look()).toMatch(
     /^the clock on this host is 20\d\d-.*Z, but the manager's clock is 2019-04-02T10:20Z: correct the wrong clock$/,
   );
 });
 
-test("clocks that agree are nobody's fault, nor is a manager that does not answer", async () => {
+test("reports no skew when the clocks agree or no manager responds", async () => {
   time = realClock.now();
   expect(await look()).toBeUndefined();
   expect(await clockFault([], AbortSignal.timeout(5_000))).toBeUndefined();

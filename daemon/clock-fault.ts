@@ -6,16 +6,17 @@ import { authority } from "../proto/rpc.ts";
 
 const askMs = 5_000;
 
-/** One that answers is enough. */
+/** A single response is enough. */
 const askedMax = 5;
 
 /**
- * Compares this machine's clock with a manager's. Returns what is wrong, or undefined if they agree or no manager answers. The manager is
- * not verified, because certificates are not valid by a wrong clock: the answer is only for people.
+ * Compares this host's clock with a manager's. Returns a description of the skew, or undefined if the clocks agree or
+ * no manager responds. The manager is not authenticated, because certificates cannot be verified with a wrong clock.
+ * Use the result only in messages.
  */
 export async function clockFault(addresses: readonly string[], signal: AbortSignal): Promise<string | undefined> {
   const answers = addresses.slice(0, askedMax).map((address) => timeOf(address, signal));
-  const time = await Promise.any(answers).catch(() => signal.throwIfAborted()); // Nobody answers.
+  const time = await Promise.any(answers).catch(() => signal.throwIfAborted()); // No manager responded.
   return differenceOf(time ?? undefined, realClock.now());
 }
 

@@ -35,8 +35,8 @@ async function threeManagers(): Promise<Machine[]> {
 const leaderOf = (machines: readonly Machine[]): Promise<Machine> =>
   until("a leader", async () => machines.find(({ node }) => node.leads));
 
-describe("a swarm", () => {
-  test("is founded, and is there again after a restart", async () => {
+describe("swarm lifecycle", () => {
+  test("creates a swarm that survives a restart", async () => {
     const first = await world.start("m1");
     expect(first.node.state().local).toBe("inactive");
     const founded = await first.ask("POST", "/swarm/init", {});
@@ -55,10 +55,10 @@ describe("a swarm", () => {
     expect(services.body.map(({ Spec }: { Spec: { Name: string } }) => Spec.Name)).toEqual(["kept"]);
   });
 
-  test("of three managers keeps every acknowledged write when its leader goes", async () => {
+  test("keeps every acknowledged write when the leader of three managers stops", async () => {
     const machines = await threeManagers();
     const names = Array.from({ length: 20 }, (_, at) => `s${at}`);
-    // Asks every manager, because followers forward the request to the leader.
+    // Sends requests to every manager, because followers forward them to the leader.
     const create = async (name: string, at: number) => machines[at % 3]?.ask("POST", "/services/create", service(name));
     const replies = await Promise.all(names.map(create));
     expect(replies.map((reply) => reply?.status)).toEqual(names.map(() => 201));
@@ -66,7 +66,7 @@ describe("a swarm", () => {
     await leader.stop();
     const left = machines.filter((machine) => machine !== leader);
     const successor = await leaderOf(left);
-    // The workers learn of the new leader from their own node's Raft, before they notice that the old one is gone.
+    // Each worker gets the new leader from its local Raft node before it detects that the old leader is down.
     await until("both workers told", async () => left.every(({ told }) => told.at(-1) === successor.address));
     const listed = await Promise.all(left.map((machine) => machine.ask("GET", "/services")));
     for (const { body } of listed) {
@@ -80,7 +80,7 @@ describe("a swarm", () => {
   });
 });
 
-test("a node that joins through a follower is at the leader with its first session", async () => {
+test("opens the first session directly with the leader when a node joins through a follower", async () => {
   const machines = await threeManagers();
   const leader = await leaderOf(machines);
   const follower = machines.find((machine) => machine !== leader);
@@ -96,8 +96,8 @@ test("a node that joins through a follower is at the leader with its first sessi
   expect(sessions[0]).toContain(leader.address);
 });
 
-describe("nodes and their work", () => {
-  test("tasks run, are told by reports, and outlive their agent", async () => {
+describe("nodes and tasks", () => {
+  test("runs tasks, reports their status, and keeps them running when the agent stops", async () => {
     const { manager, worker } = await pair();
     expect(
       (await manager.ask("POST", "/services/create", { ...service("web"), Mode: { Replicated: { Replicas: 4 } } }))
@@ -114,21 +114,21 @@ describe("nodes and their work", () => {
     expect(await running()).toHaveLength(4);
   });
 
-  test("a worker that is stopped is expected back, and is not given up for a moment", async () => {
+  test("does not immediately mark a worker as down after a graceful stop", async () => {
     const { manager, worker } = await pair();
     await worker.stop();
     expect((await nodeNamed(manager, worker))?.Status).toMatchObject({ State: "unknown", Message: "skeind restarts" });
   });
 
-  test("a silent worker is down after its lease, and its tasks run elsewhere", async () => {
+  test("marks an unresponsive worker as down when its lease expires, and reschedules its tasks", async () => {
     const { manager, worker } = await pair();
     await manager.ask("POST", "/services/create", { ...service("web"), Mode: { Replicated: { Replicas: 2 } } });
     await until("two tasks to run", async () =>
       (await tasksOf(manager)).every(({ Status }) => Status.State === "running"),
     );
-    // Like a machine that is switched off: the engine ends first, and skeind cannot announce its return.
+    // Emulates a host shutdown: the engine stops first, so skeind cannot announce that it will return.
     worker.engine.setAway(true);
-    await until("skeind to notice", async () => world.logs.includes("the engine is away"));
+    await until("skeind to notice", async () => world.logs.includes("the engine is unavailable"));
     await worker.stop();
     await until("it to be down", async () => (await nodeNamed(manager, worker))?.Status.State === "down");
     expect((await nodeNamed(manager, worker))?.Status.Message).toBe("heartbeat failure");
@@ -139,7 +139,7 @@ describe("nodes and their work", () => {
     });
   });
 
-  test("logs of tasks on another node reach who asks", async () => {
+  test("streams the logs of tasks on another node to the client", async () => {
     const { manager, worker } = await pair();
     await manager.ask("POST", "/services/create", { ...service("web"), Mode: { Replicated: { Replicas: 2 } } });
     await until("two tasks to run", async () =>
@@ -157,7 +157,7 @@ describe("nodes and their work", () => {
     expect(partial.body).toContain(`node ${hostname} is not available`);
   });
 
-  test("a worker is promoted and demoted: certificate, Raft and rows follow", async () => {
+  test("updates the certificate, Raft membership and node record on promotion and demotion", async () => {
     const { manager, worker } = await pair();
     await setRole(manager, worker, "manager");
     await until("a second manager", async () => worker.node.state().controlAvailable);
@@ -175,7 +175,7 @@ describe("nodes and their work", () => {
     expect((await manager.ask("POST", "/services/create", service("alone"))).status).toBe(201);
   });
 
-  test("the last manager is not demoted, and does not just leave", async () => {
+  test("does not let the last manager be demoted or leave without --force", async () => {
     const { manager, worker } = await pair();
     const self = await nodeNamed(manager, manager);
     const demoted = await manager.ask("POST", `/nodes/${self?.ID}/update?version=${self?.Version.Index}`, {
@@ -191,7 +191,7 @@ describe("nodes and their work", () => {
     expect((await worker.ask("POST", "/swarm/leave")).body.message).toBe("This node is not part of a swarm");
   });
 
-  test("certificates are renewed while everything runs", async () => {
+  test("renews certificates without a restart", async () => {
     const manager = await world.start("m1");
     const lifeMs = 4_000;
     await manager.node.init(initRequest(manager, lifeMs), AbortSignal.timeout(10_000));
@@ -202,7 +202,7 @@ describe("nodes and their work", () => {
       return now !== first && now;
     });
     await until("a third", async () => (await certificate()) !== second);
-    // The first certificate has expired or is about to, so a node that still works has a newer one.
+    // The first certificate has expired or is about to, so a working node must have renewed it.
     await until(
       "the first to have expired",
       async () => Date.now() > Date.parse(new X509Certificate(first ?? "").validTo),
@@ -212,7 +212,7 @@ describe("nodes and their work", () => {
     expect(manager.node.state().local).toBe("active");
   });
 
-  test("a removed node is refused from then on", async () => {
+  test("rejects a node after it has been removed", async () => {
     const { manager, worker } = await pair();
     const row = await nodeNamed(manager, worker);
     expect((await manager.ask("DELETE", `/nodes/${row?.ID}`)).body.message).toContain(
@@ -239,7 +239,7 @@ async function pair(): Promise<{ readonly manager: Machine; readonly worker: Mac
   return { manager, worker };
 }
 
-/** Sets an expiry that the API would refuse, because its minimum is an hour. */
+/** Sets a certificate lifetime below the API's minimum of one hour. */
 function initRequest({ address }: Machine, lifeMs: number): InitRequest {
   const spec: SwarmSpec = {
     ...defaultSwarmSpec,
@@ -268,7 +268,7 @@ async function setRole(manager: Machine, machine: Machine, Role: string): Promis
   expect(reply).toEqual({ status: 200, body: "" });
 }
 
-/** The fields that are used here of a node or task in Docker's API. */
+/** The Docker API node and task fields that these tests use. */
 interface Row {
   readonly ID: string;
   readonly Version: { readonly Index: number };
@@ -289,7 +289,7 @@ async function nodeNamed(manager: Machine, machine: Machine): Promise<Row | unde
   return nodes.find(({ ID }) => ID === machine.node.state().nodeId);
 }
 
-describe("joining is refused, and leaves nothing on disk", () => {
+describe("rejects a join and leaves no state on disk", () => {
   test.each([
     ["a text that is no token", () => "SWMTKN-1-no", 500, "invalid join token"],
     [
@@ -317,7 +317,7 @@ describe("joining is refused, and leaves nothing on disk", () => {
     expect((await first.ask("GET", "/nodes")).body).toHaveLength(1);
   });
 
-  test("as a manager that cannot be reached at the address it names", async () => {
+  test("when a joining manager is unreachable at its advertised address", async () => {
     const first = await world.start("m1");
     await first.ask("POST", "/swarm/init", {});
     const { Manager } = (await first.ask("GET", "/swarm")).body.JoinTokens;

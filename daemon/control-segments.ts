@@ -5,12 +5,12 @@ import { pathMtuMin } from "../overlay-net/path-mtu.ts";
 import { isLoopback } from "./hosts.ts";
 import { descriptorOf } from "./local-callers.ts";
 
-/** Of IPv6 and TCP. */
+/** The size of the IPv6 and TCP headers. */
 const headerBytes = 60;
 
 /**
- * Makes connections to a manager use packets that every path carries, in both directions. Nodes must be able to join, and to report a narrow
- * path, before anybody has measured it.
+ * Clamps the TCP segment size of manager connections in both directions to the minimum path MTU. Nodes must be able to
+ * join and report a low MTU before the path has been measured.
  */
 export function clampControlSegments(server: Server, advertiseAddress: string): void {
   const descriptor = descriptorOf(server);

@@ -63,7 +63,7 @@ async function seedOf(
   };
 }
 
-/** The node that starts a new or restored swarm. It has signed its own certificate. */
+/** Describes the first manager of a new or restored swarm, which has signed its own certificate. */
 export async function firstManagerOf(
   identity: Identity,
   availability: InitRequest["availability"],

@@ -25,11 +25,11 @@ afterEach(() => {
 interface Shown {
   /** The root certificate that the server returns. */
   readonly root: Root;
-  /** The root that signed the server's certificate, and the role in it. */
+  /** The root CA that signed the server's certificate, and the role in that certificate. */
   readonly by: Root;
   readonly role?: Role;
   readonly until?: number;
-  /** Certificates that the server sends after its own, and the roots that it tells new nodes to trust. */
+  /** The certificate chain that the server sends, and the root CAs that it returns to new nodes. */
   readonly chain?: string;
   readonly trusted?: string;
   /** How far the server's clock is ahead when it signs. */
@@ -101,7 +101,7 @@ const join = (remote: string) =>
     signal: AbortSignal.timeout(2_000),
   });
 
-test("the root is fetched and the certificate asked for on one connection", async () => {
+test("fetches the root CA and requests the certificate on the same connection", async () => {
   const { address, asked, connections } = await authorityThat({ root: genuine, by: genuine });
   const certified = await join(address);
   expect(certified).toMatchObject({ nodeId: "new", role: "worker", clusterId: "c", root: genuine.certificate });
@@ -109,7 +109,7 @@ test("the root is fetched and the certificate asked for on one connection", asyn
   expect(connections.size).toBe(1);
 });
 
-test("while the root changes, the token's root leads to the next one by a certificate between them", async () => {
+test("follows the cross-signed certificate from the token's root CA during a CA rotation", async () => {
   const next = createRoot(now, realRandom);
   const chain = new Issuer(genuine).signRoot(next.certificate, realRandom);
   const trusted = next.certificate + genuine.certificate;
@@ -130,21 +130,18 @@ const impostors = {
   ],
 } as const satisfies Record<string, readonly [Shown, string]>;
 
-test.each(Object.entries(impostors))("%s is refused before it sees the token", async (_, [shown, why]) => {
+test.each(Object.entries(impostors))("rejects %s before sending the token", async (_, [shown, why]) => {
   const { address, asked } = await authorityThat(shown);
   await expect(join(address)).rejects.toThrow(why);
   expect(asked).toEqual(["getRoot"]);
 });
 
-test.each([1, -1])(
-  "a certificate that is not valid now is refused: the leader's clock is off by %i day",
-  async (days) => {
-    const { address } = await authorityThat({ root: genuine, by: genuine, aheadMs: days * 24 * 3_600_000 });
-    await expect(join(address)).rejects.toThrow("which is not now: set the clock");
-  },
-);
+test.each([1, -1])("rejects the issued certificate when the leader's clock is off by %i day", async (days) => {
+  const { address } = await authorityThat({ root: genuine, by: genuine, aheadMs: days * 24 * 3_600_000 });
+  await expect(join(address)).rejects.toThrow(/is expired or not yet valid .*: correct the clock/);
+});
 
-test("nobody at the address is said so", async () => {
+test("reports that nothing is listening at the address", async () => {
   await expect(join("127.0.0.1:1")).rejects.toMatchObject({
     code: "UNAVAILABLE",
     message: expect.stringContaining("failed to connect to 127.0.0.1:1: connect ECONNREFUSED"),

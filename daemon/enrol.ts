@@ -29,15 +29,15 @@ export interface EnrolRequest {
   readonly signal: AbortSignal;
 }
 
-/** A manager that many nodes join at the same time answers slowly. Docker allows 20 s for the whole join. */
+/** A manager responds slowly when many nodes join at once. Docker allows 20 s for the whole join. */
 const connectMs = 15_000;
 const patienceMs = 15_000;
-/** For what can wait until there is a leader. */
+/** The timeout for requests that can be postponed until there is a leader. */
 const shortPatienceMs = 2_000;
 
 /**
- * Joins a cluster: returns a certificate for a new node, from the cluster whose root the token names. The list of managers begins with the
- * leader. Throws SkeinError.
+ * Joins the cluster whose root CA matches the token, and returns the new node's certificate. The leader is first in the
+ * list of managers. Throws SkeinError.
  */
 export async function enrol(request: EnrolRequest): Promise<IssuedIdentity> {
   const { remote, token, signal, availability, dataPathAddress, description } = request;
@@ -48,7 +48,7 @@ export async function enrol(request: EnrolRequest): Promise<IssuedIdentity> {
   const connection = await JoinConnection.open(remote, { signal, timeoutMs: connectMs });
   try {
     const root = await fetchRoot(connection, digest, signal);
-    // Must come before the token is sent, because the other end has not been verified so far.
+    // Must run before the token is sent, because the peer has not been verified yet.
     connection.requireManagerOf(root);
     const key = newKey();
     const { createRequest } = await import("../manager/ca/io/request.ts");
@@ -65,7 +65,10 @@ export async function enrol(request: EnrolRequest): Promise<IssuedIdentity> {
   }
 }
 
-/** The root certificate of the cluster at the other end. It is trusted only because its digest is in the join token. Throws SkeinError. */
+/**
+ * Fetches the cluster's root CA certificate. It is trusted only if its digest matches the join token. Throws
+ * SkeinError.
+ */
 async function fetchRoot(connection: JoinConnection, digest: string, signal: AbortSignal): Promise<string> {
   const { certificate } = await connection
     .call(authority.getRoot, {}, { signal, timeoutMs: connectMs })
@@ -78,8 +81,8 @@ async function fetchRoot(connection: JoinConnection, digest: string, signal: Abo
 }
 
 /**
- * Sends the request to the manager that the connection leads to. If that manager does not lead, or has just lost its leadership, sends it
- * to the leader.
+ * Sends the certificate request to the connected manager. Retries with the leader if that manager is not, or is no
+ * longer, the leader.
  */
 async function issued(
   connection: JoinConnection,
@@ -103,7 +106,7 @@ async function issued(
 }
 
 /**
- * A new certificate for the node with these credentials. It has the role that the cluster wants the node to have now. Throws SkeinError.
+ * Requests a new certificate for the node. The certificate carries the node's current desired role. Throws SkeinError.
  */
 export async function renew(trust: Trust, addresses: readonly string[], signal: AbortSignal): Promise<IssuedIdentity> {
   const { certificate } = trust.credentials;
@@ -112,24 +115,27 @@ export async function renew(trust: Trust, addresses: readonly string[], signal: 
     try {
       return await renewed({ ...where, credentials: () => trust.channel() });
     } catch (error) {
-      // The managers no longer trust the root that has signed the certificate.
+      // The managers no longer trust the root CA that signed the certificate.
       if (!(error instanceof SkeinError) || error.code !== "UNAUTHENTICATED") throw error;
     }
   }
   const issued = await reissued(trust.credentials, where);
   const channel = channelToManagers(issued);
-  // The certificate works. If it cannot be renewed at once, that is done when it is due.
+  // The reissued certificate is valid. If the key cannot be rotated now, the next scheduled renewal rotates it.
   return await renewed({ ...where, credentials: () => channel, patienceMs: shortPatienceMs }).catch(() => issued);
 }
 
-/** A certificate for a new key. A leaked key is useful only until its certificate expires. */
+/** Requests a certificate for a new key, so that a leaked key is only useful until its certificate expires. */
 async function renewed(settings: LeaderCallSettings): Promise<IssuedIdentity> {
   const key = newKey();
   const { createRequest } = await import("../manager/ca/io/request.ts");
   return certified(await callLeader(authority.issue, { request: createRequest(key) }, settings), { key });
 }
 
-/** A certificate in place of one that TLS does not accept any more. The request is signed with its key, and so shows whose it is. */
+/**
+ * Replaces a certificate that TLS no longer accepts. The request is signed with the old key, which proves the node's
+ * identity.
+ */
 async function reissued(
   { certificate, key, root }: Credentials,
   where: Omit<LeaderCallSettings, "credentials">,
@@ -143,8 +149,8 @@ async function reissued(
 type Answer = ReturnType<typeof authority.issue.responseDeserialize>;
 
 /**
- * Checks the certificate before it is stored, because a certificate that does not match its key or root would lock the node out. The leader
- * tells which roots to trust; `root` is for one that does not.
+ * Validates the certificate before it is stored, because a certificate that does not match its key or root CA would
+ * lock the node out. The leader's response lists the root CAs to trust. `root` is the fallback if it lists none.
  */
 function certified(
   answer: Answer,
@@ -156,11 +162,11 @@ function certified(
   const issuer = new X509Certificate(roots);
   const trusted = leaf.checkIssued(issuer) && leaf.verify(issuer.publicKey);
   if (!trusted)
-    throw new SkeinError("UNKNOWN", { reason: "the certificate that came is not signed by the swarm's root" });
+    throw new SkeinError("UNKNOWN", { reason: "the issued certificate is not signed by the swarm's root CA" });
   if (!isCurrent(leaf)) {
     const now = new Date(realClock.now()).toISOString();
-    const reason = `the certificate that came is valid from ${leaf.validFrom} to ${leaf.validTo}, which is not now`;
-    const remedy = `set the clock of this machine, which says ${now}, or of the swarm's leader`;
+    const reason = `the issued certificate is expired or not yet valid (valid from ${leaf.validFrom} to ${leaf.validTo})`;
+    const remedy = `correct the clock on this host (currently ${now}) or on the swarm's leader`;
     throw new SkeinError("UNKNOWN", { reason: `${reason}: ${remedy}` });
   }
   return {
@@ -181,5 +187,5 @@ function isCurrent({ validFromDate, validToDate }: X509Certificate): boolean {
 
 function roleOf(text: string | null | undefined): Role {
   if (text === "manager" || text === "worker") return text;
-  throw new SkeinError("UNKNOWN", { reason: `the certificate that came is for an unknown role: ${text}` });
+  throw new SkeinError("UNKNOWN", { reason: `the issued certificate has an unknown role: ${text}` });
 }

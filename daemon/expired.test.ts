@@ -30,7 +30,7 @@ async function swarm(names: readonly string[]): Promise<Machine[]> {
   return machines;
 }
 
-/** Stops the machine, and lets its certificate have expired long ago. */
+/** Stops the node, and gives it a certificate that expired long ago. */
 async function sleepFor(machine: Machine, days: number): Promise<void> {
   await machine.stop();
   const identity = await readIdentity(machine.stateDir);
@@ -49,11 +49,11 @@ async function hasCurrent(machine: Machine): Promise<boolean> {
 const stateOf = async (via: Machine, id: string | undefined): Promise<string> =>
   (await via.ask("GET", `/nodes/${id}`)).body.Status?.State;
 
-test("a worker that was off for longer than its certificate lives gets a new one by itself", async () => {
+test("automatically reissues the certificate of a worker that was down until after it expired", async () => {
   const [manager, worker] = (await swarm(["w1"])) as [Machine, Machine];
   const { nodeId } = worker.node.state();
   await sleepFor(worker, 200);
-  // Meanwhile, the root has changed as well.
+  // The root CA is also rotated while the worker is down.
   expect((await rotate(manager)).status).toBe(200);
   const back = await world.start("w1");
   await until("a new certificate", () => hasCurrent(back));
@@ -61,7 +61,7 @@ test("a worker that was off for longer than its certificate lives gets a new one
   expect(back.node.state()).toMatchObject({ local: "active", nodeId });
 });
 
-test("managers that were all off for that long get going again", async () => {
+test("recovers when all managers were down until after their certificates expired", async () => {
   const machines = await swarm(["m2", "m3", "w1"]);
   const names = machines.map(({ name }) => name);
   for (const machine of machines) await sleepFor(machine, 100);
@@ -73,7 +73,7 @@ test("managers that were all off for that long get going again", async () => {
   }
 });
 
-test("a node that was removed meanwhile says what to do", async () => {
+test("explains the fix on a node that was removed while it was down", async () => {
   const [manager, worker] = (await swarm(["w1"])) as [Machine, Machine];
   const { nodeId } = worker.node.state();
   await sleepFor(worker, 1);

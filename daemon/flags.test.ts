@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { parseFlags, unknownVariables } from "./flags.ts";
 
-describe("flags", () => {
-  test("come before variables, and those before defaults", () => {
+describe("parseFlags", () => {
+  test("prefers flags to environment variables, and environment variables to defaults", () => {
     const parsed = parseFlags(["--state-dir", "/a"], { SKEIND_STATE_DIR: "/b", SKEIND_LOG_LEVEL: "debug" });
     expect(parsed).toMatchObject({
       kind: "run",
@@ -18,20 +18,20 @@ describe("flags", () => {
     [["--metrics-addr", "9323"], "--metrics-addr"],
     [["--no-such"], "--no-such"],
     [["words"], "words"],
-  ])("%j is refused, naming it", (argv, name) => {
+  ])("rejects %j and names the flag", (argv, name) => {
     expect(() => parseFlags(argv, {})).toThrow(name);
   });
 
-  test("what a variable says is refused by its name", () => {
+  test("names the environment variable that has an invalid value", () => {
     expect(() => parseFlags([], { SKEIND_METRICS_ADDR: "9324" })).toThrow('SKEIND_METRICS_ADDR: "9324" must be');
   });
 
-  test("variables that are no settings are found", () => {
+  test("detects unknown SKEIND_* environment variables", () => {
     const environment = { SKEIND_LOGLEVEL: "debug", SKEIND_LOG_LEVEL: "debug", SKEIND_CORE: "1", PATH: "/" };
     expect(unknownVariables(environment)).toEqual(["SKEIND_LOGLEVEL"]);
   });
 
-  test("--help explains every flag and the way to a first cluster", () => {
+  test("documents every flag and how to create a swarm in --help", () => {
     const parsed = parseFlags(["--help"], {});
     const text = parsed.kind === "say" ? parsed.text : "";
     const names = ["state-dir", "socket", "engine-socket", "advertise-addr", "listen-addr", "data-path-addr"];

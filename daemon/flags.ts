@@ -11,12 +11,12 @@ export interface Settings extends RemoteSettings {
   readonly stateDir: string;
   readonly socket: string;
   readonly engineSocket: string;
-  /** With "", the address comes from the request or the routing table. */
+  /** If empty, the address comes from the request or the routing table. */
   readonly advertiseAddress: string;
   readonly listenAddress: string;
   readonly dataPathAddress: string;
   readonly pluginDir: string;
-  /** "" disables the metrics server. */
+  /** An empty string disables the metrics server. */
   readonly metricsAddress: string;
   readonly logLevel: LogLevel;
 }
@@ -40,76 +40,74 @@ const flags = {
   stateDir: {
     name: "state-dir",
     standard: "/var/lib/skein",
-    explain: "identity, certificate, Raft log, worker state",
+    explain: "Directory for the node's identity, certificate,\nRaft log and worker state",
   },
   socket: {
     name: "socket",
     standard: "/run/skein/skein.sock",
-    explain: "unix socket of the API",
+    explain: "Unix socket to serve the API on",
   },
   engineSocket: {
     name: "engine-socket",
     standard: "/var/run/docker.sock",
-    explain: "unix socket of this node's Docker Engine",
+    explain: "Unix socket of the local Docker Engine",
   },
   advertiseAddress: {
     name: "advertise-addr",
     standard: "",
-    explain:
-      "address or interface that other nodes reach this one by,\nwhen `swarm init` or `swarm join` does not name one",
+    explain: "Address or interface to advertise to other nodes,\nunless `swarm init` or `swarm join` specifies one",
   },
   listenAddress: {
     name: "listen-addr",
     standard: "0.0.0.0:2377",
-    explain: "address that managers serve other nodes on",
+    explain: "Listen address for cluster traffic on managers",
   },
   dataPathAddress: {
     name: "data-path-addr",
     standard: "",
-    explain: "address or interface for container traffic;\nthe advertised one if not given",
+    explain: "Address or interface for container traffic\n(default: the advertised address)",
   },
   pluginDir: {
     name: "plugin-dir",
     standard: "/run/docker/plugins",
-    explain: "where the engine looks for network drivers",
+    explain: "Docker Engine's plugin directory",
   },
   metricsAddress: {
     name: "metrics-addr",
     standard: "",
-    explain: `address for Prometheus, like ${metricsExample}; none if not given`,
+    explain: `Address to serve Prometheus metrics on, such as ${metricsExample}\n(default: disabled)`,
   },
-  logLevel: { name: "log-level", standard: "info", explain: logLevels.join(", ") },
+  logLevel: { name: "log-level", standard: "info", explain: `Log level: ${logLevels.join(", ")}` },
 } as const satisfies Record<Exclude<keyof Settings, keyof RemoteSettings>, Flag>;
 
-/** These have dockerd's names, and mean the same. */
+/** These flags have the same names and meanings as in dockerd. */
 const remoteFlags = {
   host: {
     name: "host",
     standard: "",
     explain:
-      "another address of the API, as dockerd takes it: tcp://0.0.0.0:2376,\nunix:///run/x.sock or fd://. -H for short; can be repeated",
+      "Additional API address, in dockerd's format: tcp://0.0.0.0:2376,\nunix:///run/x.sock or fd:// (short form: -H; repeatable)",
   },
   tlsverify: {
     name: "tlsverify",
     standard: "",
-    explain:
-      "TLS on tcp:// addresses, for callers that were granted access;\nrequired unless only this machine reaches the address",
+    explain: "Use TLS on tcp:// addresses and authenticate clients;\nrequired for all but loopback addresses",
   },
   tlscacert: {
     name: "tlscacert",
     standard: "",
-    explain: "certificate of a CA; whom it has certified is an admin, too",
+    explain: "CA certificate; clients with a certificate signed by this CA\nget the admin role",
   },
   tlscert: {
     name: "tlscert",
     standard: "",
-    explain: "the server's certificate; one by the swarm's CA if not given",
+    explain: "Path to the TLS server certificate\n(default: a certificate issued by the swarm's CA)",
   },
-  tlskey: { name: "tlskey", standard: "", explain: "the private key of --tlscert" },
+  tlskey: { name: "tlskey", standard: "", explain: "Path to the private key for --tlscert" },
   dashboard: {
     name: "dashboard",
     standard: "",
-    explain: "serve the dashboard there, too: https://HOST:2376 in a browser",
+    explain: "Also serve the dashboard on tcp:// addresses,\nfor example at https://HOST:2376",
   },
 } as const satisfies Record<keyof RemoteFlags, Flag>;
 const allFlags: readonly Flag[] = [...Object.values(flags), ...Object.values(remoteFlags)];
@@ -123,7 +121,7 @@ export function parseFlags(argv: readonly string[], environment: Environment): P
   if (values["version"] === true) return { kind: "say", text: `Skein version ${version}\n` };
   if (values["install-systemd"] === true) {
     if (argv.length === 1) return { kind: "install-systemd" };
-    throw refuse("--install-systemd takes no other flags: put settings into /etc/default/skeind");
+    throw refuse("--install-systemd cannot be combined with other flags: put settings in /etc/default/skeind");
   }
   const chosen = (flag: Flag): Chosen => chosenOf(flag, values[flag.name], environment);
   const given = ({ name }: Flag): { source: string; values: readonly string[] } => {
@@ -158,7 +156,7 @@ export function parseFlags(argv: readonly string[], environment: Environment): P
   };
 }
 
-/** SKEIND_* variables that name no setting, which are usually typing errors. */
+/** Returns the SKEIND_* environment variables that match no setting. They are usually typos. */
 export function unknownVariables(environment: Environment): readonly string[] {
   const known = new Set(["SKEIND_CORE", ...allFlags.map(({ name }) => variableOf(name))]);
   return Object.keys(environment).filter((name) => name.startsWith("SKEIND_") && !known.has(name));
@@ -185,7 +183,7 @@ function readArguments(argv: readonly string[]): Readonly<Record<string, Value>>
   const words = { ...orders, "install-systemd": { type: "boolean" }, help: { type: "boolean", short: "h" } } as const;
   const options = Object.fromEntries(allFlags.map(({ name }) => [name, { type: "string" } as const]));
   const host = { type: "string", short: "H", multiple: true } as const;
-  // A flag with a value to parseArgs, because Docker's users also write --tlsverify=true.
+  // parseArgs treats these as string flags, because Docker users also write --tlsverify=true.
   const args = argv.map((word) => (word === "--tlsverify" || word === "--dashboard" ? `${word}=true` : word));
   try {
     return parseArgs({ args, options: { ...options, ...words, host }, strict: true }).values;
@@ -201,14 +199,14 @@ function pathOf({ source, value }: Chosen): string {
 
 function logLevelOf({ source, value }: Chosen): LogLevel {
   const known = logLevels.find((level) => level === value);
-  if (known === undefined) throw refuse(`${source}: "${value}" is none of ${logLevels.join(", ")}`);
+  if (known === undefined) throw refuse(`${source}: "${value}" must be one of ${logLevels.join(", ")}`);
   return known;
 }
 
 function listenOf({ source, value, example }: Chosen): string {
   const { host, port } = splitHostPort(value);
   if (isIP(host) === 0 || port === undefined || port > 65_535) {
-    throw refuse(`${source}: "${value}" must be an IP address and a port, like ${example}`);
+    throw refuse(`${source}: "${value}" must be an IP address and a port, such as ${example}`);
   }
   return value;
 }
@@ -228,27 +226,30 @@ function helpText(): string {
     const lines = [`  --${name.padEnd(16)} ${first}`, ...more.map((line) => `${" ".repeat(21)}${line}`)];
     return lines.map((line, at) => (at === lines.length - 1 ? line + shown : line));
   });
-  return `skeind: one node of a Skein cluster, beside this machine's Docker Engine.
+  return `skeind runs a Skein node alongside the local Docker Engine.
 
 Usage: skeind [flags]
 
 ${rows.join("\n")}
-  --clear            stop and remove what the swarm runs on this machine, and end; it stays the
-                     same node. For when skeind is uninstalled, or the engine is to do without it
-  --install-systemd  install, enable and start the systemd units, after an installation with npm
-  -h, --help           this text
-  --version            the version of this program
+  --clear            Remove the swarm's containers and networks from this host, then exit.
+                     The node keeps its identity. Use this to uninstall skeind, or to run
+                     Docker Engine without it
+  --install-systemd  Install, enable and start the systemd units after installing with npm
+  -h, --help         Show this help
+  --version          Show the version
 
-Every flag can also be given as a variable: --state-dir is SKEIND_STATE_DIR.
-DOCKER_TLS_VERIFY and DOCKER_CERT_PATH mean for --host what they mean to dockerd.
+Every setting also has an environment variable: for example, SKEIND_STATE_DIR for --state-dir.
+DOCKER_TLS_VERIFY and DOCKER_CERT_PATH apply to --host as they do in dockerd.
 
-Start it before the Docker Engine: it serves the engine's network driver. Then, on the first machine
+Start skeind before Docker Engine, because skeind provides the engine's network driver.
+Then create a swarm on the first host:
 
   export DOCKER_HOST=unix://${flags.socket.standard}
   skein swarm init --advertise-addr 192.0.2.10
-  skein swarm join-token worker                      # prints the line to run on the next machine
+  skein swarm join-token worker                      # prints the join command for other hosts
 
-It logs JSON lines to standard output.
-SIGTERM stops it; containers and their traffic go on without it.
+skeind writes its log to standard output as JSON lines.
+SIGTERM stops skeind. Containers keep running, and their traffic is not interrupted.
+@32t keeps a systemd socket open across a restart, and serves waiting clients afterwards
 `;
 }

@@ -75,7 +75,7 @@ async function startCluster(managerCount: number) {
     const [task] = (await first.ask("GET", "/tasks")).body;
     return task?.Status.State === "running" && task.ID;
   });
-  /** The lines share a timestamp, so that a resumed log cannot be cut by time alone. */
+  /** The lines share a timestamp, so that timestamps alone cannot determine where to resume. */
   const print = (...lines: string[]): void => {
     const timestamp = new Date().toISOString().replace("Z", "000000Z");
     for (const line of lines) worker.engine.print(`web.1.${taskId}`, "stdout", line, timestamp);
@@ -86,7 +86,7 @@ async function startCluster(managerCount: number) {
 const seeAll = (followers: readonly Follower[], text: string): Promise<unknown> =>
   Promise.all(followers.map(({ sees }) => sees(text)));
 
-describe.runIf(existsSync(docker))("a followed log", () => {
+describe.runIf(existsSync(docker))("following logs", () => {
   test("warns while a node is unavailable, and then resumes without losing or repeating lines", async () => {
     const { first, worker, taskId, print } = await startCluster(1);
     print("old", "a");
@@ -105,7 +105,7 @@ describe.runIf(existsSync(docker))("a followed log", () => {
     for (const { lines } of late) expect(lines()).toEqual(["c", "c", "d", "end"]);
   });
 
-  test("resumes after a leader change, and with skein also after a restart of the client's own manager", async () => {
+  test("resumes after a leader change, and skein also resumes after its own manager restarts", async () => {
     const { first, others, taskId, print } = await startCluster(3);
     const second = assertPresent(others[0], "m2");
     expect(first.node.leads).toBe(true);

@@ -10,7 +10,7 @@ import { Manager } from "../manager/io/manager.ts";
 import { inNewWorlds } from "./test/new-worlds.ts";
 import { type Machine, until, type World } from "./test/world.ts";
 
-/* A follower answers most reads from its own rows. Nobody may be able to tell it from the leader by what it says. */
+/* A follower serves most reads from its own store. Its responses must be identical to the leader's. */
 
 let world: World;
 inNewWorlds((fresh) => {
@@ -20,7 +20,7 @@ inNewWorlds((fresh) => {
 const routes = clusterRoutesWith({ clock: realClock, random: realRandom }).filter(({ method }) => method === "GET");
 const matchRoute = createMatcher(routes);
 
-/** A call for each route: its path, with the ids of what `furnish` has made. */
+/** An example request path for each route, using the IDs of the test objects. */
 const examples: Readonly<Record<string, (made: Made) => readonly string[]>> = {
   "/swarm": () => ["/swarm"],
   "/swarm/unlockkey": () => ["/swarm/unlockkey"],
@@ -52,7 +52,7 @@ const examples: Readonly<Record<string, (made: Made) => readonly string[]>> = {
   "/networks/:id": ({ network }) => [`/networks/${network}`, `/networks/${network}?verbose=true`],
   "/secrets": () => ["/secrets"],
   "/secrets/:id": ({ secret }) => [`/secrets/${secret}`],
-  // What is used changes between two answers.
+  // Resource usage changes between two responses.
   "/skein/v1/usage/nodes": () => [],
   "/skein/v1/usage/tasks": () => [],
   "/skein/v1/nodes/:id/usage": () => [],
@@ -66,7 +66,7 @@ const examples: Readonly<Record<string, (made: Made) => readonly string[]>> = {
   "/events": () => [`/events?since=1&until=${Math.floor(realClock.now() / 1000)}`],
 };
 
-/** What these say is in the leader's memory, or is asked of other nodes, or takes long to reckon. */
+/** These routes need the leader's in-memory state, query other nodes, or are expensive to compute. */
 const leaderOnly = [
   "/events",
   "/services/:id/logs",
@@ -84,13 +84,13 @@ const leaderOnly = [
   "/tasks/:id/logs",
 ];
 
-test("there is an example of every route, and only some need the leader", () => {
+test("has an example for every route, and only the listed routes need the leader", () => {
   expect(Object.keys(examples).sort()).toEqual(routes.map(({ path }) => path).sort());
   const others = routes.filter(({ read }) => read === undefined);
   expect(others.map(({ path }) => path).sort()).toEqual(leaderOnly);
 });
 
-test("a follower answers as the leader does", async () => {
+test("returns the same responses from a follower as from the leader", async () => {
   const machines = await threeManagers();
   const leader = await until("a leader", async () => machines.find(({ node }) => node.leads));
   const made = await furnish(leader);
@@ -101,12 +101,12 @@ test("a follower answers as the leader does", async () => {
       expect(await answerOf(follower, path), path).toEqual(said);
     }
   }
-  // The same over the socket, for a service of which only the leader knows the previous spec.
+  // Repeats the check over the socket, for a service whose previous spec only the leader stores.
   const shown = await Promise.all(machines.map(({ ask }) => ask("GET", `/services/${made.same}`)));
   for (const { body } of shown) expect(body.PreviousSpec).toEqual(body.Spec);
 });
 
-test("what was acknowledged anywhere is in the next answer everywhere", async () => {
+test("shows an acknowledged write in the next read on every manager", async () => {
   const machines = await threeManagers();
   for (let at = 0; at < 30; at += 1) {
     const made = await machines[at % 3]?.ask("POST", "/secrets/create", { Name: `s${at}`, Data: "YQ==" });
@@ -115,7 +115,7 @@ test("what was acknowledged anywhere is in the next answer everywhere", async ()
   }
 });
 
-test("while the leader is of an older version, it is asked once, and then handed the calls as before", async () => {
+test("probes an older leader once, then forwards reads to it", async () => {
   const machines = await threeManagers();
   const unknown = new SkeinError("NOT_IMPLEMENTED", { reason: "no such method" });
   const asked = vi.spyOn(Manager.prototype, "readPoint").mockRejectedValue(unknown);
@@ -156,7 +156,7 @@ async function threeManagers(): Promise<Machine[]> {
   return machines;
 }
 
-/** Makes one of everything that can be read, and waits until nothing changes any more. */
+/** Creates one object of each readable type, and waits until the cluster state is stable. */
 async function furnish({ ask, engineSocket }: Machine): Promise<Made> {
   const engine = new FakeEngine();
   await engine.listen(engineSocket);
@@ -187,7 +187,7 @@ async function furnish({ ask, engineSocket }: Machine): Promise<Made> {
   return { network, secret, config, service, same, task, node, container: Status.ContainerStatus.ContainerID };
 }
 
-/** The manager's answer, without the parts that its own node or engine adds to some. */
+/** Returns the manager's response without the fields that its local node or engine adds. */
 async function answerOf({ node }: Machine, url: string): Promise<object> {
   const { signal } = new AbortController();
   const [path = "", query = ""] = url.split("?");

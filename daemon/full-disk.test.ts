@@ -8,11 +8,11 @@ import { problemsOf } from "../manager/api/overview/problem.ts";
 import { inNewWorlds } from "./test/new-worlds.ts";
 import { type Machine, until, type World } from "./test/world.ts";
 
-/* Nodes whose state directory is a small file system that really fills up. Mounting needs root. */
+/* Each node's state directory is on a small file system that the tests fill up. Mounting requires root. */
 
 let world: World;
 const mounts: string[] = [];
-// Registered first, so that it runs after the machines have stopped. The mounts are outside the world's directory.
+// Registered first, so that it runs after the nodes have stopped. The mounts are outside the test cluster's directory.
 afterEach(() => {
   for (const mount of mounts.splice(0)) {
     execFileSync("umount", ["--lazy", mount]);
@@ -24,7 +24,7 @@ inNewWorlds((fresh) => {
 });
 
 describe("a full disk", { timeout: 120_000 }, () => {
-  test("makes a follower unhealthy everywhere, until space is freed", async () => {
+  test("reports a follower as unhealthy on all managers until space is freed", async () => {
     const [m1, m2, m3] = await threeManagers();
     fill(m3);
     await writeUntil(m1, () => m3.node.state().isDiskFull === true);
@@ -58,7 +58,7 @@ describe("a full disk", { timeout: 120_000 }, () => {
     expect(problemIds(m1)).not.toContain("quorum");
   });
 
-  test("moves the leadership to another manager, and the full manager can be demoted", async () => {
+  test("transfers leadership to another manager, and lets the full manager be demoted", async () => {
     const [m1, m2] = await threeManagers();
     fill(m1);
     await writeUntil(m2, () => m1.node.state().isDiskFull === true);
@@ -72,7 +72,7 @@ describe("a full disk", { timeout: 120_000 }, () => {
     await until("no message", async () => (await inspect(m2, m1)).Status.Message === undefined);
   });
 
-  test("is named in the errors of a single manager, also after a restart, and no write is lost", async () => {
+  test("is reported by a single manager, even after a restart, and loses no write", async () => {
     const m1 = await founder();
     fill(m1);
     const { acknowledged, refusal } = await writeUntilRefused(m1);
@@ -87,7 +87,7 @@ describe("a full disk", { timeout: 120_000 }, () => {
     for (const name of acknowledged) expect((await restarted.ask("GET", `/configs/${name}`)).status).toBe(200);
   });
 
-  test("on two of three managers fails changes at once, and names both disks", async () => {
+  test("on two of three managers fails writes immediately and names both disks", async () => {
     const [m1, m2, m3] = await threeManagers();
     for (const machine of [m2, m3]) fill(machine);
     await writeUntilRefused(m1);
@@ -102,7 +102,7 @@ describe("a full disk", { timeout: 120_000 }, () => {
     expect((await m1.ask("GET", "/configs/refused")).status).toBe(404);
   });
 
-  test("on the leader and a follower is named by the third manager", async () => {
+  test("on the leader and a follower is reported by the third manager", async () => {
     const [m1, m2, m3] = await threeManagers();
     const full = [await restartFull(m2), await restartFull(m1)];
     await until("both disks in the error", async () => {
@@ -113,7 +113,7 @@ describe("a full disk", { timeout: 120_000 }, () => {
     await until("a change", async () => (await createConfig(m3, "accepted")).status === 201);
   });
 
-  test("at the restart of a follower leaves the follower forwarding requests", async () => {
+  test("does not stop a restarted follower from forwarding requests", async () => {
     const [m1, , before] = await threeManagers();
     const m3 = await restartFull(before);
     expect((await createConfig(m1, "late")).status).toBe(201);
@@ -123,7 +123,7 @@ describe("a full disk", { timeout: 120_000 }, () => {
     await untilHealthy(m1, m3);
   });
 
-  test("on a worker keeps its running tasks, and holds back new tasks with the reason", async () => {
+  test("on a worker leaves its tasks running, and keeps new tasks pending with the reason", async () => {
     const m1 = await founder();
     const w1 = await joined(m1, "w1", "Worker");
     const Placement = { Constraints: [`node.id==${idOf(w1)}`] };
@@ -146,7 +146,7 @@ describe("a full disk", { timeout: 120_000 }, () => {
     await until("the new task", async () => (await statusOf("new")).State === "running");
   });
 
-  test("fails swarm init and swarm join with the directory's name", async () => {
+  test("fails swarm init and swarm join with an error that names the directory", async () => {
     const m1 = await founder();
     const m2 = await startOnSmallDisk("m2");
     fill(m2);

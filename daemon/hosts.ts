@@ -1,7 +1,7 @@
 import { BlockList, isIP, isIPv4, isIPv6 } from "node:net";
 import { SkeinError } from "../base/error.ts";
 
-/** Where the API listens besides its own socket. */
+/** An additional address that the API listens on. */
 export type Host =
   | { readonly kind: "unix"; readonly path: string }
   /** The socket that systemd passes. */
@@ -10,15 +10,15 @@ export type Host =
 
 export interface TcpHost {
   readonly kind: "tcp";
-  /** An IP address, or with TLS perhaps a name. */
+  /** An IP address. With TLS, it may also be a hostname. */
   readonly address: string;
   readonly port: number;
 }
 
 export interface HostRequest {
-  /** As dockerd takes it: "tcp://0.0.0.0:2376", "unix:///run/x.sock", "fd://". */
+  /** In dockerd's format: "tcp://0.0.0.0:2376", "unix:///run/x.sock" or "fd://". */
   readonly text: string;
-  /** The flag or variable that the text is from. */
+  /** The flag or environment variable that the address came from. */
   readonly source: string;
   readonly hasTls: boolean;
 }
@@ -26,7 +26,10 @@ export interface HostRequest {
 /** The ports that are registered for Docker's API. */
 const [plainPort, tlsPort] = [2375, 2376];
 
-/** Reads an address as dockerd's `--host` does. Throws SkeinError BAD_REQUEST, also for a network address without TLS. */
+/**
+ * Parses an address like dockerd's `--host`. Throws SkeinError BAD_REQUEST if it is invalid, or is a non-loopback
+ * address without TLS.
+ */
 export function parseHost(request: HostRequest): Host {
   const { text } = request;
   const [, scheme = "tcp", rest = ""] = /^(?:(\w*):\/\/)?(.*)$/s.exec(text) ?? [];
@@ -34,7 +37,10 @@ export function parseHost(request: HostRequest): Host {
   if (scheme === "unix" && rest.startsWith("/")) return { kind: "unix", path: rest };
   const tcp = scheme === "tcp" ? parseTcp(rest, request) : undefined;
   if (tcp !== undefined) return tcp;
-  throw refuse(request, "must be like tcp://0.0.0.0:2376, tcp://[::1]:2375, unix:///run/skein/other.sock or fd://");
+  throw refuse(
+    request,
+    "must have a form such as tcp://0.0.0.0:2376, tcp://[::1]:2375, unix:///run/skein/other.sock or fd://",
+  );
 }
 
 function parseTcp(text: string, request: HostRequest): TcpHost | undefined {
@@ -42,13 +48,13 @@ function parseTcp(text: string, request: HostRequest): TcpHost | undefined {
   const isAddress = inBrackets === undefined ? isIPv4(name) || !/^[\d.]+$/.test(name) : isIPv6(inBrackets);
   if (!isAddress) return undefined;
   const port = digits === "" ? (request.hasTls ? tlsPort : plainPort) : Number(digits);
-  if (port < 1 || port > 65_535) throw refuse(request, "has a port that is not between 1 and 65535");
+  if (port < 1 || port > 65_535) throw refuse(request, "must have a port between 1 and 65535");
   const given = inBrackets ?? name.toLowerCase();
-  // Without an address dockerd listens on localhost, too.
+  // dockerd also defaults to localhost.
   const address = given === "" || given === "localhost" ? "127.0.0.1" : given;
   if (request.hasTls || isLoopback(address)) return { kind: "tcp", address, port };
-  const remedy = `add --tlsverify, or listen on tcp://127.0.0.1:${port} alone`;
-  throw refuse(request, `would make everybody root who reaches this address: ${remedy}`);
+  const remedy = `add --tlsverify, or listen only on tcp://127.0.0.1:${port}`;
+  throw refuse(request, `would give root access to anyone who can reach this address: ${remedy}`);
 }
 
 function refuse({ source, text }: HostRequest, reason: string): SkeinError {
@@ -59,22 +65,25 @@ const loopback = new BlockList();
 loopback.addSubnet("127.0.0.0", 8);
 loopback.addAddress("::1", "ipv6");
 
-/** Whether the address is one that only this machine reaches. Names are not looked up. */
+/** Whether the address is a loopback address. Hostnames are not resolved. */
 export function isLoopback(address: string): boolean {
   return isIP(address) !== 0 && loopback.check(address, isIPv6(address) ? "ipv6" : "ipv4");
 }
 
-/** The address in the form that Docker's clients take. */
+/** Formats the address as a URL for Docker clients. */
 export function urlOf({ address, port }: Pick<TcpHost, "address" | "port">): string {
   return `tcp://${isIPv6(address) ? `[${address}]` : address}:${port}`;
 }
 
-/** Whether a server with this address listens on all addresses of the machine. */
+/** Whether the address is the wildcard address. */
 export function isAny(address: string): boolean {
   return address === "0.0.0.0" || address === "::";
 }
 
-/** The paths of further Unix sockets. Throws SkeinError BAD_REQUEST for the engine's own, which would otherwise lose it. */
+/**
+ * Returns the paths of the additional Unix sockets. Throws SkeinError BAD_REQUEST for the engine's socket, which skeind
+ * would otherwise replace.
+ */
 export function otherSockets(settings: {
   readonly hosts: readonly Host[];
   readonly socket: string;

@@ -25,7 +25,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
-test("what is written is read, replaced as a whole, and for its owner only", async () => {
+test("reads back a saved identity, replaces it atomically, and makes it readable only by its owner", async () => {
   expect(await readIdentity(directory)).toBeUndefined();
   await writeIdentity(directory, identity);
   await writeIdentity(directory, { ...identity, role: "worker" });
@@ -34,7 +34,7 @@ test("what is written is read, replaced as a whole, and for its owner only", asy
   expect(statSync(join(directory, "identity.json")).mode & 0o777).toBe(0o600);
 });
 
-test("no key lies about, neither of a write that a crash interrupted nor of one that failed", async () => {
+test("leaves no key on disk after an interrupted or failed write", async () => {
   const next = join(directory, "identity.json.new");
   writeFileSync(next, "half");
   await writeIdentity(directory, identity);
@@ -47,14 +47,14 @@ test("no key lies about, neither of a write that a crash interrupted nor of one 
   expect(readdirSync(directory)).toEqual(["identity.json"]);
 });
 
-test("a file that is not one of ours is not taken for a node outside any swarm", async () => {
+test("rejects an invalid identity file instead of treating the node as outside a swarm", async () => {
   writeFileSync(join(directory, "identity.json"), '{"nodeId":"n1"}');
-  await expect(readIdentity(directory)).rejects.toThrow("identity.json cannot be read: a field is missing");
+  await expect(readIdentity(directory)).rejects.toThrow("identity.json: a required field is missing");
   writeFileSync(join(directory, "identity.json"), "{");
-  await expect(readIdentity(directory)).rejects.toThrow("identity.json cannot be read");
+  await expect(readIdentity(directory)).rejects.toThrow(/failed to read .*identity\.json/);
 });
 
-test("nothing is left of a membership", async () => {
+test("removes all membership state", async () => {
   await writeIdentity(directory, identity);
   writeFileSync(join(directory, "raft"), "");
   await removeState(directory);

@@ -11,11 +11,11 @@ import { memoryFolder } from "./memory-folder.ts";
 
 export interface RaftIdentity {
   readonly id: number;
-  /** Base64. */
+  /** Base64-encoded. */
   readonly key: string;
-  /** Keys that files of the Raft log may still be encrypted with. */
+  /** Previous keys that may still be needed to decrypt Raft log files. */
   readonly olderKeys?: readonly string[];
-  /** The Raft ids of all members from before the swarm lost its majority and this manager continued alone. */
+  /** The Raft IDs of all members before this manager forced a new cluster after loss of quorum. */
   readonly formerIds?: readonly number[];
 }
 
@@ -24,7 +24,7 @@ export interface Identity {
   readonly nodeId: NodeId;
   readonly clusterId: ClusterId;
   readonly role: Role;
-  /** PEM, like `key` and `root`. */
+  /** PEM-encoded, like `key` and `root`. */
   readonly certificate: string;
   readonly key: string;
   readonly root: string;
@@ -32,7 +32,7 @@ export interface Identity {
   readonly advertiseAddress: string;
   readonly listenAddress: string;
   readonly dataPathAddress: string;
-  /** The managers' addresses as last received. */
+  /** The last known manager addresses. */
   readonly managers: readonly string[];
   /** Only set on managers. */
   readonly raft?: RaftIdentity;
@@ -40,17 +40,20 @@ export interface Identity {
   readonly lock?: DiskLock;
 }
 
-/** What a manager's disk is locked with. */
+/** The autolock state of a manager's disk. */
 export interface DiskLock {
-  /** The swarm's unlock keys, the current one first, which opens this disk. None while autolock is off. */
+  /** The swarm's unlock keys. The first is the current key, which unlocks this disk. Empty while autolock is off. */
   readonly unlockKeys: readonly string[];
-  /** The version of the cluster's row that had them. Older rows do not count: after a restart, they come first. */
+  /**
+   * The version of the cluster record that the keys came from. Older versions, which are replayed after a restart, are
+   * ignored.
+   */
   readonly version: number;
-  /** The certificate whose key was on the disk in clear before. */
+  /** The certificate whose key was stored unencrypted before the disk was locked. */
   readonly exposedCertificate?: string;
 }
 
-/** What can be read of a manager's identity without the unlock key. */
+/** The on-disk form of a locked manager's identity. */
 export interface LockedIdentity extends PublicIdentity {
   readonly locked: {
     /** The name of the unlock key. */
@@ -68,10 +71,10 @@ export function isLocked(identity: Identity | LockedIdentity): identity is Locke
   return "locked" in identity;
 }
 
-/** The whole identity; undefined if its disk is locked with another key. */
+/** Decrypts the identity. Returns undefined if it is locked with a different key. */
 export function unlocked({ locked, ...open }: LockedIdentity, unlockKey: string): Identity | undefined {
   const text = unseal(locked.sealed, unlockKey, "a manager's disk");
-  return text === undefined ? undefined : { ...open, ...(JSON.parse(text) as Sealed) }; // formOnDisk() has written it.
+  return text === undefined ? undefined : { ...open, ...(JSON.parse(text) as Sealed) }; // The cast is safe because toStoredIdentity() wrote this JSON.
 }
 
 function formOnDisk(identity: Identity): Identity | LockedIdentity {
@@ -86,12 +89,12 @@ function formOnDisk(identity: Identity): Identity | LockedIdentity {
   return { ...open, locked };
 }
 
-/** The paths of a state directory. */
+/** Returns the paths inside a state directory. */
 export function statePaths(stateDir: string): {
   readonly identity: string;
   readonly raft: string;
   readonly worker: string;
-  /** The worker part's folder while it moves. */
+  /** The worker's previous directory, which exists only during a move. */
   readonly formerWorker: string;
   readonly network: string;
 } {
@@ -105,7 +108,7 @@ export function statePaths(stateDir: string): {
   };
 }
 
-/** Reads the identity from disk; undefined if the node is in no swarm. Throws if the file is not one that skeind wrote. */
+/** Reads the identity from disk. Returns undefined if the node is not in a swarm. Throws if the file is invalid. */
 export async function readIdentity(stateDir: string): Promise<Identity | LockedIdentity | undefined> {
   const path = statePaths(stateDir).identity;
   try {
@@ -119,17 +122,18 @@ export async function readIdentity(stateDir: string): Promise<Identity | LockedI
       isLocked(identity) ? identity.locked.sealed : identity.key,
       identity.root,
     ];
-    if (needed.some((value) => typeof value !== "string" || value === "")) throw new Error("a field is missing");
+    if (needed.some((value) => typeof value !== "string" || value === ""))
+      throw new Error("a required field is missing");
     return identity;
   } catch (error) {
     if (error instanceof Error && "code" in error && error.code === "ENOENT") return undefined;
-    throw new Error(`${path} cannot be read: ${getErrorMessage(error)}`, { cause: error });
+    throw new Error(`failed to read ${path}: ${getErrorMessage(error)}`, { cause: error });
   }
 }
 
 /**
- * Replaces the file atomically and syncs it. Only the owner can read it, and with autolock only who has the unlock key as well. Call it once
- * at a time.
+ * Replaces the file atomically and syncs it. Only the owner can read it, and with autolock the secrets also require the
+ * unlock key. Calls must not overlap.
  */
 export async function writeIdentity(stateDir: string, identity: Identity): Promise<void> {
   const path = statePaths(stateDir).identity;
@@ -150,9 +154,7 @@ export async function hasRaftLog(stateDir: string): Promise<boolean> {
   return names.some((name) => name.endsWith(".seg"));
 }
 
-/**
- * Removes all state of a membership, durably. The identity is removed last, so that an interrupted leave can be repeated.
- */
+/** Durably removes all membership state. The identity is removed last, so that an interrupted leave can be repeated. */
 export async function removeState(stateDir: string): Promise<void> {
   const { identity, raft, worker, formerWorker } = statePaths(stateDir);
   const ofWorker = [worker, formerWorker, memoryFolder(stateDir, "worker"), memoryFolder(stateDir, "credentials")];

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { idleMemoryCheck } from "./idle-memory.ts";
 
-/** What each check does, given whether the process was busy before it, and its megabytes. */
+/** Returns the action taken at each check, given the process's load and memory size in megabytes. */
 function actions(checks: string): string {
   let [state, done] = ["", [] as string[]];
   const check = idleMemoryCheck({

@@ -3,7 +3,7 @@ import { createLoadMeter } from "../base/io/load.ts";
 import { trimHeap } from "../overlay-net/io/kernel/foreign.ts";
 
 export interface MemoryPort {
-  /** The share of time that the process has worked since the call before. */
+  /** The fraction of time that the process was busy since the previous call. */
   load(): number;
   residentBytes(): number;
   setSaverMode(isOn: boolean): void;
@@ -12,16 +12,17 @@ export interface MemoryPort {
 }
 
 const checkMs = 15_000;
-/** V8's memory reducer looks every eight seconds whether to run, and then collects twice. */
+/** V8's memory reducer decides every eight seconds whether to run, and then collects twice. */
 const saverChecks = 2;
-/** Changes come in series, and the first one after a reduction takes a quarter more processor time. */
+/** Changes come in bursts, and the first change after a reduction takes 25% more CPU time. */
 const idleChecksMin = 4;
 const idleLoadMax = 0.05;
 const growthMax = 1.05;
 
 /**
- * Returns a regular check that gives memory back once the process is idle. V8 never takes a process with heartbeats for idle, so its memory
- * reducer runs in saver mode only. That mode would slow a busy leader down, and a forced collection would stop it for a moment.
+ * Returns a periodic check that releases memory once the process is idle. V8 never considers a process with heartbeats
+ * idle, so its memory reducer only runs in saver mode. That mode would slow down a busy leader, and a forced collection
+ * would pause it.
  */
 export function idleMemoryCheck(port: MemoryPort): () => void {
   let reducedBytes = 0;
@@ -31,7 +32,7 @@ export function idleMemoryCheck(port: MemoryPort): () => void {
     const isIdle = port.load() < idleLoadMax;
     idleChecks = isIdle ? idleChecks + 1 : 0;
     if (checksLeft === 0) {
-      // What the start of the process has left is given back at once.
+      // Memory left over from startup is released immediately.
       if (idleChecks < (reducedBytes === 0 ? 1 : idleChecksMin)) return;
       if (port.residentBytes() <= reducedBytes * growthMax) return;
       checksLeft = saverChecks;
@@ -47,7 +48,10 @@ export function idleMemoryCheck(port: MemoryPort): () => void {
   };
 }
 
-/** Saver mode alone would leave the heap so little room that even an idle process collects all of it again within two minutes. */
+/**
+ * With saver mode alone, the heap limit is so tight that even an idle process runs another full collection within two
+ * minutes.
+ */
 const saverFlags = {
   on: "--memory-saver-mode --heap-growing-percent=20",
   off: "--no-memory-saver-mode --heap-growing-percent=0",

@@ -10,33 +10,33 @@ import { createLogger } from "./log.ts";
 
 const isRoot = process.getuid?.() === 0;
 
-test("a machine that has everything lacks nothing", () => {
+test("reports nothing when the host meets all requirements", () => {
   expect(shortfallsIn("")).toEqual([]);
 });
 
-test("what the kernel cannot do is named, with its version and the option", () => {
+test("reports a missing kernel feature with the kernel version and config option", () => {
   const output = [
     "vxlan\tError: Unknown device type.",
     "earlyRefusals\tError: Could not process rule: Operation not supported",
     "kernel\tLinux 5.4.0-200-generic",
     "nft-version\tnftables v1.0.6 (Lester Gooch #5)",
   ];
-  const remedy = "or install its missing modules; after an upgrade of the kernel, restart the machine";
+  const remedy = "or install its missing modules; if the kernel was just upgraded, reboot the host";
   expect(shortfallsIn(output.join("\n"))).toEqual([
     {
-      text: `this machine lacks VXLAN in the kernel; found: Linux 5.4.0-200-generic; remedy: start a kernel with CONFIG_VXLAN, ${remedy}`,
+      text: `this host is missing VXLAN in the kernel; found: Linux 5.4.0-200-generic; fix: start a kernel with CONFIG_VXLAN, ${remedy}`,
       isVital: true,
     },
     {
       text:
-        "this machine lacks the reject statement in the prerouting hook in the kernel; found: Linux 5.4.0-200-generic; remedy: start a kernel with " +
-        `CONFIG_NFT_REJECT of Linux 5.10 or newer, ${remedy}`,
+        "this host is missing the reject statement in the prerouting hook in the kernel; found: Linux 5.4.0-200-generic; fix: start a kernel with " +
+        `CONFIG_NFT_REJECT on Linux 5.10 or newer, ${remedy}`,
       isVital: true,
     },
   ]);
 });
 
-describe.runIf(isRoot)("with programs of its own, a machine", () => {
+describe.runIf(isRoot)("checkHost with stub commands", () => {
   let folder: string;
   const lines: string[] = [];
   const log = createLogger({ level: "info", now: () => 0, print: (line) => lines.push(JSON.parse(line).message) });
@@ -56,25 +56,25 @@ describe.runIf(isRoot)("with programs of its own, a machine", () => {
     rmSync(folder, { recursive: true });
   });
 
-  test("that has all of them is fit", async () => {
+  test("passes when all commands are installed", async () => {
     have("ip", "nft", "iptables");
     vi.stubEnv("PATH", folder);
     await checkMachine(log, false);
     expect(lines).toEqual([]);
   });
 
-  test("without nft is refused, unless it is in a swarm, and told once", async () => {
+  test("reports a missing nft once, and fails unless the node is in a swarm", async () => {
     have("ip");
     vi.stubEnv("PATH", folder);
     const reason =
-      "this machine lacks the program nft, version 0.9.8 or newer; found: none; remedy: install or upgrade nftables";
+      "this host is missing the nft command, version 0.9.8 or newer; found: none; fix: install or upgrade nftables";
     await expect(checkMachine(log, false)).rejects.toThrow(reason);
-    expect(lines).toEqual([reason, expect.stringContaining("lacks the program iptables")]);
+    expect(lines).toEqual([reason, expect.stringContaining("is missing the iptables command")]);
     await checkMachine(log, true);
     expect(lines).toHaveLength(4);
   });
 
-  test("with an old nft is told so, and not that its kernel is old", async () => {
+  test("reports an outdated nft instead of an outdated kernel", async () => {
     have("ip", "iptables");
     const old = `[ "$1" = --version ] && echo "nftables v0.9.0 (Fearless Fosdick)" && exit
       case $1 in */24*) echo "Error: syntax error, unexpected /" >&2; exit 1 ;; esac`;
@@ -87,14 +87,14 @@ describe.runIf(isRoot)("with programs of its own, a machine", () => {
     expect(lines).toHaveLength(1);
   });
 
-  test("on which namespaces cannot be made is told what to do", async () => {
+  test("explains the fix when namespaces cannot be created", async () => {
     rmSync(join(folder, "unshare"));
     vi.stubEnv("PATH", folder);
     await checkMachine(log, false);
-    expect(lines).toEqual([expect.stringContaining("run it as root")]);
+    expect(lines).toEqual([expect.stringContaining("run skeind as root")]);
   });
 
-  test("keeps nothing of the look at it", async () => {
+  test("leaves nothing behind on the host after probing", async () => {
     const before = await run(["ip", "-o", "link"]);
     expect(await run(["unshare", "--net", "sh", "-c", probeScript])).toBe("");
     expect(await run(["ip", "-o", "link"])).toBe(before);

@@ -1,38 +1,38 @@
-/** Something that this machine lacks, as sentences for its administrator. */
+/** A requirement that this host does not meet, with a message for the administrator. */
 export interface Shortfall {
   readonly text: string;
-  /** Without it, no task can be on a network. */
+  /** Whether task networking is impossible without it. */
   readonly isVital: boolean;
 }
 
 interface Need {
-  /** The command that fails without it. It runs in a network namespace of its own. */
+  /** A command that fails if the requirement is not met. It runs in a separate network namespace. */
   readonly probe: string;
   readonly lacks: string;
   readonly remedy: string;
   readonly isVital: boolean;
 }
 
-/** The programs by which the data path is built. `found` is the command that prints the program's version. */
+/** The commands that configure the data plane. `versionCommand` prints each command's version. */
 const programs = {
   ip: {
     probe: "ip -j link show lo",
     found: "ip -V",
-    lacks: "the program ip of iproute2 (BusyBox has another)",
+    lacks: "the ip command from iproute2 (BusyBox's ip is not sufficient)",
     remedy: "install iproute2",
     isVital: true,
   },
   nft: {
     probe: "nft --version",
     found: "nft --version",
-    lacks: "the program nft, version 0.9.8 or newer",
+    lacks: "the nft command, version 0.9.8 or newer",
     remedy: "install or upgrade nftables",
     isVital: true,
   },
   iptables: {
     probe: "iptables --version",
     found: "iptables --version",
-    lacks: "the program iptables, without which the engine's firewall may drop what tasks send",
+    lacks: "the iptables command (without it, the engine's firewall may drop task traffic)",
     remedy: "install iptables",
     isVital: false,
   },
@@ -56,20 +56,20 @@ const onOutput = "type filter hook output priority 0;";
 const natOnOutput = "type nat hook output priority 0;";
 const rules = {
   tables: rule("nftables", "CONFIG_NF_TABLES and CONFIG_NF_TABLES_IPV4", onOutput),
-  nat: rule("address translation by nftables", "CONFIG_NFT_NAT", `${natOnOutput} dnat to 192.0.2.1;`),
+  nat: rule("nftables NAT", "CONFIG_NFT_NAT", `${natOnOutput} dnat to 192.0.2.1;`),
   tracking: rule("connection tracking", "CONFIG_NF_CONNTRACK and CONFIG_NFT_CT", `${onOutput} ct mark 1 accept;`),
-  routes: rule("route lookups by nftables", "CONFIG_NFT_FIB_IPV4", `${onOutput} fib daddr type local accept;`),
-  chance: rule("load balancing by nftables", "CONFIG_NFT_NUMGEN", `${onOutput} numgen random mod 2 0 accept;`),
-  shares: rule("sticky load balancing by nftables", "CONFIG_NFT_HASH", `${onOutput} jhash ip saddr mod 2 0 accept;`),
-  refusals: rule("refusals by nftables", "CONFIG_NFT_REJECT_IPV4", `${onOutput} reject;`),
+  routes: rule("nftables route lookups", "CONFIG_NFT_FIB_IPV4", `${onOutput} fib daddr type local accept;`),
+  chance: rule("nftables load balancing", "CONFIG_NFT_NUMGEN", `${onOutput} numgen random mod 2 0 accept;`),
+  shares: rule("nftables sticky load balancing", "CONFIG_NFT_HASH", `${onOutput} jhash ip saddr mod 2 0 accept;`),
+  refusals: rule("the nftables reject statement", "CONFIG_NFT_REJECT_IPV4", `${onOutput} reject;`),
   ranges: rule(
-    "sets of concatenated ranges in nftables",
-    "CONFIG_NF_TABLES of Linux 5.10 or newer",
+    "nftables sets with concatenated ranges",
+    "CONFIG_NF_TABLES on Linux 5.10 or newer",
     `${onOutput} ip saddr . ip daddr { 192.0.2.1 . 192.0.2.0/24, 192.0.2.2 . 198.51.100.0/24 } accept;`,
   ),
   earlyRefusals: rule(
     "the reject statement in the prerouting hook",
-    "CONFIG_NFT_REJECT of Linux 5.10 or newer",
+    "CONFIG_NFT_REJECT on Linux 5.10 or newer",
     "type filter hook prerouting priority 0; reject;",
   ),
 } as const;
@@ -78,14 +78,14 @@ const needs: Readonly<Record<string, Need>> = { ...programs, ...links, ...rules 
 const tab = "\t";
 
 /**
- * A script for `sh`, to be run in a network namespace of its own, which ends with it. It prints a line for each need that is not met, and
- * then the versions.
+ * A shell script to run in a temporary network namespace. It prints one line for each unmet requirement, followed by
+ * the installed versions.
  */
 export const probeScript = [
   "lacks=",
   `try() { lack=$1; shift; said=$("$@" 2>&1 >/dev/null) || { lacks=1; echo "$lack${tab}"$said; }; }`,
   ...Object.entries({ ...programs, ...links }).map(([name, { probe }]) => `try ${name} ${probe}`),
-  // All rules at once, and one by one only to find the culprit.
+  // Tries all rules at once, and only tries them individually to find the one that fails.
   `nft '${Object.values(rules)
     .map(({ table }) => table)
     .join("; ")}' 2>/dev/null || {`,
@@ -97,11 +97,11 @@ export const probeScript = [
   "}",
 ].join("\n");
 
-/** Reads what the script has printed. */
+/** Parses the output of `probeScript`. */
 export function shortfallsIn(output: string): readonly Shortfall[] {
   const lines = output.split("\n").map((line) => line.split(tab, 2));
   const said = new Map(lines.map(([name = "", text = ""]) => [name, text]));
-  // An nft that does not understand a rule is too old, whatever the kernel can do.
+  // A syntax error means that nft is too old, regardless of what the kernel supports.
   const isNftOld = Object.keys(rules).some((name) => said.get(name)?.includes("syntax error") === true);
   const lacking = new Set([...said.keys(), ...(isNftOld ? ["nft"] : [])]);
   const unseen = new Set([
@@ -112,7 +112,7 @@ export function shortfallsIn(output: string): readonly Shortfall[] {
     .filter(([name]) => lacking.has(name) && !unseen.has(name))
     .map(([name, { lacks, remedy, isVital }]) => {
       const found = name in programs ? said.get(`${name}-version`) || "none" : said.get("kernel");
-      return { text: `this machine lacks ${lacks}; found: ${found}; remedy: ${remedy}`, isVital };
+      return { text: `this host is missing ${lacks}; found: ${found}; fix: ${remedy}`, isVital };
     });
 }
 
@@ -126,6 +126,6 @@ function rule(lacks: string, option: string, chain: string): Need & { table: str
 }
 
 function inKernel(lacks: string, option: string, probe: string): Need {
-  const remedy = `start a kernel with ${option}, or install its missing modules; after an upgrade of the kernel, restart the machine`;
+  const remedy = `boot a kernel with ${option}, or install its missing modules; if the kernel was just upgraded, reboot the host`;
   return { probe, lacks: `${lacks} in the kernel`, remedy, isVital: true };
 }

@@ -36,7 +36,9 @@ function temporaryDirectory(): string {
   return directory;
 }
 
-/** An HTTP server that responds with the request's body, cut at arbitrary points. Returns its URL, if it listens on TCP. */
+/**
+ * Starts an HTTP server that echoes the request body in arbitrarily sized chunks. Returns its URL if it listens on TCP.
+ */
 async function echoServer(where: object, bodies: string[] = []): Promise<string> {
   const server = createServer((sent, response) => {
     void buffer(sent).then((body) => {
@@ -73,13 +75,13 @@ test("the network driver reads a large call when the first packet ends inside th
   await once(plugin.close(), "close");
 });
 
-test("the external CA client reads a large response, and rejects one above a megabyte", async () => {
+test("the external CA client reads a large response, and rejects a response above 1 MB", async () => {
   const url = await echoServer({ host: "127.0.0.1", port: 0 });
   expect(await postJson(url, { note }, { timeoutMs: 20_000 })).toEqual({ note });
   await expect(postJson(url, [note, note, note], { timeoutMs: 20_000 })).rejects.toThrow("too long");
 });
 
-test("a webhook receives a large message whole", async () => {
+test("a webhook receives a large message intact", async () => {
   const bodies: string[] = [];
   const url = await echoServer({ host: "127.0.0.1", port: 0 }, bodies);
   const sending = new AbortController();
@@ -106,12 +108,12 @@ test.each([
   expect(error).toMatchObject({ code: "INVALID", message: expect.stringMatching(/^invalid label /) });
 });
 
-test("the usage history of a full node fits into one reply after a day", async () => {
+test("one day of usage history from a full node fits into one reply", async () => {
   const history = new UsageHistory();
   const usage = buildUsage(() => 1);
   const name = (task: number): string => `${task}`.padStart(25, "0");
   let now = 0;
-  // 253 tasks at a time, of which so many are replaced that the history reaches its largest number of tasks.
+  // Runs 253 tasks at a time, and replaces enough of them for the history to reach its task limit.
   for (let step = 0; step < 96 + 60; step += 1) {
     now += (step < 96 ? 15 : 1) * minuteMs;
     history.record(

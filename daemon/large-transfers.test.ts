@@ -18,8 +18,9 @@ import { mixedText, recut, recutProxy } from "./test/recut.ts";
 import { type Machine, until, World } from "./test/world.ts";
 
 /*
- * Both real sides of each interface, with large inputs that are cut at arbitrary points. The tests share one cluster: m1 is the leader,
- * clients call the follower m2 through a proxy that cuts the bytes again, and w1 runs the task of the service "web".
+ * Tests both real ends of each interface with large inputs split at arbitrary points. The tests share one cluster: m1
+ * is the leader, clients call the follower m2 through a proxy that splits the stream again, and w1 runs the task of the
+ * service "web".
  */
 
 const world = new World();
@@ -80,7 +81,10 @@ function open(
   });
 }
 
-/** The most characters of JSON that this process, which runs all nodes, serializes in one event loop iteration during `work`. */
+/**
+ * Returns the peak number of JSON characters serialized in one event loop iteration during `work`. All nodes run in
+ * this process.
+ */
 async function peakJsonPerIteration(work: () => Promise<unknown>): Promise<number> {
   const { stringify } = JSON;
   let [current, peak] = [0, 0];
@@ -89,7 +93,7 @@ async function peakJsonPerIteration(work: () => Promise<unknown>): Promise<numbe
     current += result?.length ?? 0;
     peak = Math.max(peak, current);
     return result;
-  }) as typeof stringify; // Passes every overload's arguments on.
+  }) as typeof stringify; // Forwards the arguments of every overload.
   const reset = (): void => {
     current = 0;
     next = setImmediate(reset);
@@ -104,7 +108,7 @@ async function peakJsonPerIteration(work: () => Promise<unknown>): Promise<numbe
   return peak;
 }
 
-test("the CLI creates, updates and inspects a service of almost the largest size through a follower", async () => {
+test("the CLI creates, updates and inspects a service near the size limit through a follower", async () => {
   const value = mixedText(100_000);
   const labels = Array.from({ length: 9 }, (_, at) => ["--label", `l${at}=${value}`]).flat();
   const flags = ["--detach", "--no-resolve-image"];
@@ -139,7 +143,7 @@ test("the CLI prints the limit when a request is too large", async () => {
   expect((await create()).stderr).toContain(`request body is too large: the limit is ${limits.requestBytesMax} bytes`);
 });
 
-test("a follower forwards a request of the largest size to the leader", async () => {
+test("a follower forwards a maximum-size request to the leader", async () => {
   const spec = JSON.stringify({ Name: "padded", Data: "eA==", Labels: { text: mixedText(1_000) } });
   const body = Buffer.alloc(limits.requestBytesMax, " ");
   body.write(spec, body.length - Buffer.byteLength(spec));
@@ -190,14 +194,14 @@ test("large lists are serialized over many event loop iterations, on the leader 
   expect((await cli("config", "ls", "-q")).stdout.trim().split("\n")).toHaveLength(10);
 });
 
-/** Makes the pages' `fetch` reach the follower through the dashboard's proxy, and cuts the responses again. */
+/** Routes the dashboard's `fetch` calls to the follower through the dashboard proxy, and splits the responses again. */
 async function openPages(): Promise<void> {
   const server = createServer((sent, response) =>
     passOn(sent, response, { connect: () => connect(proxy.path), headers: {} }),
   );
   await once(server.listen(0, "127.0.0.1"), "listening");
   onTestFinished(() => server.close().closeAllConnections());
-  const { port } = server.address() as AddressInfo; // It listens on TCP.
+  const { port } = server.address() as AddressInfo; // The server listens on TCP.
   const { fetch } = globalThis;
   vi.stubGlobal("localStorage", { getItem: () => null });
   vi.stubGlobal("fetch", async (path: string, options: RequestInit) => {
@@ -206,7 +210,7 @@ async function openPages(): Promise<void> {
   });
 }
 
-/** The pages are a TypeScript project of their own, with the browser's types. */
+/** The dashboard UI is a separate TypeScript project with browser types. */
 const importFromPages = (name: string) => import(join(import.meta.dirname, "../web/src/data", name));
 
 test("the dashboard reads a live stream whose rows exceed one line", async () => {
@@ -278,7 +282,7 @@ test("the CLI prints a log line that exceeds a worker's largest gRPC message", a
   expect({ stderr, stdout: digest(stdout) }).toEqual({ stderr: "", stdout: digest(`${line}end\n`) });
 });
 
-test("the CLI and the dashboard print whole characters when the engine cuts a line every 16 KiB", async () => {
+test("the CLI and the dashboard keep multi-byte characters intact when the engine splits a line every 16 KiB", async () => {
   const line = mixedText(160_000);
   const bytes = Buffer.from(`${line}\n`);
   await serveLog(Array.from({ length: 10 }, (_, at) => bytes.subarray(at * 16_384, (at + 1) * 16_384)));
@@ -312,7 +316,7 @@ test("a tunnel to another node carries a large upload and a large exec session u
   expect(digest(session.text().split("body:;")[1] ?? "")).toBe(digest(`${input}after the end`));
 });
 
-test("events of the engine and the swarm stay whole lines when a swarm event arrives inside an engine event", async () => {
+test("event lines do not interleave when a swarm event arrives in the middle of an engine event", async () => {
   const event = Buffer.from(`${JSON.stringify({ Type: "container", note: mixedText(1_000_000) })}\n`);
   const { promise, resolve } = Promise.withResolvers<NodeJS.WritableStream>();
   engines.follower.onEvents = resolve;
@@ -330,7 +334,7 @@ test("events of the engine and the swarm stay whole lines when a swarm event arr
   expect(digest(events.at(-1).note)).toBe(digest(mixedText(1_000_000)));
 });
 
-test("a node joins with a description of almost the largest size, and fails with the limit when its description exceeds a gRPC message", async () => {
+test("a node joins with a description near the size limit, and gets an error with the limit when the description exceeds a gRPC message", async () => {
   const { JoinTokens } = (await leader.ask("GET", "/swarm")).body;
   const joiner = await world.start("w2");
   const info = await joiner.engine.info();

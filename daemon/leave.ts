@@ -1,7 +1,7 @@
 import { SkeinError } from "../base/error.ts";
 import type { Manager } from "../manager/io/manager.ts";
 
-/** The error for a manager that leaves without `--force`, in Docker's words. */
+/** Returns Docker's error for a manager that leaves without `--force`. */
 export function refuseLeave(manager: Manager | undefined): SkeinError {
   const intro = "You are attempting to leave the swarm on a node that is participating as a manager. ";
   const outro =
@@ -9,21 +9,21 @@ export function refuseLeave(manager: Manager | undefined): SkeinError {
     "Use `--force` to suppress this message.";
   if (manager === undefined) return refusal(`${intro}Doing so may lose the consensus of your cluster. ${outro}`);
   if (!manager.hasLeader) {
-    const lost = "The swarm does not have a leader, and leaving erases what this manager knows of it. ";
+    const lost = "The swarm does not have a leader, and leaving erases this manager's copy of the swarm state. ";
     return refusal(`${intro}${lost}${outro}`);
   }
   const voters = manager.raft.status().members.filter((member) => !member.learner);
-  // A follower learns only from the rows that another manager's disk is full.
+  // On a follower, only the node records show that another manager's disk is full.
   const fullNodes = [...manager.store.state.nodes()].filter((node) => node.fullLogDirectory !== undefined);
   const isFull = (id: number): boolean => fullNodes.some((node) => node.manager?.raftId === id);
-  // The warning assumes that the leaving manager is one of the reachable ones.
+  // The warning assumes that the leaving manager is reachable.
   const reachable = voters.filter(
     (member) => member.id === manager.options.raftId || (member.reachable !== false && !isFull(member.id)),
   ).length;
   return refusal(leaveWarning(intro, outro, { reachable, unreachable: voters.length - reachable }));
 }
 
-/** The error for a locked manager that leaves without `--force`, in Docker's words. */
+/** Returns Docker's error for a locked manager that leaves without `--force`. */
 export function refuseLockedLeave(): SkeinError {
   return refusal("Swarm is encrypted and locked. Please unlock it first or use `--force` to ignore this message.");
 }

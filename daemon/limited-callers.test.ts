@@ -12,8 +12,8 @@ import { engineAnswers, engineEvents, membersOf } from "./test/stack-containers.
 import { type Machine, until, World } from "./test/world.ts";
 
 /*
- * Callers with limited rights call every route, with good and bad input, and make changes that collide with others. The
- * names and values that they must not see are made of words that occur nowhere else.
+ * Callers with limited permissions call every route with valid and invalid input, and make changes that conflict with
+ * other stacks. The names and values that they must not see consist of words that occur nowhere else.
  */
 
 const ofWalnut: Caller = { name: "ci", role: "deploy", stacks: ["walnut"] };
@@ -26,7 +26,7 @@ let world: World;
 let machine: Machine;
 let engine: FakeEngine;
 const apis: Api[] = [];
-/** Of the leader and of another manager, which hands changes over. */
+/** The leader's API, and a follower's API, which forwards writes. */
 const managers = ["leader", "follower"] as const;
 let caller: Caller;
 let ids: { readonly hidden: readonly string[]; readonly own: readonly string[] };
@@ -115,7 +115,7 @@ const ownNames = [
 const ours = ["runs", "history", "explain", "rebalance", "usage"].map((what) => `GET /skein/v1/services/{id}/${what}`);
 const changes = ["stop", "start", "restart", "rebalance", "rollback?to=1"];
 const routes = [
-  // Without those whose answers have no end.
+  // Excludes routes with streaming responses.
   ...dockerRoutes.filter((route) => !/^(?:GET \/events|POST \/exec\/\{id\}\/start)$/.test(route)),
   "GET /events?since=1&until=2",
   ...["status", "metrics", "usage/nodes", "usage/tasks", "usage/tasks?services={id}", "tasks/{id}/usage"].map(
@@ -125,7 +125,7 @@ const routes = [
   ...changes.map((what) => `POST /skein/v1/services/{id}/${what}`),
 ];
 
-/** Requests for any object, by ids and names, of which some do not exist. */
+/** Generates requests for arbitrary objects by ID or name. Some of the objects do not exist. */
 function anyRequest() {
   const keys = fc.constantFrom(...names, ...ownNames, ...ids.hidden, ...ids.own, "nothing", "%67ranite_api");
   const key = fc.oneof(keys, fc.constantFrom("granite", "walnut", "c-granite", "c-walnut", "s-granite", "s-walnut"));
@@ -175,11 +175,11 @@ function anyBody(key: fc.Arbitrary<string>) {
     }));
 }
 
-describe("a caller of one stack", () => {
+describe("a caller limited to one stack", () => {
   test.each([
     ["/services/create", { EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort: 8443, Protocol: "tcp" }] } }],
     ["/networks/create", { Driver: "overlay", IPAM: { Config: [{ Subnet: "10.77.0.0/16" }] } }],
-  ])("learns from %s that something is in the way, and not what", async (path, more) => {
+  ])("gets a conflict error from %s that does not name the other object", async (path, more) => {
     caller = ofWalnut;
     const TaskTemplate = { ContainerSpec: { Image: "busybox" } };
     const Labels = { "com.docker.stack.namespace": "walnut" };
@@ -205,7 +205,7 @@ describe("a caller of one stack", () => {
     ["/system/df", "c-walnut"],
     ["/info", '"ContainersRunning":1'],
     ["/events?since=1&until=2", "c-walnut"],
-  ])("sees its own in %s, and nothing else", async (path, wanted) => {
+  ])("sees only its own objects in %s", async (path, wanted) => {
     caller = { ...ofWalnut, role: "view" };
     for (const manager of managers) {
       const reply = await ask("GET", path, undefined, manager);
@@ -215,7 +215,7 @@ describe("a caller of one stack", () => {
   });
 });
 
-test("a caller of one stack is not told the IPv6 subnet that is in the way", async () => {
+test("hides a conflicting IPv6 subnet from a caller limited to one stack", async () => {
   caller = ofWalnut;
   const network = (stack: string, Subnet: string) => {
     const Labels = { "com.docker.stack.namespace": stack };
@@ -229,13 +229,13 @@ test("a caller of one stack is not told the IPv6 subnet that is in the way", asy
   expect(said).toContain("fd77::/32 and (of another stack)");
 });
 
-test("a caller of one stack learns from an image's history no names that others gave it", async () => {
+test("hides other stacks' tags in an image's history from a caller limited to one stack", async () => {
   caller = ofWalnut;
   const { said } = await ask("GET", "/images/walnut/api:1/history");
   expect(JSON.parse(said)).toEqual([{ Id: "sha256:walnut", Tags: ["walnut/api:1"] }]);
 });
 
-test("whoever only looks gets no values, of whatever stack", async () => {
+test("hides the values of all stacks from a read-only caller", async () => {
   caller = ofAll;
   const keys = [...names, ...ownNames, "c-granite", "c-walnut"];
   for (const route of routes.filter((one) => one.startsWith("GET "))) {
@@ -247,13 +247,13 @@ test("whoever only looks gets no values, of whatever stack", async () => {
   }
 });
 
-/* The last test, because the caller also removes what is their own. */
-test("a caller of one stack hears no word of another one, and changes nothing there", async () => {
+/* This test runs last, because the caller also removes its own objects. */
+test("never lets a caller limited to one stack see or change another stack", async () => {
   caller = ofWalnut;
   const before = await specsOf("granite");
   await fc.assert(
     fc.asyncProperty(anyRequest(), async ({ manager, route, key, query, affinity, ...rest }) => {
-      // Other objects would keep what the caller writes, and show it again.
+      // Other objects would store the caller's input and return it later.
       const isService = route.includes("/services/") && affinity !== undefined;
       const Labels = { ...rest.body.Labels, ...(isService && { "skein.affinity": affinity }) };
       const body = { ...rest.body, Labels };
@@ -263,7 +263,7 @@ test("a caller of one stack hears no word of another one, and changes nothing th
       const { said } = await ask(method, url, /^(?:GET|HEAD|DELETE)$/.test(method) ? undefined : body, manager);
       const asked = `${decodeURIComponent(url)} ${JSON.stringify(body)}`;
       const words = [...(said.match(hidden) ?? []), ...ids.hidden.filter((id) => said.includes(id))];
-      // A denial suggests the caller's own name with the prefix of the caller's stack.
+      // A denial suggests the requested name with the caller's stack as prefix.
       expect(words.filter((word) => !asked.includes(word.replace(/^walnut_/, "")))).toEqual([]);
     }),
     { numRuns: 300 },

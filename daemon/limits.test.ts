@@ -34,7 +34,7 @@ const post =
   (path: string, body: unknown): Send =>
   () =>
     manager.ask("POST", path, body);
-/** Labels of at least so many bytes. */
+/** Returns labels with a total size of at least `bytes`. */
 const labelsOf = (bytes: number) =>
   Object.fromEntries(many(Math.ceil(bytes / 20_000), (at) => [`l${at}`, "x".repeat(20_000)]));
 const dataOf = (bytes: number): string => Buffer.alloc(bytes).toString("base64");
@@ -57,7 +57,7 @@ async function relabel(path: string, bytes: number): Promise<Send> {
   return post(`${path}/update?version=${Version.Index}`, { ...Spec, Labels: labelsOf(bytes) });
 }
 
-/** Sends the headers alone if there is no body, so that the response does not race with the upload. */
+/** Sends only the headers if there is no body, so that the response does not race with the upload. */
 function withHeaders(headers: Readonly<Record<string, string>>, body?: object): Send {
   return () =>
     new Promise((resolve, reject) => {
@@ -186,7 +186,7 @@ const cases: Readonly<Record<string, Case>> = {
   "Alert webhooks": [
     limits.alertsMax,
     async (count) => {
-      // The manager's own port, which speaks TLS, so that no message is delivered anywhere.
+      // Uses the manager's own port, which expects TLS, so that no alert is delivered anywhere.
       const alert = (at: number) => ({ URL: `http://${manager.address}/${at}` });
       await Promise.all(many(count - 1, (at) => create("/skein/v1/alerts", alert(at))));
       return post("/skein/v1/alerts", alert(count));
@@ -204,7 +204,7 @@ function tableOf(heading: string): { readonly input: string; readonly limit: num
   });
 }
 
-/** The ids and specs of all objects. */
+/** Returns the IDs and specs of all objects. */
 async function objects(): Promise<unknown> {
   const paths = [
     "/services",
@@ -220,7 +220,7 @@ async function objects(): Promise<unknown> {
   return bodies.flat().map(({ ID, Id, Spec }) => ({ id: ID ?? Id, Spec }));
 }
 
-test("the table of hard limits has the limits that are tested", () => {
+test("documents exactly the hard limits that are tested", () => {
   const documented = tableOf("Hard limits").map(({ input, limit }) => [input, limit]);
   expect(documented).toEqual(Object.entries(cases).map(([input, [limit]]) => [input, limit]));
 });
@@ -238,7 +238,7 @@ test.each(tableOf("Hard limits"))(
   },
 );
 
-test("the table of capacities has the limits of the allocators", () => {
+test("documents the allocators' actual capacities", () => {
   const [nodes, tasks] = tableOf("Capacity");
   const isTakenUpTo = (last: number) => (number: number) => number <= last;
   expect(allocateSlice(isTakenUpTo((nodes?.limit ?? 0) - 1))).toBe(nodes?.limit);

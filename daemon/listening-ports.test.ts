@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { freePort } from "../raft/test/free-port.ts";
 import { listeningPorts } from "./listening-ports.ts";
 
-test.each(["0.0.0.0", "::"])("a process that listens on all addresses, as %s, is found", async (address) => {
+test.each(["0.0.0.0", "::"])("finds a port that listens on the wildcard address %s", async (address) => {
   const server = createServer();
   const port = await listen(server, address);
   try {
@@ -15,7 +15,7 @@ test.each(["0.0.0.0", "::"])("a process that listens on all addresses, as %s, is
   }
 });
 
-test("one that listens on some address only is not, and neither are connections", async () => {
+test("ignores established connections and ports bound to a specific address", async () => {
   const server = createServer();
   const port = await listen(server, "127.0.0.1");
   const localPort = await freePort();

@@ -3,8 +3,8 @@ import { createInterface } from "node:readline";
 import { tcpListeners } from "../overlay-net/io/kernel/listeners.ts";
 
 /**
- * TCP ports below 30000 on which processes of this machine listen on all addresses, sorted. Higher ports are left out, because they change
- * often, and the cluster itself chooses published ports there.
+ * Returns the sorted TCP ports below 30000 that listen on a wildcard address on this host. Higher ports are omitted,
+ * because they change often and the cluster allocates published ports in that range.
  */
 export async function listeningPorts(listeners: typeof tcpListeners = tcpListeners): Promise<readonly number[]> {
   const found =
@@ -15,21 +15,21 @@ export async function listeningPorts(listeners: typeof tcpListeners = tcpListene
 
 const listening = "0A";
 
-/** Reads one of the kernel's socket tables, see proc_pid_net(5). */
+/** Reads one of the kernel's socket tables; see proc_pid_net(5). */
 async function portsIn(path: string): Promise<readonly number[]> {
   const ports: number[] = [];
   try {
     for await (const line of createInterface({ input: createReadStream(path) })) {
       const [slot = "", address = "", , state] = line.trim().split(/\s+/);
-      if (!slot.endsWith(":")) continue; // The first line has the names of the columns.
-      // Listening sockets come first. A busy machine may have a hundred thousand connections after them.
+      if (!slot.endsWith(":")) continue; // Skips the header line.
+      // Listening sockets come first. On a busy host, 100,000 connections may follow them.
       if (state !== listening) break;
       const port = /^0+:([0-9A-F]{4})$/.exec(address)?.[1];
       if (port !== undefined) ports.push(Number.parseInt(port, 16));
     }
   } catch {
-    // This machine has no IPv6, or the file cannot be read. Then the managers cannot check these ports, which is no reason to refuse the
-    // node.
+    // The host has no IPv6, or the file is unreadable. The managers then cannot check these ports, but the node can
+    // still run.
   }
   return ports;
 }

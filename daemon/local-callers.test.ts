@@ -33,7 +33,7 @@ describe("over a real socket", () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  /** The caller as the server sees it. Connects before it returns. */
+  /** Returns the caller as identified by the server. Starts connecting synchronously. */
   function ask(): Promise<unknown> {
     return new Promise((resolve, reject) => {
       const sent = request({ socketPath: join(folder, "skein.sock"), agent }, async (answer) => {
@@ -43,7 +43,7 @@ describe("over a real socket", () => {
     });
   }
 
-  test("it is the Unix user, and the same caller for a whole connection", async () => {
+  test("identifies the Unix user once per connection", async () => {
     const name: unknown = expect.stringMatching(new RegExp(`^${userInfo().username}( \\(.*\\))?$`));
     const caller = { name, role: "admin", from: expect.stringMatching(/^socket on ./) as unknown };
     expect(await ask()).toEqual(caller);
@@ -51,7 +51,7 @@ describe("over a real socket", () => {
     expect(callers[1]).toBe(callers[0]);
   });
 
-  test.runIf(isRoot)("another user has another name", async () => {
+  test.runIf(isRoot)("identifies a different Unix user by that user's name", async () => {
     const nobody = 65_534;
     process.seteuid?.(nobody);
     const answer = ask();
@@ -60,7 +60,7 @@ describe("over a real socket", () => {
   });
 });
 
-describe("a process's name", () => {
+describe("peerName", () => {
   const container = (digit: string): string => digit.repeat(64);
   const files: Record<string, string> = {
     "/etc/passwd": "root:x:0:0:root:/root:/bin/sh\ntoor:x:0:0::/:/bin/sh\nalice:x:1000:1000::/home/alice:/bin/sh\n",

@@ -9,8 +9,8 @@ import { peerOf } from "../overlay-net/io/kernel/foreign.ts";
 type Here = Pick<NodePort, "state" | "appliedRows">;
 
 /**
- * Who calls over the local socket. Whoever may open it is an admin. The name is that of the Unix user, or of the service
- * whose container has the socket mounted.
+ * Identifies callers on the local socket. Anyone who can open the socket is an admin. The caller is named after the
+ * Unix user, or after the service whose container mounts the socket.
  */
 export function localCallers(node: Here): CallerOf {
   const callers = new WeakMap<Socket, Caller>();
@@ -22,7 +22,7 @@ export function localCallers(node: Here): CallerOf {
     const caller: Caller = {
       role: "admin",
       from,
-      // Looked up when it is needed, which is for changes only, and once for each connection.
+      // Resolved lazily and once per connection, because only write requests need the name.
       get name() {
         name ??= nameOf(socket, node);
         return name;
@@ -35,11 +35,11 @@ export function localCallers(node: Here): CallerOf {
 
 function nameOf(socket: Socket, node: Here): string {
   const descriptor = descriptorOf(socket);
-  // Without one the client has gone, and its request with it.
+  // A socket without a descriptor is closed, so its request has been aborted.
   return descriptor === undefined ? "root" : peerName(peerOf(descriptor), { node, read: readOrNothing });
 }
 
-/** Node.js has no other way to the number of a socket's file. */
+/** Node.js has no public API for a socket's file descriptor. */
 export function descriptorOf(socket: Socket | Server): number | undefined {
   const { _handle: handle } = socket as { readonly _handle?: { readonly fd?: number } | null };
   return handle?.fd === undefined || handle.fd < 0 ? undefined : handle.fd;
@@ -49,7 +49,7 @@ function readOrNothing(path: string): string {
   try {
     return readFileSync(path, "utf8");
   } catch {
-    return ""; // The process has ended, or this kernel has no such file.
+    return ""; // The process has exited, or this kernel does not provide the file.
   }
 }
 
@@ -58,14 +58,14 @@ interface Sources {
   readonly read: (path: string) => string;
 }
 
-/** The name of whoever runs the process that has connected. A pid of 0 is that of a process that cannot be looked at. */
+/** Returns the user or container that runs the connecting process. A PID of 0 means that the process is not visible. */
 export function peerName(
   { pid, uid }: { readonly pid: number; readonly uid: number },
   { node, read }: Sources,
 ): string {
   const ofPeer = (file: string): string => (pid === 0 ? "" : read(`/proc/${pid}/${file}`));
   const container = containerIn(ofPeer("cgroup"));
-  // If this process is in a container itself, its neighbours there are users like those of any other machine.
+  // If skeind itself runs in a container, processes in the same container are treated as ordinary users.
   if (container !== undefined && container !== containerIn(read("/proc/self/cgroup"))) {
     return containerName(container, node);
   }
@@ -73,7 +73,7 @@ export function peerName(
     .split("\n")
     .map((line) => line.split(":"));
   const userName = (id: string): string => users.find(([, , one]) => one === id)?.[0] ?? `uid ${id}`;
-  // With sudo, somebody else than root has logged in.
+  // With sudo, the login user differs from root.
   const login = uid === 0 ? ofPeer("loginuid").trim() : "";
   const isSomebodyElse = login !== "" && login !== "0" && login !== nobodyLoggedIn;
   return isSomebodyElse ? `${userName("0")} (${userName(login)})` : userName(String(uid));
@@ -81,7 +81,7 @@ export function peerName(
 
 const nobodyLoggedIn = "4294967295";
 
-/** The id of the innermost container in a process's list of control groups, see cgroups(7). */
+/** Returns the ID of the innermost container in a process's cgroup list; see cgroups(7). */
 function containerIn(groups: string): string | undefined {
   return groups.match(/(?<![0-9a-f])[0-9a-f]{64}(?![0-9a-f])/g)?.at(-1);
 }
@@ -92,7 +92,7 @@ function containerName(container: string, node: Here): string {
   const tasks = nodeId === undefined ? [] : (rows?.tasksOfNode(nodeId) ?? []);
   for (const { status, serviceId } of tasks) {
     const service = status.containerId === container ? rows?.service(serviceId) : undefined;
-    // A container that was started by hand has a service as well, whose name nobody knows.
+    // A standalone container also has a service record, but its name is internal.
     if (service !== undefined && service.attachedTo === undefined) return `service ${service.spec.Name}`;
   }
   return `container ${container.slice(0, 12)}`;

@@ -11,14 +11,14 @@ import { inNewWorlds } from "./test/new-worlds.ts";
 import { isOn, joined, rotate, trustRoot } from "./test/rotation.ts";
 import { type Machine, until, type World } from "./test/world.ts";
 
-/* Managers whose disks are locked, in a swarm whose root certificate changes. */
+/* Autolock combined with CA rotation. */
 
 let world: World;
 inNewWorlds((fresh) => {
   world = fresh;
 });
 
-/** The swarm's first root, old enough for certificates that have expired. */
+/** The swarm's first root CA. It is old enough to have issued certificates that have since expired. */
 const firstRoot = createRoot(realClock.now() - 400 * dayMs, realRandom);
 
 async function lockedSwarm(...names: readonly string[]): Promise<[Machine, ...Machine[]]> {
@@ -63,7 +63,7 @@ async function lockedBy(key: string, machines: readonly Machine[]): Promise<void
   }
 }
 
-/** Gives a locked manager that does not run a certificate that expired a hundred days ago. */
+/** Gives a stopped, locked manager a certificate that expired 100 days ago. */
 async function expire({ stateDir }: Machine, unlockKey: string): Promise<void> {
   const identity = await readIdentity(stateDir);
   const open = identity && isLocked(identity) ? unlocked(identity, unlockKey) : undefined;
@@ -73,14 +73,14 @@ async function expire({ stateDir }: Machine, unlockKey: string): Promise<void> {
   await writeIdentity(stateDir, { ...open, certificate });
 }
 
-test("a manager that was locked while root and key changed opens with the new key, and its vote counts", async () => {
+test("unlocks with the new key and rejoins the quorum when the root CA and key were rotated while it was locked", async () => {
   const [first, second, third] = await lockedSwarm("m2", "m3");
   if (second === undefined || third === undefined) throw new Error("three managers");
   const former = await trustRoot(first);
   const formerKey = await keyOf(first);
   await third.stop();
   expect((await rotate(first)).status).toBe(200);
-  const key = await newKey(second); // While the root changes.
+  const key = await newKey(second); // The CA rotation is still in progress.
   await lockedBy(key, [first, second]);
   await until("the third to count as down", async () => !(await areReady(first)));
   await until("the end of the rotation", async () => (await trustRoot(first)) !== former);
@@ -90,25 +90,25 @@ test("a manager that was locked while root and key changed opens with the new ke
   await second.stop();
   await expire(third, formerKey);
 
-  // The first is lost, so that the other two need each other for a leader.
+  // The first manager is down, so quorum requires both of the others.
   const back = [await world.start("m2"), await world.start("m3")] as const;
   for (const machine of back) expect(await unlock(machine, key)).toEqual({ status: 200, body: "" });
   await until("it to move", () => isOn(back[1], root));
   for (const machine of back) expect((await machine.ask("GET", "/nodes")).body).toHaveLength(3);
   await lockedBy(key, back);
-}, 60_000); // It takes a while until a node counts as down.
+}, 60_000); // It takes a while for a node to be marked down.
 
 const ownKey = ({ node }: Machine): string => keyDigest(publicHalf(node.credentials?.key ?? ""));
 const knownKeys = (via: Machine, { node }: Machine): readonly string[] | undefined =>
   [...(via.node.appliedRows()?.nodes() ?? [])].find(({ id }) => id === node.state().nodeId)?.certificate?.keys;
 
-test("the first manager's key is known from the start, so that a stolen former root makes no other one", async () => {
+test("records the first manager's key at init, so that a stolen previous root CA cannot impersonate it", async () => {
   const first = await world.start("m1");
   expect((await first.ask("POST", "/swarm/init", {})).status).toBe(200);
   expect(knownKeys(first, first)).toEqual([ownKey(first)]);
 });
 
-test("the managers know the key of one that went on alone, so that it can be away while the root changes", async () => {
+test("records the key of a manager that forced a new cluster, so that it can miss a CA rotation", async () => {
   const [lost, survivor] = await lockedSwarm("m2");
   if (survivor === undefined) throw new Error("two managers");
   await lost.stop();
@@ -117,7 +117,7 @@ test("the managers know the key of one that went on alone, so that it can be awa
   expect(knownKeys(survivor, survivor)).toContain(ownKey(survivor));
 });
 
-test("a manager whose disk is locked just while it is made to go on alone stays locked, and can read its log", async () => {
+test("keeps a manager locked and its log readable when autolock is enabled during --force-new-cluster", async () => {
   const root = createRoot(realClock.now(), realRandom);
   const server = await serveCa(root);
   try {

@@ -4,7 +4,7 @@ export const logLevels = ["debug", "info", "warn", "error"] as const;
 export type LogLevel = (typeof logLevels)[number];
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Writes structured logs, one JSON object on each line. */
+/** Writes structured logs as one JSON object per line. */
 export interface Logger {
   write(level: LogLevel, message: string, fields?: Fields): void;
   debug(message: string, fields?: Fields): void;
@@ -34,7 +34,7 @@ export function createLogger({ level, now, print }: LoggerOptions): Logger {
   };
 }
 
-/** Logs an error's message. JSON would show {}, because an error has no enumerable fields. */
+/** Replaces errors with their message, because JSON.stringify renders an Error as {}. */
 function replaceErrors(_: string, value: unknown): unknown {
   return value instanceof Error ? getErrorMessage(value) : value;
 }

@@ -6,7 +6,7 @@ const on = (cidr: string, family: "IPv4" | "IPv6" = "IPv4", internal = false): N
   { address: "", netmask: "", mac: "", cidr, internal, ...(family === "IPv4" ? { family } : { family, scopeid: 0 }) },
 ];
 
-test("a machine's networks are those of its cards and tunnels, not those of containers", () => {
+test("includes the networks of NICs and tunnels, but not container networks", () => {
   const found = machineNetworks({
     lo: on("127.0.0.1/8", "IPv4", true),
     eth0: on("10.0.5.7/24"),
@@ -26,6 +26,6 @@ test("a machine's networks are those of its cards and tunnels, not those of cont
   expect(found).toEqual(["10.0.4.0/24", "10.0.5.0/24", "10.8.0.1/32", "10.9.0.0/16"]);
 });
 
-test("this machine says what it has, without failing", () => {
+test("lists this host's networks without failing", () => {
   expect(machineNetworks().every((network) => /^[\d.]+\/\d+$/.test(network))).toBe(true);
 });

@@ -13,7 +13,7 @@ import type { Daemon } from "./start.ts";
 
 const activatedSocket = new ActivatedSocket(process.env, process.pid);
 
-/** The process `skeind`. Its parts are built in start.ts. */
+/** The entry point of `skeind`. The components are created in start.ts. */
 async function main(): Promise<void> {
   const parsed = parseFlags(process.argv.slice(2), process.env);
   if (parsed.kind === "say") {
@@ -29,15 +29,15 @@ async function main(): Promise<void> {
   }
   const { settings } = parsed;
   const log = createLogger({ level: settings.logLevel, now: Date.now, print: (line) => process.stdout.write(line) });
-  for (const variable of unknownVariables(process.env)) log.warn("there is no such setting", { variable });
+  for (const variable of unknownVariables(process.env)) log.warn("ignoring unknown environment variable", { variable });
   const die = (error: unknown): void => end(log, error);
   process.on("uncaughtException", die);
   process.on("unhandledRejection", die);
   configureGarbageCollector();
   await createDurableDirectory(settings.stateDir);
-  // Keeps compiled code on disk, which halves the time of a restart.
+  // Caches compiled code on disk, which halves the restart time.
   enableCompileCache(join(settings.stateDir, "cache"));
-  // Imported only now, because static imports are compiled before the cache is enabled.
+  // Imported dynamically, because static imports are compiled before the cache is enabled.
   if (parsed.kind === "clear") {
     const { clearMachine } = await import("./clear.ts");
     await clearMachine(settings, log);
@@ -49,7 +49,7 @@ async function main(): Promise<void> {
   for (const signal of ["SIGTERM", "SIGINT"] as const) process.once(signal, () => stop(starting, log, signal, die));
   await starting;
   (await import("./idle-memory.ts")).reduceMemoryWhenIdle();
-  // Written now and not at exit, because a killed process runs no exit handlers.
+  // Flushes now instead of at exit, because a killed process runs no exit handlers.
   flushCompileCache();
 }
 
@@ -57,31 +57,37 @@ const stopMs = 15_000;
 
 function stop(starting: Promise<Daemon>, log: Logger, signal: NodeJS.Signals, die: (error: unknown) => void): void {
   log.info("stopping", { signal });
-  // A part that does not stop must not delay the machine's shutdown.
-  setTimeout(() => end(log, new Error("the parts did not stop in time")), stopMs).unref();
+  // A component that hangs must not delay the host's shutdown.
+  setTimeout(() => end(log, new Error("timed out waiting for components to stop")), stopMs).unref();
   starting.then((daemon) => daemon.stop()).then(() => process.exit(0), die);
 }
 
-/** Ends the process after a fatal error. A process with a dead part would look healthy and do half its work; systemd starts a new one. */
+/**
+ * Exits after a fatal error, so that systemd starts a new process. A process with a failed component would look healthy
+ * but only partly work.
+ */
 function end(log: Logger, error: unknown): never {
-  log.error("skeind ends", { error: getErrorMessage(error), stack: error instanceof Error ? error.stack : undefined });
+  log.error("skeind is exiting after a fatal error", {
+    error: getErrorMessage(error),
+    stack: error instanceof Error ? error.stack : undefined,
+  });
   process.exit(1);
 }
 
-/** How long clients get the reason why skeind does not start, before it tries again. */
+/** How long skeind serves its startup error to clients before it exits to be restarted. */
 const refusalMs = 5_000;
 
 /**
- * Answers clients with the reason why skeind does not start. systemd's socket accepts connections even if no skeind runs, so clients would
- * otherwise wait for ever.
+ * Serves the startup error to clients. systemd's socket accepts connections even if skeind is not running, so clients
+ * would otherwise hang.
  */
 async function explain(error: unknown): Promise<void> {
   const socket = activatedSocket.take();
   if (socket === undefined) return;
   const isSetting = error instanceof SkeinError && error.code === "BAD_REQUEST";
-  const remedy = isSetting ? " - correct it in /etc/default/skeind, then: systemctl restart skeind" : "";
-  await refuseAll(socket, `skeind does not start: ${getErrorMessage(error)}${remedy}`);
-  // Settings are read at the start, so a restart with the same settings would fail again.
+  const remedy = isSetting ? " - correct the setting in /etc/default/skeind, then run: systemctl restart skeind" : "";
+  await refuseAll(socket, `skeind failed to start: ${getErrorMessage(error)}${remedy}`);
+  // Stays up after a configuration error, because a restart with the same settings would fail again.
   await (isSetting ? new Promise(() => undefined) : wait(refusalMs, new AbortController().signal));
 }
 

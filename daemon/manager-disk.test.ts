@@ -6,7 +6,7 @@ import { statePaths } from "./identity.ts";
 import { inNewWorlds } from "./test/new-worlds.ts";
 import { type Machine, until, type World } from "./test/world.ts";
 
-/* Managers whose disk or port fails in the middle of a change. */
+/* Managers that hit a disk or port failure during a role change. */
 
 let world: World;
 inNewWorlds((fresh) => {
@@ -42,7 +42,7 @@ async function setRole(first: Machine, machine: Machine, Role: "manager" | "work
   expect((await first.ask("POST", `/nodes/${ID}/update?version=${Version.Index}`, wish)).status).toBe(200);
 }
 
-/** Puts a folder in the place of the file, so that the file cannot be written. */
+/** Replaces the identity file with a directory, so that it cannot be written. */
 function blockIdentity({ stateDir }: Machine): () => void {
   const { identity } = statePaths(stateDir);
   rmSync(identity, { force: true });
@@ -50,7 +50,7 @@ function blockIdentity({ stateDir }: Machine): () => void {
   return () => rmSync(identity, { recursive: true });
 }
 
-test("a node that cannot write who it is never becomes a manager whom the others need", async () => {
+test("never makes a node a voter when it cannot save its identity", async () => {
   const first = await founder();
   const second = await world.start("m2");
   blockIdentity(second);
@@ -58,35 +58,35 @@ test("a node that cannot write who it is never becomes a manager whom the others
   expect((await first.ask("POST", "/services/create", service("web"))).status).toBe(201);
 });
 
-test("a promotion that the disk stopped goes on when it can be written", async () => {
+test("resumes a promotion when the disk becomes writable again", async () => {
   const first = await founder();
   const worker = await joined(first, "w1", "Worker");
   const free = blockIdentity(worker);
   await setRole(first, worker, "manager");
-  await until("the failure", async () => world.logs.includes("could not change role yet"));
+  await until("the failure", async () => world.logs.includes("failed to change role; retrying"));
   expect(worker.node.state().role).toBe("worker");
   free();
   await until("a second manager", async () => worker.node.state().controlAvailable);
 });
 
-test("a promotion that found the port taken goes on when it is free", async () => {
+test("resumes a promotion when the manager port becomes free", async () => {
   const first = await founder();
   const worker = await joined(first, "w1", "Worker");
   const other = createServer().listen(Number(worker.address.split(":")[1]), "127.0.0.1");
   await setRole(first, worker, "manager");
-  await until("the failure", async () => world.logs.includes("could not change role yet"));
+  await until("the failure", async () => world.logs.includes("failed to change role; retrying"));
   other.close();
   await until("a second manager", async () => worker.node.state().controlAvailable);
 });
 
-test("a demotion that the disk stopped goes on after a restart, though the founder's disk names no other manager", async () => {
+test("resumes an interrupted demotion after a restart, even if the node's identity lists no other manager", async () => {
   const first = await founder();
   const second = await joined(first, "m2", "Manager");
   const { identity } = statePaths(first.stateDir);
   const before = readFileSync(identity);
   const free = blockIdentity(first);
   await setRole(second, first, "worker");
-  await until("the failure", async () => world.logs.includes("could not change role yet"));
+  await until("the failure", async () => world.logs.includes("failed to change role; retrying"));
   await first.stop();
   free();
   writeFileSync(identity, before);
@@ -94,7 +94,7 @@ test("a demotion that the disk stopped goes on after a restart, though the found
   await until("a worker", async () => back.node.state().role === "worker");
 });
 
-test("a manager that has lost its Raft log comes back as another member", async () => {
+test("rejoins with a new Raft ID when a manager has lost its Raft log", async () => {
   const first = await founder();
   const lost = await joined(first, "m2", "Manager");
   await joined(first, "m3", "Manager");

@@ -14,7 +14,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(stateDir, { recursive: true, force: true }));
 
-test("a renewal and a change of role may write the identity at once; after the end nothing is written", async () => {
+test("serializes concurrent identity writes, and finishes them before stop() resolves", async () => {
   const identity = await workerIdentity();
   const member = new Member(identity, {
     stateDir,

@@ -127,9 +127,9 @@ export class Member {
     const { notBefore, notAfter } = validityOf(this.#identity.certificate);
     const [from, to] = [notBefore, notAfter].map((time) => new Date(time).toISOString().slice(0, 10));
     const why = this.#renewal.fault;
-    const asks = "This node asks the managers for another one";
-    const text = `The node's certificate is valid from ${from} to ${to}, which is not now. ${asks}`;
-    return why === undefined ? text : `${text}, so far without success: ${why}`;
+    const asks = "This node is requesting a new certificate from the managers";
+    const text = `The node's certificate is expired or not yet valid (valid from ${from} to ${to}). ${asks}`;
+    return why === undefined ? text : `${text}; the last attempt failed: ${why}`;
   }
 
   get identity(): Identity {
@@ -145,7 +145,7 @@ export class Member {
   async startManager({ bootstrap }: { readonly bootstrap: boolean }): Promise<Manager> {
     const { clock, random, log, handle, onFatal, stateDir } = this.#options;
     const { nodeId, clusterId, advertiseAddress, listenAddress, raft } = this.#identity;
-    if (raft === undefined) throw new Error("a manager's identity has a raft id");
+    if (raft === undefined) throw new Error("the manager's identity has no Raft ID");
     // Imported here, because workers need neither Raft nor the store, nor the memory that they take.
     const { Manager } = await import("../manager/io/manager.ts");
     const manager = await Manager.start({
@@ -281,7 +281,7 @@ export class Member {
     this.#identity = { ...this.#identity, managers: [...new Set([address, ...this.#identity.managers])] };
     await this.save();
     this.#worker?.reconsider(address);
-    this.#joinAttempt.abort(new Error("the leader has a new address"));
+    this.#joinAttempt.abort(new Error("the leader's address has changed"));
   }
 
   /** Gets addresses and names on the swarm's networks for a container that is started by hand on this node: see NodePort. */
@@ -302,7 +302,7 @@ export class Member {
         request.Id === undefined ? getConnectedContainerId(task.spec) === request.Container : request.Id === id;
       if (isUnderstood) return { id, taskId, networking };
       throw new SkeinError("NOT_IMPLEMENTED", {
-        reason: "the leader's version cannot change the networks of a container: upgrade the managers",
+        reason: "the leader runs an older version that cannot change a container's networks: upgrade the managers",
       });
     } catch (error) {
       if (id !== request.Id) await this.detach(id);
@@ -331,7 +331,9 @@ export class Member {
     // Uses a timeout of its own, because the client that requested the attachment may have gone.
     await callLeader(dispatcher.detach, { id }, this.#leaderCall(AbortSignal.timeout(detachMs))).catch(
       (error: unknown) =>
-        this.#options.log.info("a place on a network is given back later", { error: getErrorMessage(error) }),
+        this.#options.log.info("failed to release network attachment; the managers will release it later", {
+          error: getErrorMessage(error),
+        }),
     );
   }
 
@@ -340,7 +342,7 @@ export class Member {
    * leadership.
    */
   async stop({ handOver = false } = {}): Promise<void> {
-    this.#ended.abort(new Error("the node stops"));
+    this.#ended.abort(new Error("the node is shutting down"));
     const worker = this.#worker;
     await worker?.stop(); // Before the leadership is transferred, so that the next leader knows as well that this node returns.
     await this.#roleWork;
@@ -353,7 +355,7 @@ export class Member {
 
   /** Stops and removes this node's containers, for good. From now on the node's role no longer changes. */
   async removeWork(): Promise<void> {
-    this.#ended.abort(new Error("the node leaves the swarm"));
+    this.#ended.abort(new Error("the node is leaving the swarm"));
     await this.#roleWork;
     await this.#autolock.stop();
     await this.#worker?.leave();
@@ -381,7 +383,7 @@ export class Member {
   async #replaceLostMember(): Promise<void> {
     const { raft } = this.#identity;
     if (raft === undefined || (await hasRaftLog(this.#options.stateDir))) return;
-    this.#options.log.warn("this manager has no Raft log: it joins the managers as a new member");
+    this.#options.log.warn("no Raft log found; joining the managers as a new Raft member");
     // The key is kept, so that the old log can still be read if it is found.
     this.#identity = { ...this.#identity, raft: { ...raft, id: newRaftIdentity().id } };
     await this.save();
@@ -453,7 +455,7 @@ export class Member {
         } catch (error) {
           this.#ended.signal.throwIfAborted();
           if (error instanceof SkeinError && error.code === "UNAUTHENTICATED") this.#renewal.refused();
-          const what = isJoining ? "could not join the managers yet" : "could not change role yet";
+          const what = isJoining ? "failed to join the managers; retrying" : "failed to change role; retrying";
           this.#options.log.warn(what, { wanted: this.#wanted, error: getErrorMessage(error) });
         }
         await wait(retryMs, this.#ended.signal);
@@ -553,7 +555,7 @@ export class Member {
     const former = { key, validity: validityOf(certificate) };
     const own = await ownCertificate({ nodeId, clusterId, role }, cluster, this.#options, former);
     await this.#take({ ...own, nodeId, clusterId, role, managers: [] });
-    this.#options.log.warn("this manager's certificate was not valid any more: it has signed itself another one");
+    this.#options.log.warn("the manager's certificate was no longer valid; signed a replacement locally");
   }
 
   /** Renews the certificate, but keeps the role. If the role has changed, #settle() changes it and gets the new certificate. */
@@ -561,7 +563,7 @@ export class Member {
     const certified = await renew(this.trust, this.managerAddresses(), this.#ended.signal);
     if (certified.role === this.#identity.role) return certified;
     this.#wantRole(certified.role);
-    throw new Error(`the role changes to ${certified.role}`);
+    throw new Error(`the node's role is changing to ${certified.role}`);
   }
 
   /** Managers know from their own rows which roots count, even if their worker part has no session. */
@@ -590,7 +592,7 @@ export class Member {
         });
       } catch (error) {
         this.#ended.signal.throwIfAborted();
-        this.#options.log.warn("could not replace the certificate yet", { error: getErrorMessage(error) });
+        this.#options.log.warn("failed to replace the certificate; retrying", { error: getErrorMessage(error) });
         await wait(renewalRetryMs(failures), this.#ended.signal);
       }
     }

@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
 
 /**
- * A folder under /run, which is usually a tmpfs, for what must not be on a disk. The hash keeps several nodes on one machine apart, as in
- * tests.
+ * Returns a directory under /run, usually a tmpfs, for data that must not reach the disk. The hash separates several
+ * nodes on one host, as in tests.
  */
 export function memoryFolder(stateDir: string, name: "credentials" | "secrets" | "worker" | "wireguard"): string {
   return `/run/skein/${name}-${createHash("sha256").update(stateDir).digest("hex").slice(0, 12)}`;

@@ -15,14 +15,14 @@ afterEach(async () => {
 async function scraper(node: FakeNode): Promise<(path: string) => Promise<{ status: number; text: string }>> {
   const server = await serveMetrics("127.0.0.1:0", node, "1.2.3");
   cleanups.push(() => once(server.close(), "close"));
-  const { port } = server.address() as AddressInfo; // The server listens on a port, not on a path.
+  const { port } = server.address() as AddressInfo; // The server listens on a TCP port, so its address is not a path.
   return async (path) => {
     const response = await fetch(`http://127.0.0.1:${port}${path}`, { headers: { connection: "close" } });
     return { status: response.status, text: await response.text() };
   };
 }
 
-test("the leader tells the cluster's numbers as they are now; who does not lead tells none", async () => {
+test("serves current cluster metrics on the leader only", async () => {
   const [node, fake] = [new FakeNode(), new FakeManager()];
   const web = sample.service("web", sample.spec("web", { Mode: { Replicated: { Replicas: 3 } } }));
   fake.put("service", { ...web, updateStatus: { state: "paused", startedAt: 0, message: "" } });
@@ -69,16 +69,16 @@ test("the leader tells the cluster's numbers as they are now; who does not lead 
   expect((await scrape("/")).status).toBe(404);
 });
 
-test("a port that somebody has is named, with the flag", async () => {
+test("names the flag and the port when the port is in use", async () => {
   const server = await serveMetrics("127.0.0.1:0", new FakeNode(), "1.2.3");
   cleanups.push(() => once(server.close(), "close"));
-  const { port } = server.address() as AddressInfo; // The server listens on a port, not on a path.
+  const { port } = server.address() as AddressInfo; // The server listens on a TCP port, so its address is not a path.
   await expect(serveMetrics(`127.0.0.1:${port}`, new FakeNode(), "1.2.3")).rejects.toThrow(
     `--metrics-addr 127.0.0.1:${port}: listen EADDRINUSE`,
   );
 });
 
-test("between scrapes no timer measures the event loop, which would wake up an idle node a hundred times a second", async () => {
+test("runs no event loop timer between scrapes, which would wake an idle node 100 times per second", async () => {
   const monitor = vi.spyOn(hooks, "monitorEventLoopDelay");
   cleanups.push(async () => monitor.mockRestore());
   const scrape = await scraper(new FakeNode());

@@ -6,7 +6,7 @@ import { splitHostPort } from "../model/network/host-port.ts";
 
 /** Serves `GET /metrics` at an address such as "127.0.0.1:9324". Throws UNAVAILABLE if it cannot listen there. */
 export async function serveMetrics(address: string, node: NodePort, version: string): Promise<Server> {
-  // Imported here, because its library takes 50 ms to load, and few nodes serve metrics.
+  // Imported lazily, because the metrics library takes 50 ms to load and few nodes serve metrics.
   const { Metrics } = await import("../manager/api/metrics.ts");
   const metrics = new Metrics(node, version);
   const server = createServer((request, response) => {

@@ -7,7 +7,7 @@ import { type Outcome, skein } from "../cli/test/session.ts";
 import { inNewWorlds } from "./test/new-worlds.ts";
 import { type Machine, until, type World } from "./test/world.ts";
 
-/* The skein CLI, a manager and its worker, with an engine that resolves the tags of one private registry. */
+/* Runs the skein CLI, a manager and its worker, with an engine that resolves the tags of one private registry. */
 
 const host = "registry.example";
 const tag = `${host}/app:1`;
@@ -43,7 +43,7 @@ function respond({ url = "", headers }: IncomingMessage): readonly [number, obje
   if (registry.outage !== undefined) return [500, { message: registry.outage }];
   const header = String(headers["x-registry-auth"] ?? "");
   if (header !== "") registry.credentialsSentFor.push(url);
-  // Like a real engine, this one ignores credentials without padding.
+  // Like a real engine, the fake ignores credentials without Base64 padding.
   const isLoggedIn = header.length % 4 === 0 && Buffer.from(header, "base64url").includes('"password":"pw"');
   if (!isLoggedIn) return [401, { message: "unauthorized: authentication required" }];
   return [200, { Descriptor: { digest: pinned(registry.release).split("@")[1] } }];
@@ -107,17 +107,17 @@ test.each([`service update --image ${tag} s_app`, "stack deploy s", "stack deplo
   },
 );
 
-test("warns that the tasks of an unpinned service keep their image when an update replaces none", async () => {
+test("warns that an unpinned service keeps its image when an update replaces no tasks", async () => {
   await run("stack deploy -d s");
   expect((await run("stack deploy -d s")).stderr).toMatch(/--with-registry-auth\. The tasks of s_app keep the image/);
   expect((await updateLikeDocker29(tag)).body.Warnings.at(-1)).toContain("docker service update --force s_app");
   expect((await run("stack deploy -d --resolve-image never s")).stderr).toBe("");
 });
 
-test("shows a warning on a task that uses the cached image, also after a restart of skeind", async () => {
+test("shows a warning on a task that uses the cached image, even after a restart of skeind", async () => {
   await run("stack deploy --resolve-image never s");
   manager.engine.isRegistrySilent = true;
-  const warning = `pull failed, using cached image ${tag}@sha256:${tag}: the registry is silent`;
+  const warning = `pull failed, using cached image ${tag}@sha256:${tag}: the registry did not respond`;
   expect((await run("service update -q --force s_app")).stderr).toBe(`warning: s_app.1: ${warning}\n`);
   await manager.stop();
   manager = await world.start("m1");

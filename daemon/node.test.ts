@@ -9,7 +9,7 @@ import { SwarmNode } from "./node.ts";
 import { workerIdentity } from "./test/worker-identity.ts";
 import type { StartWorker, WorkerPart } from "./worker-part.ts";
 
-/* Requests that arrive while the node's parts are still starting. */
+/* Requests that arrive while the node is still starting. */
 
 let stateDir: string;
 beforeEach(() => {
@@ -17,7 +17,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(stateDir, { recursive: true, force: true }));
 
-test("a node leaves when its parts have started: they would go on without it", async () => {
+test("delays a leave until startup has finished, so that no component keeps running", async () => {
   await beWorker();
   const worker = Promise.withResolvers<WorkerPart>();
   const node = nodeWith(() => worker.promise);
@@ -31,7 +31,7 @@ test("a node leaves when its parts have started: they would go on without it", a
   expect(await readIdentity(stateDir)).toBeUndefined();
 });
 
-test("a node founds and joins nothing before it knows what it is", async () => {
+test("delays init and join until the stored identity has been read", async () => {
   await beWorker();
   const node = nodeWith(() => Promise.resolve(workerPart().part));
   const resumed = node.resume();
@@ -44,7 +44,7 @@ test("a node founds and joins nothing before it knows what it is", async () => {
   await node.stop({ handOver: false });
 });
 
-test("who asks before it is known what this node is waits for that", async () => {
+test("delays API requests until the stored identity has been read", async () => {
   await beWorker();
   const node = nodeWith(() => Promise.resolve(workerPart().part));
   const answer = expect(node.access(new AbortController().signal)).rejects.toThrow("Worker nodes can't be used");
@@ -72,7 +72,7 @@ function nodeWith(startWorker: StartWorker): SwarmNode {
   });
 }
 
-/** The state that an earlier process left on disk. */
+/** Writes a worker identity to disk, as an earlier process would have. */
 async function beWorker(): Promise<void> {
   await writeIdentity(stateDir, await workerIdentity());
 }

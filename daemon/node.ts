@@ -48,23 +48,26 @@ export interface SwarmNodeOptions extends Omit<NodeOptions, "memory"> {
 
 type Membership =
   | { readonly kind: "outside"; readonly error?: string }
-  /** The node is creating, joining or leaving a swarm; `done` settles afterwards. */
+  /** The node is creating, joining or leaving a swarm. `done` settles when that has finished. */
   | { readonly kind: "changing"; readonly done: Promise<unknown>; readonly abort: AbortController }
-  /** A manager after a restart, until its user gives the unlock key. */
+  /** A restarted manager that is waiting for its unlock key. */
   | { readonly kind: "locked"; readonly identity: LockedIdentity; readonly containers: KeptContainers }
-  /** `ready` is false while the parts start after a restart. */
+  /** `ready` is false while the components are starting after a restart. */
   | { readonly kind: "member"; readonly member: Member; readonly ready: boolean };
 
-/** This node, in a swarm or outside. Creates, joins and leaves swarms. */
+/** The local node, whether or not it is in a swarm. Creates, joins and leaves swarms. */
 export class SwarmNode implements NodePort {
   readonly memory: MemoryCredentials;
   readonly #options: SwarmNodeOptions & NodeOptions;
   #membership: Membership = { kind: "outside" };
-  /** Clients are served before the identity is read. Their requests wait until all parts have started. */
+  /**
+   * The API accepts requests before the identity has been read. They wait on this promise until all components have
+   * started.
+   */
   readonly #resumed = Promise.withResolvers<void>();
   #isResumed = false;
   readonly #settled: Promise<void>;
-  /** Resolves when no attempt to unlock this manager is under way. */
+  /** Resolves when no unlock attempt is in progress. */
   #unlocking: Promise<void> = Promise.resolve();
 
   readonly #commitListeners = new Set<CommitListener>();
@@ -78,7 +81,7 @@ export class SwarmNode implements NodePort {
     this.#settled = this.#settle();
   }
 
-  /** Starts with the identity that the last process left on disk. If there is none, removes what an interrupted attempt to join left. */
+  /** Starts the node from the identity on disk. If there is none, removes any state left by an interrupted join. */
   async resume(): Promise<void> {
     this.#resumed.resolve(this.#resume());
     await this.#resumed.promise;
@@ -111,10 +114,10 @@ export class SwarmNode implements NodePort {
 
   async #settle(): Promise<void> {
     try {
-      // The only manager of a swarm has to elect itself first.
+      // A single manager must elect itself first.
       await this.access(AbortSignal.timeout(settleMs));
     } catch {
-      // The node is in no swarm, is a worker or has no leader. Requests will get their own errors.
+      // The node is not in a swarm, is a worker, or has no leader. Each request reports that itself.
     }
   }
 
@@ -141,23 +144,28 @@ export class SwarmNode implements NodePort {
     };
   }
 
-  /** Whether this node's manager leads the swarm. */
+  /** Whether this node's manager is the leader. */
   get leads(): boolean {
     return this.#membership.kind === "member" && this.#membership.member.manager?.isLeader === true;
   }
 
-  /** Whether this node's manager receives and stores a leader's changes, such as revoked access. With a full disk it does not. */
+  /**
+   * Whether this node's manager receives and stores changes from a leader, such as revoked access. False while its disk
+   * is full.
+   */
   get hasLeader(): boolean {
     const manager = this.#membership.kind === "member" ? this.#membership.member.manager : undefined;
     return manager?.hasLeader === true && !manager.isDiskFull;
   }
 
-  /** This node's own certificate and key; undefined outside of a swarm. */
+  /** This node's certificate and key. Undefined outside a swarm. */
   get credentials(): Credentials | undefined {
     return this.#membership.kind === "member" ? this.#membership.member.trust.credentials : undefined;
   }
 
-  /** Where API clients are relayed while this node cannot sign a server certificate; undefined outside of a swarm. */
+  /**
+   * The managers to relay API clients to while this node cannot sign a server certificate. Undefined outside a swarm.
+   */
   get apiRelayTarget(): ApiRelayTarget | undefined {
     const membership = this.#membership;
     if (membership.kind === "member") {
@@ -172,7 +180,7 @@ export class SwarmNode implements NodePort {
     return { nodeId, reason: "locked", managers: known, credentials: this.memory.read("session") ?? { root } };
   }
 
-  /** The members of Raft, as this manager knows them. */
+  /** This manager's view of the Raft membership. */
   get raftMembers(): RaftStatus["members"] {
     return (this.#membership.kind === "member" && this.#membership.member.manager?.raft.status().members) || [];
   }
@@ -206,9 +214,9 @@ export class SwarmNode implements NodePort {
     this.#requireOutside();
     const { prepareRestore, startRestored } = await import("./restore.ts");
     const prepared = await prepareRestore(request, await this.#addresses(request, {}), this.#options);
-    this.#requireOutside(); // The upload may have taken long.
+    this.#requireOutside(); // Checks again, because the upload may have taken a long time.
     await this.#change(signal, () => startRestored(prepared, this.#options));
-    await this.access(signal); // The user's next command finds a leader.
+    await this.access(signal); // Waits for a leader, so that the user's next command succeeds.
     return prepared.result;
   }
 
@@ -226,8 +234,8 @@ export class SwarmNode implements NodePort {
     const membership = this.#membership;
     if (membership.kind === "outside") throw new SkeinError("NOT_IN_SWARM", {});
     if (membership.kind === "changing") {
-      membership.abort.abort(new SkeinError("UNAVAILABLE", { reason: "the attempt to join the swarm was given up" }));
-      await membership.done.catch(() => undefined); // The attempt fails because it is aborted.
+      membership.abort.abort(new SkeinError("UNAVAILABLE", { reason: "the attempt to join the swarm was canceled" }));
+      await membership.done.catch(() => undefined); // The aborted attempt is expected to fail.
       return;
     }
     if (!force) this.#requireLeavable(membership);
@@ -248,7 +256,7 @@ export class SwarmNode implements NodePort {
     if (identity.role === "manager") throw refuseLeave(manager);
   }
 
-  /** For when only half of the node's parts run. Only a new process can find out what is left. */
+  /** Handles a failure that leaves only some components running. Only a restart can recover from that. */
   #endWith(error: unknown): never {
     this.#options.onFatal(error);
     throw error;
@@ -256,7 +264,7 @@ export class SwarmNode implements NodePort {
 
   async unlock(unlockKey: string, signal: AbortSignal): Promise<void> {
     await this.#resumed.promise;
-    // One after the other, so that nobody tries many keys at once on the other managers.
+    // Serializes attempts, so that a client cannot try many keys against the other managers in parallel.
     const done = this.#unlocking.then(() => this.#unlock(unlockKey, signal));
     this.#unlocking = done.catch(() => undefined);
     await done;
@@ -269,7 +277,7 @@ export class SwarmNode implements NodePort {
     const { identity, containers } = membership;
     const managers = [...new Set([...containers.managers, ...identity.managers])];
     const opened = await openIdentity(identity, unlockKey, { managers, log: this.#options.log, signal });
-    if (this.#membership !== membership) throw new SkeinError("NOT_IN_SWARM", {}); // The node has left meanwhile.
+    if (this.#membership !== membership) throw new SkeinError("NOT_IN_SWARM", {}); // The node left the swarm while the key was being checked.
     await this.#run(opened, () => containers.stop()).catch((error: unknown) => this.#endWith(error));
   }
 
@@ -340,12 +348,14 @@ export class SwarmNode implements NodePort {
     return () => this.#commitListeners.delete(listener);
   }
 
-  /** Stops this process's parts. The node stays a member. With `handOver`, a leading manager first transfers its leadership. */
+  /**
+   * Stops the node's components without leaving the swarm. With `handOver`, a leader first transfers its leadership.
+   */
   async stop({ handOver }: { readonly handOver: boolean }): Promise<void> {
     const membership = this.#membership;
     if (membership.kind === "changing") {
-      membership.abort.abort(new Error("the node stops"));
-      await membership.done.catch(() => undefined); // No caller waits for this any more.
+      membership.abort.abort(new Error("the node is shutting down"));
+      await membership.done.catch(() => undefined); // No caller is waiting for the result.
     }
     if (this.#membership.kind === "locked") {
       const { containers } = this.#membership;
@@ -355,7 +365,7 @@ export class SwarmNode implements NodePort {
     if (this.#membership.kind === "member") await this.#membership.member.stop({ handOver });
   }
 
-  /** Runs the creation or joining of a swarm. It continues if the caller stops waiting, and cleans up if it fails. */
+  /** Runs an init or join. The operation continues if the caller stops waiting, and cleans up if it fails. */
   async #change(signal: AbortSignal, work: (ended: AbortSignal) => Promise<Member>): Promise<Member> {
     const abort = new AbortController();
     const done = this.#changed(work, abort.signal);
@@ -372,7 +382,7 @@ export class SwarmNode implements NodePort {
       return member;
     } catch (cause) {
       const error = await explainTakenPort(cause, this.#options.engineSocket);
-      this.#options.log.warn("this node stays outside the swarm", { error: getErrorMessage(error) });
+      this.#options.log.warn("failed to create or join a swarm", { error: getErrorMessage(error) });
       await removeState(this.#options.stateDir);
       this.#membership = { kind: "outside", error: getErrorMessage(error) };
       throw error;
@@ -395,18 +405,21 @@ export class SwarmNode implements NodePort {
     return await startMember(member, async () => {
       if (identity.role !== "manager") return;
       await member.startManager({ bootstrap: false });
-      // Must be on disk before the other managers count on this one's vote. A manager that forgets its role in a crash could cost them
-      // their majority.
+      // The identity must be on disk before the other managers depend on this vote. Otherwise a crash could cause loss
+      // of quorum.
       await member.save();
       await member.joinManagers(ended).catch(async (error: unknown) => {
-        // The manager may already be a member of Raft. A swarm with one other manager would lose its majority.
+        // The manager may already be a Raft member. A swarm with only one other manager would then lose quorum.
         await this.#leaveRaft(member, AbortSignal.timeout(leaveRaftMs));
         throw error;
       });
     });
   }
 
-  /** For `--force-new-cluster`, after the swarm has lost its majority for good: this manager continues alone, with what it knows. */
+  /**
+   * Implements `--force-new-cluster` after permanent loss of quorum. This manager becomes the only manager, with its
+   * local copy of the state.
+   */
   async #recover(membership: Membership & { kind: "member" }, request: InitRequest): Promise<NodeId> {
     const { member } = membership;
     if (member.identity.role === "worker") throw new SkeinError("WORKER_ONLY", {});
@@ -416,7 +429,7 @@ export class SwarmNode implements NodePort {
     if (this.#membership !== membership) throw new SkeinError("ALREADY_IN_SWARM", {});
     const done = recover(member, recovery, this.#options);
     this.#membership = { kind: "changing", done, abort: new AbortController() };
-    // The new identity is on disk, so a new process continues from there.
+    // The new identity is on disk, so a restarted process resumes from it.
     const recovered = await done.catch((error: unknown) => this.#endWith(error));
     this.#membership = { kind: "member", member: recovered, ready: true };
     const { applySettings } = await import("./recovery-settings.ts");
@@ -425,7 +438,7 @@ export class SwarmNode implements NodePort {
     return member.identity.nodeId;
   }
 
-  /** The other managers are not told: without its keys, this one cannot prove who it is. */
+  /** The other managers are not notified, because a locked manager cannot authenticate. */
   async #leftLocked({ containers }: Membership & { kind: "locked" }): Promise<void> {
     await containers.leave();
     await this.#cleanUp();
@@ -443,13 +456,16 @@ export class SwarmNode implements NodePort {
     await cleanUp();
     await removeState(stateDir);
     this.memory.clear();
-    log.info("this node has left the swarm");
+    log.info("left the swarm");
   }
 
-  /** Removes this manager from Raft, so that the others need one vote less. Alone, or without a quorum, there is no manager to tell. */
+  /**
+   * Removes this manager from Raft, which reduces the quorum size. Fails harmlessly on a single manager or without
+   * quorum.
+   */
   async #leaveRaft(member: Member, signal: AbortSignal): Promise<void> {
     await member.leaveManagers(signal).catch((error: unknown) => {
-      this.#options.log.warn("left without telling the other managers", { error: getErrorMessage(error) });
+      this.#options.log.warn("failed to notify the other managers before leaving", { error: getErrorMessage(error) });
     });
   }
 

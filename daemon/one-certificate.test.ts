@@ -22,7 +22,7 @@ import { ownCertificate } from "./own-certificate.ts";
 import { freePort } from "./test/world.ts";
 import type { WorkerContext } from "./worker-part.ts";
 
-/* A node has several reasons to ask for a certificate, which may come together. */
+/* A node has several reasons to request a certificate, and they can coincide. */
 
 const disk = vi.hoisted(() => ({ beforeWrite: () => Promise.resolve() }));
 vi.mock(import("../base/io/replace-file.ts"), async (original) => {
@@ -46,7 +46,7 @@ let address: string;
 let stateDir: string;
 let listener: ManagerListener;
 let member: Member;
-/** What happens before a call is answered. */
+/** Runs before the fake CA responds to a call. */
 let before: (call: Call) => Promise<void>;
 
 beforeEach(async () => {
@@ -75,7 +75,7 @@ function issue(
   const certificate = signNode(root, { ...who, publicKey, validity: nodeValidity(realClock.now(), 0) }, realRandom);
   before({ from, shows: shown?.fingerprint256 ?? "", isOver }).then(
     () => reply(null, { ...who, certificate, rootCertificate: root.certificate, managers: [] }),
-    () => undefined, // The test is over.
+    () => undefined, // The test has finished.
   );
 }
 
@@ -87,7 +87,7 @@ async function identityOf(id: string, role: Role, signedAt: Instant = realClock.
   return { ...who, ...own, ...addresses };
 }
 
-/** Starts a worker. Returns what its leader can tell it. */
+/** Starts a worker. Returns the callbacks that deliver the leader's instructions. */
 async function started(identity: Identity): Promise<WorkerContext> {
   const { promise, resolve } = Promise.withResolvers<WorkerContext>();
   const nothing = () => Promise.resolve();
@@ -117,7 +117,7 @@ async function started(identity: Identity): Promise<WorkerContext> {
   return await promise;
 }
 
-test("a change of role and a new root at the same time ask one after the other, each with the last certificate", async () => {
+test("serializes the requests for a role change and a CA rotation, and authenticates each with the latest certificate", async () => {
   const told = await started(await identityOf("w1", "worker"));
   const other = new Trust(await identityOf("w2", "worker"));
   const shown: string[] = [];
@@ -128,7 +128,7 @@ test("a change of role and a new root at the same time ask one after the other, 
     if (shown.length === 2) both.resolve();
     if (shown.length > 1) return;
     told.onWantedRole("manager");
-    // Meanwhile, another node gets two certificates: there is time enough for a second question.
+    // Issuing two certificates to another node leaves enough time for a second request to be sent.
     for (let times = 0; times < 2; times += 1) await renew(other, [address], AbortSignal.timeout(5_000));
     expect(shown).toHaveLength(1);
   };
@@ -137,10 +137,10 @@ test("a change of role and a new root at the same time ask one after the other, 
   expect(new Set(shown).size).toBe(2);
 });
 
-test("a node stops while one question is open and another waits, and takes no certificate any more", async () => {
+test("stores no certificate when the node stops with one request in flight and another queued", async () => {
   const asked = Promise.withResolvers<Call>();
   before = async (call) => {
-    // The first question replaces the expired certificate, the second one its key.
+    // The first request replaces the expired certificate, and the second rotates the key.
     if (call.shows === "") return;
     asked.resolve(call);
     await call.isOver;
@@ -148,13 +148,13 @@ test("a node stops while one question is open and another waits, and takes no ce
   const expired = await identityOf("w1", "worker", realClock.now() - 200 * dayMs);
   const told = await started(expired);
   const { isOver } = await asked.promise;
-  told.onWantedRole("manager"); // This one waits for its turn.
+  told.onWantedRole("manager"); // This request is queued.
   await member.stop();
   await isOver;
   expect(member.identity).toEqual(expired);
 });
 
-test("a certificate that cannot be written takes nothing back that was changed meanwhile", async () => {
+test("keeps a concurrent identity change when a certificate cannot be saved", async () => {
   before = () => Promise.resolve();
   const told = await started(await identityOf("w1", "worker"));
   const [writes, fails] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];

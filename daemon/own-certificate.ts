@@ -7,8 +7,8 @@ import type { NodeOptions } from "./start-member.ts";
 type Who = Pick<Identity, "nodeId" | "clusterId" | "role">;
 
 /**
- * A certificate that a manager makes for itself, without a leader, because every manager can sign. `former` is the certificate that it
- * replaces, with its key.
+ * Signs a manager's certificate locally, without a leader. Every manager has the CA's key. `previous` is the
+ * certificate being replaced, with its key.
  */
 export async function ownCertificate(
   who: Who,
@@ -24,7 +24,8 @@ export async function ownCertificate(
   ]);
   const key = former?.key ?? newKey();
   const fresh = nodeValidity(clock.now(), cluster.spec.CAConfig.NodeCertExpiry);
-  // A manager that was demoted while it was away must not look as if it had been promoted since.
+  // Keeps the old start time, so that a manager that was demoted while offline does not appear to have been promoted
+  // again.
   const notBefore = Math.min(fresh.notBefore, former?.validity.notBefore ?? fresh.notBefore);
   const validity = { ...fresh, notBefore };
   const signer = signerOf(cluster, { clock, random, credentials: () => ({}) });

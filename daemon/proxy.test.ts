@@ -10,7 +10,7 @@ import { DockerEngine } from "../worker/engine/docker.ts";
 import { inNewWorlds } from "./test/new-worlds.ts";
 import { until, type World } from "./test/world.ts";
 
-/* A proxy in the environment is for what a machine fetches from outside, never for nodes, engines and local sockets. */
+/* HTTP proxy settings apply to external requests only, never to nodes, engines or local sockets. */
 
 let world: World;
 inNewWorlds((fresh) => {
@@ -41,7 +41,7 @@ afterEach(() => {
   proxy.close();
 });
 
-test("nodes join, follow, forward and run tasks without it", async () => {
+test("bypasses the proxy when nodes join, replicate, forward requests and run tasks", async () => {
   const leader = await world.start("m1");
   await leader.ask("POST", "/swarm/init", {});
   const { JoinTokens } = (await leader.ask("GET", "/swarm")).body;
@@ -65,17 +65,17 @@ test("nodes join, follow, forward and run tasks without it", async () => {
     return found?.Status.State === "running";
   });
   expect((await follower.ask("GET", "/v1.41/containers/web.1/top")).status).toBe(200);
-  expect(theirs.requests.some((line) => line.includes("/top"))).toBe(true); // It came through a tunnel between nodes.
+  expect(theirs.requests.some((line) => line.includes("/top"))).toBe(true); // The response came through a tunnel between nodes.
   await Promise.all([ours.close(), theirs.close()]);
   expect(diverted).toBe(0);
 });
 
-test("nor do the engine's client and the command use it", async () => {
+test("bypasses the proxy in the engine client and the CLI", async () => {
   const machine = await world.start("m1");
   const fake = new FakeEngine();
   await fake.listen(machine.engineSocket);
   const engine = new DockerEngine(machine.engineSocket);
-  await engine.info().catch(() => {}); // The fake one answers nothing that can be read.
+  await engine.info().catch(() => {}); // The fake engine's response cannot be parsed.
   engine.close();
   const remote = http.createServer((_, response) => response.end("{}")).listen(0, "127.0.0.1");
   await once(remote, "listening");

@@ -6,8 +6,8 @@ import { linesOf, RandomSwarm } from "./test/random-swarm.ts";
 import type { World } from "./test/world.ts";
 
 /*
- * Random events in a swarm: after whatever happened to its nodes, all of them must agree once it is at rest. `SEED=n` repeats a run, as far
- * as real nodes are repeatable; `RUNS=n` sets the number of runs.
+ * Applies random events to a swarm, and checks that all nodes converge afterwards. `SEED=n` repeats a run, as far as
+ * real nodes are deterministic. `RUNS=n` sets the number of runs.
  */
 
 let world: World;
@@ -20,7 +20,7 @@ const { first, runs } = soakSize({ sample: { first: 2, runs: 1 }, full: { first:
 const { SEED, RUNS = SEED === undefined ? runs : 1 } = process.env;
 const seeds = Array.from({ length: Number(RUNS) }, (_, index) => Number(SEED ?? first) + index);
 
-test.each(seeds)("at rest all agree (SEED=%i)", { timeout: 300_000 }, async (seed) => {
+test.each(seeds)("converges after random events (SEED=%i)", { timeout: 300_000 }, async (seed) => {
   const lines = linesOf(new Random(seed));
   const swarm = new RandomSwarm(world);
   await swarm.begin();

@@ -4,14 +4,17 @@ import { burstBytes, FakeEngine } from "../manager/api/test/fake-engine.ts";
 import { inNewWorlds } from "./test/new-worlds.ts";
 import { type Machine, until, type World } from "./test/world.ts";
 
-/* Requests about containers go to a manager that does not run them: m2 follows, m1 leads, w1 runs the only task. */
+/*
+ * Container requests go to a manager that does not run the container: m1 is the leader, m2 a follower, and w1 runs the
+ * only task.
+ */
 
 let world: World;
 inNewWorlds((fresh) => {
   world = fresh;
 });
 
-/** The ids of the follower and of the worker. */
+/** The fake engines of the follower and the worker. */
 let ours: FakeEngine;
 let theirs: FakeEngine;
 let follower: Machine;
@@ -50,7 +53,7 @@ afterEach(async () => {
   await theirs.close();
 });
 
-test("a request about a container goes to the node that runs it, whatever it is called by", async () => {
+test("routes a container request to the node that runs it, by any of its names or IDs", async () => {
   const { ContainerID } = task.Status.ContainerStatus;
   for (const key of ["web.1", `web.1.${task.ID}`, ContainerID, ContainerID.slice(0, 12)]) {
     const { status, body } = await follower.ask("GET", `/v1.41/containers/${key}/top?ps_args=aux`);
@@ -62,7 +65,7 @@ test("a request about a container goes to the node that runs it, whatever it is 
   }
 });
 
-test("a task of this node, too, is found by the name that the engine does not know", async () => {
+test("finds a local task by a name that the engine does not recognize", async () => {
   const TaskTemplate = {
     ContainerSpec: { Image: "busybox" },
     Placement: { Constraints: [`node.id==${follower.node.state().nodeId}`] },
@@ -76,7 +79,7 @@ test("a task of this node, too, is found by the name that the engine does not kn
   expect((await follower.ask("GET", "/containers/near.1/top")).body.url).toBe(`/containers/${id}/top`);
 });
 
-test("what nobody runs is what this node's engine says", async () => {
+test("returns the local engine's response for a container that no node runs", async () => {
   for (const key of ["web", "web.2", "web.1.xyz", "abc123", task.ID]) {
     expect(await follower.ask("GET", `/containers/${key}/json`)).toEqual({
       status: 404,
@@ -85,7 +88,7 @@ test("what nobody runs is what this node's engine says", async () => {
   }
 });
 
-test("a command in a container elsewhere: both ways raw, and the end of the input reaches it", async () => {
+test("streams a remote exec in both directions, and forwards the end of its input", async () => {
   theirs.replyTo = (path) => (path.endsWith("/exec") ? { status: 201, value: { Id: "e1" } } : undefined);
   expect(await follower.ask("POST", "/v1.41/containers/web.1/exec", { Cmd: ["sh"] })).toEqual({
     status: 201,
@@ -105,7 +108,7 @@ test("a command in a container elsewhere: both ways raw, and the end of the inpu
   expect(theirs.requests).toContain("UPGRADE POST /v1.41/exec/e1/start");
 });
 
-test("what a command has written before it ended comes whole, though nobody has ended its input", async () => {
+test("delivers all output of an exec that exits while its input is still open", async () => {
   theirs.replyTo = (path) => (path.endsWith("/exec") ? { status: 201, value: { Id: "burst" } } : undefined);
   await follower.ask("POST", "/v1.41/containers/web.1/exec", { Cmd: ["sh"] });
   const upgrade = "Connection: Upgrade\r\nUpgrade: tcp\r\nContent-Length: 2";
@@ -116,7 +119,7 @@ test("what a command has written before it ended comes whole, though nobody has 
   await until("all connections to be closed", async () => theirs.connections === 0);
 });
 
-test("a node that cannot be reached is named", async () => {
+test("names the node when it is unreachable", async () => {
   await theirs.close();
   expect(await follower.ask("GET", "/containers/web.1/json")).toMatchObject({
     status: 503,
@@ -129,7 +132,7 @@ test("a node that cannot be reached is named", async () => {
   });
 });
 
-test("a worker reaches its own containers only", async () => {
+test("limits a worker to its local containers", async () => {
   theirs.replyTo = noSuchContainer;
   expect((await worker.ask("GET", "/containers/web.1/json")).status).toBe(404);
 });

@@ -9,7 +9,7 @@ import { inNewWorlds } from "./test/new-worlds.ts";
 import { isOn, joined, swarmOf, trustRoot } from "./test/rotation.ts";
 import { freePort, type Machine, until, type World } from "./test/world.ts";
 
-/* The external CA is cfssl itself, with a root of its own making. */
+/* Uses real cfssl as the external CA, with a root CA that cfssl generates. */
 
 let world: World;
 inNewWorlds((fresh) => {
@@ -17,7 +17,7 @@ inNewWorlds((fresh) => {
 });
 
 const nodeUsages = ["signing", "key encipherment", "server auth", "client auth"];
-/** Releases after 1.2 read `ca_constraint`, the ones before `is_ca`. */
+/** cfssl releases after 1.2 read `ca_constraint`, and earlier releases read `is_ca`. */
 const CA = {
   usages: ["cert sign", "crl sign"],
   expiry: "87600h",
@@ -59,7 +59,7 @@ const swarm = ({ socket }: Machine, ...words: string[]) => skein(["swarm", ...wo
 const succeeded = { exitCode: 0, stderr: "" };
 
 test.each(["ecdsa", "rsa"] as const)(
-  "cfssl with an %s root takes over from the managers, and they from it",
+  "rotates to cfssl with an %s root CA, and back to the built-in CA",
   async (algo) => {
     const { root, file, external } = await serveCfssl(algo);
     const machines = await swarmOf(world, 2, 1);
@@ -75,7 +75,7 @@ test.each(["ecdsa", "rsa"] as const)(
   },
 );
 
-test("a swarm begins with cfssl, and a manager joins", async () => {
+test("creates a swarm with cfssl as its CA, and joins a manager", async () => {
   const { root, file, external } = await serveCfssl("ecdsa");
   const [first, second] = [await world.start("m1"), await world.start("m2")];
   const flags = ["--listen-addr", first.address, "--external-ca", `${external},cacert=${file}`];
@@ -86,7 +86,7 @@ test("a swarm begins with cfssl, and a manager joins", async () => {
 });
 
 test.each(["client auth", "server auth"])(
-  "a profile without %s is refused before any node gets such a certificate",
+  "rejects a profile without %s before issuing any node certificate",
   async (usage) => {
     const { file, external } = await serveCfssl(
       "ecdsa",

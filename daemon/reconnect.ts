@@ -7,8 +7,8 @@ import type { Member } from "./member.ts";
 const pingMs = 5_000;
 
 /**
- * Points a node at a manager of its own swarm that has a new address, after a restore or `--force-new-cluster`. Mutual
- * TLS proves that both belong to the same swarm. Throws SkeinError, and then changes nothing.
+ * Points a node at a manager of the same swarm that has a new address, after a restore or `--force-new-cluster`. Mutual
+ * TLS proves that both belong to the same swarm. On failure, throws SkeinError and changes nothing.
  */
 export async function reconnect(member: Member, address: string, signal: AbortSignal): Promise<void> {
   const leaderKnownAt = async (manager: string): Promise<string> => {
@@ -37,7 +37,7 @@ function failureOf(address: string, error: unknown): SkeinError {
   const isRejected =
     isCertificateError(error) || (cause instanceof SkeinError && ["FORBIDDEN", "UNAUTHENTICATED"].includes(cause.code));
   const fix = isRejected
-    ? 'If this node joined or the root CA was rotated after the backup, run "skein swarm leave --force" and join again.'
+    ? 'If this node joined after the backup, or the root CA was rotated since, run "skein swarm leave --force" and join again.'
     : "Check the address, and that the firewall allows its port.";
   const reason = `failed to connect to the manager at ${address}: ${getErrorMessage(cause)}. ${fix}`;
   return new SkeinError(isRejected ? "FORBIDDEN" : "UNAVAILABLE", { reason }, error);

@@ -5,14 +5,14 @@ import { expect, test } from "vitest";
 import { inNewWorlds } from "./test/new-worlds.ts";
 import { type Machine, until, type World } from "./test/world.ts";
 
-/* docker swarm init --force-new-cluster */
+/* Covers docker swarm init --force-new-cluster. */
 
 let world: World;
 inNewWorlds((fresh) => {
   world = fresh;
 });
 
-/** The fields that are used here of a node in Docker's API. */
+/** The Docker API node fields that these tests use. */
 interface Row {
   readonly ID: string;
   readonly Spec: { readonly Role: string };
@@ -46,7 +46,7 @@ async function swarm(...names: readonly string[]): Promise<readonly Machine[]> {
   return machines;
 }
 
-test("a manager whose others are lost goes on alone, with services and workers, and takes new ones in", async () => {
+test("keeps services and workers after loss of quorum, and accepts new managers", async () => {
   const [first, second, third, worker] = await swarm("m2", "m3", "w1");
   if (first === undefined || second === undefined || third === undefined || worker === undefined) throw new Error();
   const onWorker = [`node.id==${worker.node.state().nodeId}`];
@@ -65,14 +65,14 @@ test("a manager whose others are lost goes on alone, with services and workers, 
   const here = [`node.id==${first.node.state().nodeId}`];
   expect((await first.ask("POST", "/services/create", service("later", here))).status).toBe(201);
   await until("the worker to be back", async () => (await rowOf(first, worker))?.Status.State === "ready");
-  // The lost managers have no vote any more, and can be removed.
+  // The failed managers are no longer voters, so they can be removed.
   const lost = (await nodes(first)).filter(({ Status }) => Status.State !== "ready");
   expect(lost.map(({ Spec, ManagerStatus }) => [Spec.Role, ManagerStatus])).toEqual([
     ["worker", undefined],
     ["worker", undefined],
   ]);
 
-  // One of the lost managers returns. It becomes a worker of this swarm, instead of a manager of the former one.
+  // A failed manager returns. It must become a worker of the recovered swarm, and not remain a manager of the old one.
   const back = await world.start("m2");
   await until("it to be a worker", async () => back.node.state().role === "worker");
   await until("it to be ready", async () => (await rowOf(first, back))?.Status.State === "ready");
@@ -87,7 +87,7 @@ test("a manager whose others are lost goes on alone, with services and workers, 
   expect(starts()).toEqual(begun);
 });
 
-test("the audit has who joined with which token, and who went on alone", async () => {
+test("records joins with their token, and the forced new cluster, in the audit log", async () => {
   const [first, second] = await swarm("m2", "w1");
   if (first === undefined || second === undefined) throw new Error();
   await second.stop();
@@ -104,7 +104,7 @@ test("the audit has who joined with which token, and who went on alone", async (
   ]);
 });
 
-test("all who were lost can come back together: there is one swarm in the end", async () => {
+test("ends with a single swarm when all failed managers return together", async () => {
   const [first, second, third] = await swarm("m2", "m3");
   if (first === undefined || second === undefined || third === undefined) throw new Error();
   await second.stop();
@@ -117,7 +117,7 @@ test("all who were lost can come back together: there is one swarm in the end", 
   expect(back.map(({ node }) => node.leads)).toEqual([false, false]);
 });
 
-test("a lost manager that is wanted as one again comes back as one", async () => {
+test("restores a failed manager as a manager when it has been promoted again", async () => {
   const [first, second] = await swarm("m2");
   if (first === undefined || second === undefined) throw new Error();
   const id = second.node.state().nodeId;
@@ -138,7 +138,7 @@ test("a lost manager that is wanted as one again comes back as one", async () =>
   expect((await back.ask("POST", "/services/create", service("through-it"))).status).toBe(201);
 });
 
-test("it is still the only one after a restart", async () => {
+test("remains the only manager after a restart", async () => {
   const [first, second] = await swarm("m2");
   if (first === undefined || second === undefined) throw new Error();
   await second.stop();
@@ -150,7 +150,7 @@ test("it is still the only one after a restart", async () => {
   expect((await rowOf(again, again))?.ManagerStatus?.Leader).toBe(true);
 });
 
-test("a copy of a manager's folder is the same swarm on another machine", async () => {
+test("recovers the swarm on another host from a copy of a manager's state directory", async () => {
   const [first, second] = await swarm("m2");
   if (first === undefined || second === undefined) throw new Error();
   expect((await first.ask("POST", "/services/create", service("kept"))).status).toBe(201);
@@ -166,7 +166,7 @@ test("a copy of a manager's folder is the same swarm on another machine", async 
   expect(await rowOf(elsewhere, elsewhere)).toMatchObject({ ManagerStatus: { Leader: true, Addr: elsewhere.address } });
 });
 
-test("a manager alone takes a new address", async () => {
+test("changes the address of a single manager", async () => {
   const [first] = await swarm();
   if (first === undefined) throw new Error();
   const port = first.address.split(":")[1];
@@ -175,12 +175,12 @@ test("a manager alone takes a new address", async () => {
   expect((await rowOf(first, first))?.ManagerStatus?.Addr).toBe(`127.0.0.2:${port}`);
 });
 
-test("nothing is forced while the managers have a leader, nor on a worker", async () => {
+test("rejects --force-new-cluster on a worker, or while the swarm has a leader", async () => {
   const [first, second, third, worker] = await swarm("m2", "m3", "w1");
   for (const machine of [first, second, third]) {
     const refused = await machine?.ask("POST", "/swarm/init", force);
     expect(refused?.status).toBe(400);
-    expect(refused?.body.message).toContain("the managers of this swarm have a leader");
+    expect(refused?.body.message).toContain("cannot force a new cluster while the swarm has a leader");
   }
   expect((await worker?.ask("POST", "/swarm/init", force))?.body.message).toContain("Worker nodes can't be used");
   expect((await first?.ask("POST", "/services/create", service("web")))?.status).toBe(201);

@@ -16,19 +16,19 @@ import { addressFieldsOf, type NodeOptions } from "./start-member.ts";
 
 const recoverMs = 30_000;
 
-/** What changes in the identity of a manager that continues alone. */
+/** The identity changes for a manager that forces a new cluster. */
 export interface Recovery {
   readonly addresses: ReturnType<typeof addressFieldsOf> & Pick<Identity, "managers">;
   readonly raft: Required<Pick<RaftIdentity, "id" | "formerIds">>;
-  /** A new certificate, and the one that it replaces. */
+  /** The new certificate. `replaces` is the certificate that it supersedes. */
   readonly signed: Pick<Identity, "certificate" | "key" | "root">;
   readonly replaces: string;
   readonly settings: Parameters<typeof applySettings>[1];
 }
 
 /**
- * Prepares a manager to continue alone. Throws SkeinError if that would not help: the other managers have a leader, or this one has never
- * received the swarm's state.
+ * Prepares `--force-new-cluster`. Throws SkeinError if the swarm still has a leader, or if this manager has never
+ * received the cluster state.
  */
 export async function prepareRecovery(
   { identity, manager, trust }: Member,
@@ -38,42 +38,42 @@ export async function prepareRecovery(
   const cluster = requireLost(manager);
   const family = familyOf(identity.dataPathAddress);
   if (familyOf(addresses.dataPath) !== family) {
-    const reason = `the nodes of this swarm reach each other over IPv${family}: specify such an address with --advertise-addr`;
+    const reason = `this swarm uses IPv${family} between nodes: specify an IPv${family} address with --advertise-addr`;
     throw new SkeinError("BAD_REQUEST", { reason });
   }
   const { raft, nodeId, clusterId, role, certificate, key } = identity;
-  if (raft === undefined) throw new Error("a manager's identity has a raft id");
+  if (raft === undefined) throw new Error("the manager's identity has no Raft ID");
   const settings = await prepareSettings(cluster, request, { ...options, credentials: () => trust.credentials });
   const members = manager?.raft.status().members ?? [];
   const formerIds = [...new Set([...(raft.formerIds ?? []), raft.id, ...members.map(({ id }) => id)])];
-  // The certificate may have expired, because without a majority it could not be renewed.
-  // Its key stays: the managers would not know another, once the root has changed while this one is away.
+  // The certificate may have expired, because it cannot be renewed without quorum. The key is kept, because the
+  // managers would not recognize a new key if this node later misses a CA rotation.
   const former = { key, validity: validityOf(certificate) };
   return {
     addresses: { ...addressFieldsOf(addresses), managers: [addresses.advertise] },
     raft: { id: newRaftIdentity().id, formerIds },
-    // With the new settings, because the external CA may have been lost with the other managers.
+    // Signs with the new settings, because the external CA may have been lost along with the other managers.
     signed: await ownCertificate({ nodeId, clusterId, role }, { ...cluster, spec: settings.spec }, options, former),
     replaces: certificate,
     settings: { ...settings, before: cluster.spec },
   };
 }
 
-/** Restarts this node as the only manager, with the swarm's state as it knows it. Containers go on meanwhile. */
+/** Restarts this node as the only manager, with its local copy of the cluster state. Containers keep running. */
 export async function recover(
   member: Member,
   { addresses, raft, signed, replaces }: Recovery,
   options: NodeOptions,
 ): Promise<Member> {
   await member.stop();
-  // Read only now: until it stopped, its disk may have been locked, with another key for Raft's log, and its certificate renewed.
+  // Read only after the stop, because until then autolock may rotate the Raft key and the certificate may be renewed.
   const last = member.identity;
   const certified = last.certificate === replaces ? signed : {};
   const identity = {
     ...last,
     ...certified,
     ...addresses,
-    raft: { ...assertPresent(last.raft, "a manager's raft id"), ...raft },
+    raft: { ...assertPresent(last.raft, "a manager's Raft ID"), ...raft },
   };
   await writeIdentity(options.stateDir, identity);
   const alone = new Member(identity, options);
@@ -82,13 +82,14 @@ export async function recover(
   return alone;
 }
 
-/** The addresses that apply if the user names none: the former ones, if this machine still has them. */
+/** Returns the node's previous addresses as defaults, if the user specified none and this host still has them. */
 export function formerAddresses(identity: Identity, request: InitRequest): Partial<Pick<NodeOptions, "defaults">> {
   const { advertiseAddress: advertise, listenAddress: listen, dataPathAddress: dataPath } = identity;
   if (request.advertiseAddress !== "" || !isOwnAddress(getHost(advertise))) return {};
   const wantedListen = ["", "0.0.0.0:2377"].includes(request.listenAddress) ? listen : request.listenAddress;
   if (wantedListen === listen) return { defaults: { advertise, listen, dataPath } };
-  // The advertised address follows a new --listen-addr, or other nodes would connect to an address that nothing listens on.
+  // The advertised address must follow a new --listen-addr, or other nodes would connect to an address that nothing
+  // listens on.
   const host = isAny(getHost(wantedListen)) ? getHost(advertise) : "";
   return { defaults: { advertise: host, listen, dataPath: dataPath === getHost(advertise) ? "" : dataPath } };
 }
@@ -97,14 +98,14 @@ function requireLost(manager: Manager | undefined): Cluster {
   const cluster = manager?.store.state.cluster();
   if (manager === undefined || cluster === undefined) {
     throw new SkeinError("BAD_REQUEST", {
-      reason: "this manager has not yet heard what is in the swarm: recover another",
+      reason: "this manager has not received the cluster state yet: run the recovery on another manager",
     });
   }
   const { leaderId, members } = manager.raft.status();
   if (leaderId === 0 || members.filter(({ learner }) => !learner).length === 1) return cluster;
   throw new SkeinError("BAD_REQUEST", {
     reason:
-      "the managers of this swarm have a leader, so that nothing has to be forced. For one that is gone for good, say " +
+      "cannot force a new cluster while the swarm has a leader. To remove a manager that has failed permanently, run " +
       "`docker node demote` and `docker node rm`",
   });
 }

@@ -47,7 +47,7 @@ export async function prepareSettings(
 /** Running containers and the other nodes depend on these settings. */
 function requireUnchanged<Value>(flag: string, wanted: Value | undefined, current: Value): void {
   if (wanted === undefined || isSame(wanted, current)) return;
-  const reason = `${flag} cannot change with --force-new-cluster: the swarm has ${String(current)}, so leave the flag out`;
+  const reason = `${flag} cannot change with --force-new-cluster: omit the flag to keep the current value (${String(current)})`;
   throw new SkeinError("BAD_REQUEST", { reason });
 }
 
@@ -72,7 +72,7 @@ export async function applySettings(
     await leader.submit({ kind: "updateNode", id: node.id, version: node.meta.version, spec: changed }, signal);
   } catch (error) {
     const fix = "set them with `swarm update` and `node update`";
-    const reason = `the swarm is recovered, but failed to apply the other flags: ${getErrorMessage(error)}; ${fix}`;
+    const reason = `recovered the swarm, but failed to apply the other flags: ${getErrorMessage(error)}; ${fix}`;
     throw new SkeinError("UNAVAILABLE", { reason }, error);
   }
 }

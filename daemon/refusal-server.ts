@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 
-/** Answers every request on the socket with status 503 and the reason, in the form that Docker's clients show. */
+/** Responds to every request on the socket with status 503 and the reason, in Docker's error format. */
 export async function refuseAll(socket: { readonly fd: number }, reason: string): Promise<void> {
   const body = `${JSON.stringify({ message: reason })}\n`;
   const headers = { "content-type": "application/json", connection: "close" };

@@ -24,7 +24,7 @@ interface Reply {
 
 async function whole(reply: IncomingMessage): Promise<Reply> {
   const parts: Buffer[] = [];
-  for await (const part of reply) parts.push(Buffer.from(part as Uint8Array)); // No encoding is set: bytes.
+  for await (const part of reply) parts.push(Buffer.from(part as Uint8Array)); // The chunks are Buffers, because no encoding is set.
   return { status: reply.statusCode ?? 0, text: Buffer.concat(parts).toString(), headers: reply.headers };
 }
 
@@ -51,7 +51,7 @@ function bearer(token: string): { readonly headers: Record<string, string> } {
 const remedy = "`skein access grant`";
 
 describe("over TLS", () => {
-  test("a certificate that was granted access has the rights of its grant, whoever signed it", async () => {
+  test("gives a granted certificate the grant's permissions, regardless of its issuer", async () => {
     const port = await endpoint.listen({});
     const alice = endpoint.client("alice");
     endpoint.grant("alice", { kind: "key", digest: alice.digest }, { role: "view" });
@@ -60,7 +60,7 @@ describe("over TLS", () => {
     expect(refused).toMatchObject({ status: 403, text: expect.stringContaining("alice has the role view") });
   });
 
-  test("so has a bearer token, which nobody sees whom the request is passed on to", async () => {
+  test("gives a bearer token the grant's permissions, and does not forward the token", async () => {
     const port = await endpoint.listen({});
     endpoint.grant("ci", { kind: "token", digest: sha256("skein_1") });
     const reply = await ask(port, "/images/json", bearer("skein_1"));
@@ -69,27 +69,27 @@ describe("over TLS", () => {
     expect(reply.text).not.toContain("skein_1");
   });
 
-  test("everybody else is refused with what to do, in Docker's form", async () => {
+  test("rejects all other clients with a hint, in Docker's error format", async () => {
     const port = await endpoint.listen({});
     const stranger = endpoint.client("stranger");
     endpoint.grant("former", { kind: "token", digest: sha256("skein_2") }, { expiresAt: Date.UTC(2020, 0, 1) });
     endpoint.grant("ci", { kind: "key", digest: sha256("skein_1") });
     const refused = [
-      [await ask(port, "/_ping"), "it needs a client certificate or a bearer token"],
-      [await ask(port, "/images/json", shown(stranger)), "this certificate gives no access, or does no longer"],
-      [await ask(port, "/services", bearer("skein_1")), "this token gives no access, or does no longer"],
-      [await ask(port, "/services", bearer("skein_2")), "the access of former has expired on 2020-01-01"],
+      [await ask(port, "/_ping"), "a client certificate or bearer token is required"],
+      [await ask(port, "/images/json", shown(stranger)), "the certificate is invalid or has been revoked"],
+      [await ask(port, "/services", bearer("skein_1")), "the token is invalid or has been revoked"],
+      [await ask(port, "/services", bearer("skein_2")), "access for former expired at 2020-01-01"],
     ] as const;
     for (const [{ status, text, headers }, reason] of refused) {
       expect({ status, ...headers }).toMatchObject({ status: 401, "www-authenticate": "Bearer", connection: "close" });
-      const { message } = JSON.parse(text) as { message: string }; // Docker's form of an error.
+      const { message } = JSON.parse(text) as { message: string }; // Docker's error format.
       expect(message).toContain(reason);
       expect(message).toContain(remedy);
     }
     expect(endpoint.base.engine.requests).toEqual([]);
   });
 
-  test("whom the CA of --tlscacert has certified is an admin, with or without a leader", async () => {
+  test("treats a client certified by --tlscacert as an admin, with or without a leader", async () => {
     const company = endpoint.client("company");
     const port = await endpoint.listen({ clientCa: company.cert });
     const [bob, other] = [endpoint.client("bob", company), endpoint.client("other")];
@@ -100,7 +100,7 @@ describe("over TLS", () => {
     expect(await ask(port, "/images/json", shown(bob))).toMatchObject({ status: 200 });
   });
 
-  test("a node's certificate is nobody's access, though --tlscacert may name the swarm's root by mistake", async () => {
+  test("rejects a node certificate, even if --tlscacert is the swarm's root CA", async () => {
     const port = await endpoint.listen({ clientCa: `${endpoint.client("any").folder}/ca.pem` });
     const { certificate: cert, key } = endpoint.node.credentials ?? {};
     expect(await ask(port, "/services", { cert, key })).toMatchObject({ status: 401 });
@@ -108,9 +108,9 @@ describe("over TLS", () => {
 
   test.each([
     ["NO_LEADER", "The swarm does not have a leader"],
-    ["WORKER_ONLY", "this node is a worker and cannot authenticate clients: connect to a swarm manager"],
-    ["NOT_MANAGER", "this node is in no swarm, so"],
-  ] as const)("who cannot know whether a grant holds answers 503: %s", async (code, reason) => {
+    ["WORKER_ONLY", "cannot verify access, because this node is a worker: connect to a swarm manager"],
+    ["NOT_MANAGER", "this node is not part of a swarm: connect to a swarm manager"],
+  ] as const)("responds with 503 when the grant cannot be verified: %s", async (code, reason) => {
     const port = await endpoint.listen({});
     endpoint.grant("ci", { kind: "token", digest: sha256("skein_1") });
     endpoint.node.swarm = { ...endpoint.node.swarm, hasLeader: false };
@@ -121,12 +121,12 @@ describe("over TLS", () => {
     expect(reply).toMatchObject({ status: 503, text: expect.stringContaining(reason) });
   });
 
-  test("who calls without TLS is told so", async () => {
+  test("tells a plain HTTP client that TLS is required", async () => {
     const reply = await askPlainly(await endpoint.listen({}), "/_ping");
     expect(reply).toMatchObject({ status: 400, text: expect.stringContaining("speaks TLS at this address") });
   });
 
-  test("a follower looks at its grants once it has all that the leader has", async () => {
+  test("checks grants on a follower only after it has caught up with the leader", async () => {
     const port = await endpoint.listen({});
     const { manager } = endpoint.base;
     endpoint.node.route = () => ({
@@ -144,31 +144,34 @@ describe("over TLS", () => {
   test.each([
     ["with Upgrade", "POST /exec/e1/start", "Connection: Upgrade\r\nUpgrade: tcp\r\n", "101 UPGRADED"],
     ["without Upgrade, as old clients do", "POST /containers/c1/attach", "", "200 OK"],
-  ])("raw connections keep their output when the input ends: %s", async (_, line, upgrade, status) => {
-    const port = await endpoint.listen({});
-    endpoint.grant("ci", { kind: "token", digest: sha256("skein_1") });
-    const socket = tls.connect({ host: "127.0.0.1", port, ca: endpoint.root.certificate, allowHalfOpen: true });
-    const headers = `Host: x\r\n${upgrade}Authorization: Bearer skein_1\r\nContent-Length: 2`;
-    socket.write(`${line} HTTP/1.1\r\n${headers}\r\n\r\n{}`);
-    let text = "";
-    for await (const part of socket) {
-      text += String(part);
-      if (text.endsWith("body:{};")) socket.end("input");
-    }
-    expect(text).toContain(status);
-    expect(text).toMatch(/body:\{\};inputafter the end$/);
-  });
+  ])(
+    "keeps streaming the output of a hijacked connection after its input ends: %s",
+    async (_, line, upgrade, status) => {
+      const port = await endpoint.listen({});
+      endpoint.grant("ci", { kind: "token", digest: sha256("skein_1") });
+      const socket = tls.connect({ host: "127.0.0.1", port, ca: endpoint.root.certificate, allowHalfOpen: true });
+      const headers = `Host: x\r\n${upgrade}Authorization: Bearer skein_1\r\nContent-Length: 2`;
+      socket.write(`${line} HTTP/1.1\r\n${headers}\r\n\r\n{}`);
+      let text = "";
+      for await (const part of socket) {
+        text += String(part);
+        if (text.endsWith("body:{};")) socket.end("input");
+      }
+      expect(text).toContain(status);
+      expect(text).toMatch(/body:\{\};inputafter the end$/);
+    },
+  );
 });
 
-test("an address that cannot be used is named, with what to do", async () => {
+test("names an unusable listen address and the fix", async () => {
   const port = await endpoint.listen({});
-  const taken = `--host tcp://127.0.0.1:${port}: another process listens on this port: end it, or choose another port`;
+  const taken = `--host tcp://127.0.0.1:${port}: another process is listening on this port: stop it, or choose another port`;
   await expect(endpoint.listen({}, "127.0.0.1", port)).rejects.toThrow(taken);
-  await expect(endpoint.listen({}, "203.0.113.7")).rejects.toThrow("this machine does not have the address");
+  await expect(endpoint.listen({}, "203.0.113.7")).rejects.toThrow("the address is not assigned to this host");
 });
 
 describe("on loopback without TLS", () => {
-  test("whoever connects is an admin; a bearer token counts, too", async () => {
+  test("treats every client as an admin, unless it sends a bearer token", async () => {
     const port = await endpoint.listen();
     endpoint.grant("ci", { kind: "token", digest: sha256("skein_1") }, { role: "view" });
     expect(await askPlainly(port, "/images/search")).toMatchObject({ status: 200 });
@@ -182,7 +185,7 @@ describe("on loopback without TLS", () => {
     ["that shows it as a picture", { "sec-fetch-site": "cross-site" }],
     ["whose name leads here", { host: "example.com:2375" }],
     ["whose name looks like an address", { host: "127.0.0.1.example.com" }],
-  ])("a web page %s does not get in, unless it knows a token", async (_, headers) => {
+  ])("rejects a web page %s unless it sends a token", async (_, headers) => {
     const port = await endpoint.listen();
     endpoint.grant("page", { kind: "token", digest: sha256("skein_1") });
     expect(await askPlainly(port, "/images/json", headers)).toMatchObject({ status: 403 });
@@ -192,7 +195,7 @@ describe("on loopback without TLS", () => {
   });
 
   test.each(["localhost:2375", "127.0.0.1", "[::1]:2375", "docker.localhost", "LOCALHOST", ""])(
-    "the name %j is this machine's",
+    "accepts the local hostname %j",
     async (host) => {
       const port = await endpoint.listen();
       expect(await askPlainly(port, "/images/json", { host })).toMatchObject({ status: 200 });
@@ -200,7 +203,7 @@ describe("on loopback without TLS", () => {
   );
 });
 
-describe("a grant that holds no longer ends", () => {
+describe("when a grant becomes invalid", () => {
   interface Opened {
     readonly port: number;
     readonly grant: Grant;
@@ -208,7 +211,7 @@ describe("a grant that holds no longer ends", () => {
     readonly cut: Promise<unknown>;
   }
 
-  /** Sends a request whose answer does not end, or on a connection that stays open after it. */
+  /** Sends a request with a streaming response, or on a keep-alive connection. */
   async function opened(line = "GET /slow", more: Partial<Grant> = {}): Promise<Opened> {
     const port = await endpoint.listen({});
     const grant = endpoint.grant("ci", { kind: "token", digest: sha256("skein_1") }, more);
@@ -221,7 +224,7 @@ describe("a grant that holds no longer ends", () => {
   }
 
   test.each(["GET /slow", "GET /services", "POST /exec/e1/start"])(
-    "every connection of its caller at once when it is revoked: %s",
+    "closes all of the caller's connections immediately on revocation: %s",
     async (line) => {
       const { port, grant, cut } = await opened(line);
       endpoint.revoke(grant);
@@ -230,7 +233,7 @@ describe("a grant that holds no longer ends", () => {
     },
   );
 
-  test("them also if another caller has sent a request on the same connection meanwhile", async () => {
+  test("closes a connection that another caller has also used", async () => {
     const port = await endpoint.listen();
     const [first] = ["skein_1", "skein_2"].map((token) =>
       endpoint.grant(token, { kind: "token", digest: sha256(token) }),
@@ -247,7 +250,7 @@ describe("a grant that holds no longer ends", () => {
     await cut;
   });
 
-  test("nobody else's", async () => {
+  test("keeps other callers' connections open", async () => {
     const { port, grant, cut } = await opened();
     endpoint.grant("other", { kind: "token", digest: sha256("skein_2") });
     const options = { ca: endpoint.root.certificate, port, path: "/slow", ...bearer("skein_2") };
@@ -257,14 +260,14 @@ describe("a grant that holds no longer ends", () => {
     expect(other.socket.destroyed).toBe(false);
   });
 
-  test("them also when it is missing in a snapshot of the rows, of which no changes are told", async () => {
+  test("closes the connections when a snapshot no longer contains the grant", async () => {
     const { grant, cut } = await opened();
     endpoint.base.manager.tables.grant.delete(grant.id);
     for (const listener of endpoint.node.commitListeners) listener([]);
     await cut;
   });
 
-  test("them when it expires, and when this manager has known no leader for longer than an election takes", async () => {
+  test("closes the connections when the grant expires, or when there is no leader for longer than an election", async () => {
     vi.useFakeTimers({ toFake: ["setInterval"] });
     const expiring = await opened("GET /slow", { expiresAt: Date.now() + 60_000 });
     endpoint.clock.now = () => Date.now() + 60_001;

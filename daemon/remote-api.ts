@@ -21,7 +21,7 @@ export interface RemoteApiOptions {
   readonly log: Logger;
 }
 
-/** Serves the API over TCP. Throws SkeinError if a file cannot be used, or if it cannot listen on an address. */
+/** Serves the API over TCP. Throws SkeinError if a TLS file is invalid, or if it cannot listen on an address. */
 export async function serveRemotely(options: RemoteApiOptions): Promise<void> {
   const { hosts, tls, hasDashboard = false, api, node, clock, log } = options;
   const authorities = tls?.clientCa === undefined ? [] : await readCertificates(tls.clientCa);
@@ -29,7 +29,10 @@ export async function serveRemotely(options: RemoteApiOptions): Promise<void> {
   const addPages = hasDashboard ? await pageServer() : undefined;
   const callers = new ApiCallers({ node, authorities, clock });
   for (const host of hosts) {
-    if (tls === undefined) log.warn("every user of this machine is root by this address", { host: urlOf(host) });
+    if (tls === undefined)
+      log.warn("serving the API without TLS: every user on this host has root access through this address", {
+        host: urlOf(host),
+      });
     const socket = { host: host.address, port: host.port, ...(certificate && { certificate }) };
     try {
       const server = await api.listen(socket, (request) => callers.callerOf(request));
@@ -40,7 +43,7 @@ export async function serveRemotely(options: RemoteApiOptions): Promise<void> {
   }
 }
 
-/** Imported when it is wanted: most nodes serve no pages. */
+/** Imports the dashboard lazily, because most nodes do not serve it. */
 async function pageServer(): Promise<(server: Server) => void> {
   const [{ findPages }, { addDashboard }] = await Promise.all([
     import("../dashboard/pages.ts"),
@@ -48,7 +51,7 @@ async function pageServer(): Promise<(server: Server) => void> {
   ]);
   const pages = findPages();
   if (pages !== undefined) return (server) => addDashboard(server, pages);
-  throw new SkeinError("UNAVAILABLE", { reason: "--dashboard: the pages are not built yet: npm run build" });
+  throw new SkeinError("UNAVAILABLE", { reason: '--dashboard: the dashboard has not been built: run "npm run build"' });
 }
 
 async function certificateSource(
@@ -67,8 +70,8 @@ async function certificateSource(
 function explained(error: unknown, host: TcpHost): unknown {
   const code = error instanceof Error && "code" in error ? error.code : undefined;
   const remedies: Readonly<Record<string, string>> = {
-    EADDRINUSE: "another process listens on this port: end it, or choose another port",
-    EADDRNOTAVAIL: "this machine does not have the address: choose one that it has, or 0.0.0.0 for all",
+    EADDRINUSE: "another process is listening on this port: stop it, or choose another port",
+    EADDRNOTAVAIL: "the address is not assigned to this host: choose a local address, or 0.0.0.0 for all addresses",
   };
   const reason = remedies[String(code)] ?? getErrorMessage(error);
   return new SkeinError("UNAVAILABLE", { reason: `--host ${urlOf(host)}: ${reason}` }, error);

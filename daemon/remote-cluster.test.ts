@@ -16,7 +16,7 @@ afterEach(async () => {
   for (const api of apis.splice(0)) await api.close();
 });
 
-/** Serves the machine's API over TLS; returns the port. */
+/** Serves the node's API over TLS, and returns the port. */
 async function served(machine: Machine): Promise<number> {
   const api = await serveOverTcp(world, machine);
   apis.push(api);
@@ -31,7 +31,7 @@ async function grant({ node }: Machine, token: string): Promise<void> {
   await access.manager.submit({ kind: "putGrant", grant: row }, signal);
 }
 
-test("a grant counts on every manager at once, and so does its end", async () => {
+test("applies a grant and its revocation on every manager immediately", async () => {
   const first = await world.start("m1");
   await first.ask("POST", "/swarm/init", {});
   const { JoinTokens, TLSInfo } = (await first.ask("GET", "/swarm")).body;
@@ -58,7 +58,7 @@ test("a grant counts on every manager at once, and so does its end", async () =>
   expect(await heads("skein_2")).toEqual(ports.map(() => "HTTP/1.1 200"));
 });
 
-test("what a follower refuses for the role is in the audit list, into which no client can write", async () => {
+test("records a follower's role-based denials in the audit log, which clients cannot write to", async () => {
   const [leader, follower] = (await swarmOf(world, 2, 0)) as [Machine, Machine];
   await grant(leader, "skein_1");
   const to = {

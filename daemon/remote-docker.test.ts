@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { type ClientFiles, RemoteEndpoint } from "./test/remote-endpoint.ts";
 
-/* The stock docker CLI against the API over TLS, as on another machine. */
+/* Runs the stock docker CLI against the API over TLS, as a remote client would. */
 
 const docker = "/usr/local/bin/docker";
 const isHere = existsSync(docker);
@@ -39,12 +39,12 @@ async function ended(child: ChildProcess, input = ""): Promise<Ran> {
   child.stdout?.on("data", (part) => (said.out += String(part)));
   child.stderr?.on("data", (part) => (said.err += String(part)));
   child.stdin?.end(input);
-  const [code] = (await once(child, "close")) as [number | null]; // Node's arguments of the event.
+  const [code] = (await once(child, "close")) as [number | null]; // The cast matches the arguments of Node's event.
   return { code, ...said };
 }
 
 describe.runIf(isHere)("the docker CLI over TLS", () => {
-  test("works with the files of a grant, and is told the reason without", async () => {
+  test("works with a grant's TLS files, and shows the reason without them", async () => {
     const [alice, mallory] = [endpoint.client("alice"), endpoint.client("mallory")];
     endpoint.grant("alice", { kind: "key", digest: alice.digest });
     expect(await ended(start(alice, "info", "--format", "{{.Swarm.LocalNodeState}}"))).toMatchObject({
@@ -52,10 +52,13 @@ describe.runIf(isHere)("the docker CLI over TLS", () => {
       err: "",
     });
     const refused = await ended(start(mallory, "service", "ls"));
-    expect(refused).toMatchObject({ code: 1, err: expect.stringContaining("this certificate gives no access") });
+    expect(refused).toMatchObject({
+      code: 1,
+      err: expect.stringContaining("the certificate is invalid or has been revoked"),
+    });
   });
 
-  test("exec gives all output, though its input has ended", async () => {
+  test("prints all exec output after the input has ended", async () => {
     const alice = endpoint.client("alice");
     endpoint.grant("alice", { kind: "key", digest: alice.digest });
     endpoint.base.engine.replyTo = (path) => {
@@ -67,7 +70,7 @@ describe.runIf(isHere)("the docker CLI over TLS", () => {
     expect({ code, out }).toEqual({ code: 7, out: expect.stringMatching(/^body:.*;after the end$/s) });
   });
 
-  test("events end when the grant is revoked", async () => {
+  test("stops the event stream when the grant is revoked", async () => {
     const alice = endpoint.client("alice");
     const grant = endpoint.grant("alice", { kind: "key", digest: alice.digest });
     const event = { Type: "container", Action: "start", Actor: { ID: "c1", Attributes: {} }, time: 1, timeNano: 1 };

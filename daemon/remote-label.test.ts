@@ -9,12 +9,12 @@ function labelOf(hosts: readonly string[], identity: Parameters<typeof remoteLab
   return remoteLabel({ hosts: parsed, tls: {} }, identity);
 }
 
-test("a manager says by which addresses other machines reach its API", () => {
+test("lists the addresses at which other hosts can reach a manager's API", () => {
   const hosts = ["tcp://127.0.0.1", "tcp://0.0.0.0", "unix:///run/x.sock", "tcp://[2001:db8::7]:99"];
   expect(labelOf(hosts, manager)).toEqual({ "skein.api": "tcp://192.0.2.7:2376,tcp://[2001:db8::7]:99" });
 });
 
-test("it says nothing if they reach none, or if it is no manager", () => {
+test("returns no label for a worker, or for an API that is only reachable locally", () => {
   expect(labelOf(["tcp://127.0.0.1"], manager)).toEqual({});
   expect(labelOf(["tcp://0.0.0.0"], { ...manager, role: "worker" })).toEqual({});
   expect(labelOf(["tcp://0.0.0.0"], undefined)).toEqual({});

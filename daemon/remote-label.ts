@@ -6,7 +6,10 @@ import { isAny, isLoopback, urlOf } from "./hosts.ts";
 import type { Identity } from "./identity.ts";
 import type { RemoteSettings } from "./remote-settings.ts";
 
-/** The label by which a manager says where other machines reach its API. Without an identity the node is in no swarm yet. */
+/**
+ * Returns the label that lists the addresses at which other hosts can reach a manager's API. `identity` is undefined
+ * outside a swarm.
+ */
 export function remoteLabel(
   { hosts, tls }: RemoteSettings,
   identity: Pick<Identity, "role" | "advertiseAddress"> | undefined,

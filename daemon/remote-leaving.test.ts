@@ -2,7 +2,7 @@ import { connect, type Socket } from "node:net";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { RemoteEndpoint, sha256 } from "./test/remote-endpoint.ts";
 
-/* An error that nobody listens for would end the whole daemon, and vitest's run with it. */
+/* An unhandled socket error would crash the daemon, and the vitest run with it. */
 
 let endpoint: RemoteEndpoint;
 beforeEach(async () => {
@@ -13,7 +13,7 @@ afterEach(() => endpoint.stop());
 test.each([
   ["whose access is looked up", "skein_1"],
   ["who is refused", "skein_2"],
-])("a client %s may reset its connection meanwhile", async (_, token) => {
+])("survives a connection reset by a client %s", async (_, token) => {
   const port = await endpoint.listen();
   endpoint.grant("ci", { kind: "token", digest: sha256("skein_1") });
   const { promise: known, resolve: tell } = Promise.withResolvers<void>();

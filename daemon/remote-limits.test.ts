@@ -23,7 +23,7 @@ async function asked(socket: Socket, token: string): Promise<string> {
 test.each([
   ["with TLS", {}],
   ["without", undefined],
-])("silent connections make room for new ones, and keep nobody out: %s", async (_, settings) => {
+])("evicts idle connections to admit new clients: %s", async (_, settings) => {
   const port = await endpoint.listen(settings);
   endpoint.grant("ci", { kind: "token", digest: sha256("skein_1") });
   const open = async (): Promise<Socket> => {
@@ -36,7 +36,7 @@ test.each([
   expect(await asked(known, "skein_1")).toContain("200 OK");
   const first = (await open()).resume();
   const closed = once(first, "close");
-  // These do not even begin with TLS.
+  // These connections never start the TLS handshake.
   const silent = Array.from({ length: 3 }, () => connect({ host: "127.0.0.1", port }).on("error", () => undefined));
   await closed;
   expect(await asked(known, "skein_1")).toContain("200 OK");
@@ -44,11 +44,11 @@ test.each([
   for (const socket of silent) socket.destroy();
 });
 
-test("a caller has a limited number of connections, and others have theirs", async () => {
+test("limits connections per caller without affecting other callers", async () => {
   const port = await endpoint.listen();
   for (const token of ["skein_1", "skein_2"]) endpoint.grant(token, { kind: "token", digest: sha256(token) });
   const sockets = Array.from({ length: 4 }, () => connect({ host: "127.0.0.1", port }));
-  const [first, second, third, fourth] = sockets as [Socket, Socket, Socket, Socket]; // As many as were made.
+  const [first, second, third, fourth] = sockets as [Socket, Socket, Socket, Socket]; // All three sockets exist.
   for (const socket of [first, second, first]) expect(await asked(socket, "skein_1")).toContain("200 OK");
   expect(await asked(third, "skein_1")).toMatch(/503 .*skein_1's connections is full \(2\)/s);
   expect(await asked(fourth, "skein_2")).toContain("200 OK");

@@ -9,7 +9,7 @@ import { openDashboard } from "../dashboard/dashboard.ts";
 import { addDashboard } from "../dashboard/remote-dashboard.ts";
 import { openSecurely, RemoteEndpoint, sha256 } from "./test/remote-endpoint.ts";
 
-/* The dashboard on the API's own address: who signs in there has the rights of their access, and nobody else has any. */
+/* The dashboard on the API's address. A signed-in user has the permissions of their grant, and anyone else has none. */
 
 let endpoint: RemoteEndpoint;
 let port: number;
@@ -23,7 +23,7 @@ beforeEach(async () => {
 });
 afterEach(() => endpoint.stop());
 
-/** Not fetch, which sets some headers itself. */
+/** Avoids fetch, which sets some headers itself. */
 function askPlainly(url: string, headers: Record<string, string>): Promise<string> {
   return new Promise((resolve, reject) => {
     get(url, { headers, agent: false }, (reply) => text(reply).then(resolve, reject)).once("error", reject);
@@ -41,7 +41,7 @@ async function ask(path, headers = {}, { method = "GET", body = "", ...more } = 
   return { status: reply.statusCode, text };
 }
 
-test("browsers get the pages, and programs the API, under the same address", async () => {
+test("serves the dashboard to browsers and the API to other clients on the same address", async () => {
   endpoint.grant("ci", { kind: "token", digest: sha256("skein_1") });
   const page = await ask("/services", { "sec-fetch-dest": "document", "sec-fetch-site": "none" });
   expect(page).toMatchObject({ status: 200, text: "<title>Skein</title>" });
@@ -49,7 +49,7 @@ test("browsers get the pages, and programs the API, under the same address", asy
   expect((await ask("/services")).status).toBe(401);
 });
 
-test("people sign in with their token, and have its rights until it is revoked", async () => {
+test("signs a user in with a token, and applies its permissions until it is revoked", async () => {
   const grant = endpoint.grant("alice", { kind: "token", digest: sha256("skein_1") }, { role: "view" });
   expect((await ask("/api/services", fromPage)).status).toBe(401);
   expect((await ask("/api/services", { ...fromPage, ...signedIn })).status).toBe(200);
@@ -59,7 +59,7 @@ test("people sign in with their token, and have its rights until it is revoked",
   expect((await ask("/api/services", { ...fromPage, ...signedIn })).status).toBe(401);
 });
 
-test("a client certificate signs in by itself, on these pages only", async () => {
+test("signs in automatically with a client certificate, but only from the dashboard's origin", async () => {
   const bob = endpoint.client("bob");
   endpoint.grant("bob", { kind: "key", digest: bob.digest });
   const shown = { cert: readFileSync(bob.cert), key: readFileSync(bob.key) };
@@ -69,7 +69,7 @@ test("a client certificate signs in by itself, on these pages only", async () =>
   }
 });
 
-test("`skein dashboard` shows a remote cluster to whoever has a client certificate", async () => {
+test("`skein dashboard` shows a remote cluster to a user with a client certificate", async () => {
   const bob = endpoint.client("bob");
   endpoint.grant("bob", { kind: "key", digest: bob.digest });
   const shown = { ca: endpoint.root.certificate, cert: readFileSync(bob.cert), key: readFileSync(bob.key) };
@@ -81,7 +81,7 @@ test("`skein dashboard` shows a remote cluster to whoever has a client certifica
   await local.close();
 });
 
-test("a terminal belongs to whoever has signed in, and to these pages", async () => {
+test("opens a terminal only for a signed-in user on the dashboard's origin", async () => {
   endpoint.grant("ci", { kind: "token", digest: sha256("skein_1") });
   const open = (headers, said = protocols) => {
     const options = { ca: endpoint.root.certificate, headers };
@@ -101,7 +101,7 @@ test("a terminal belongs to whoever has signed in, and to these pages", async ()
   expect(await open({ origin })).not.toMatch(/401|hang up/);
 });
 
-test("a terminal ends when the access of whoever has opened it is revoked", async () => {
+test("closes a terminal when its user's access is revoked", async () => {
   const grant = endpoint.grant("ci", { kind: "token", digest: sha256("skein_1") });
   const options = { ca: endpoint.root.certificate, headers: { origin: `https://127.0.0.1:${port}` } };
   const shell = new WebSocket(`wss://127.0.0.1:${port}/terminal/abc`, protocols, options);

@@ -27,7 +27,7 @@ async function serve(machine: Machine): Promise<TcpApi> {
   return api;
 }
 
-/** The stderr of `node ls` with both CLIs. */
+/** Returns the stderr of `node ls` from both CLIs. */
 async function errorsOf({ port }: TcpApi, root: string): Promise<readonly string[]> {
   writeFileSync(`${world.directory}/ca.pem`, root);
   const host = `tcp://127.0.0.1:${port}`;
@@ -85,16 +85,16 @@ withDocker("a locked manager reports the lock after a reboot, with or without an
   for (const error of await errorsOf(api, root)) expect(error).toContain("needs to be unlocked");
 });
 
-withDocker("a manager that has left responds that it is in no swarm", async () => {
+withDocker("a manager that has left responds that it is not part of a swarm", async () => {
   const [manager] = (await swarmOf(world, 1, 0)) as [Machine];
   const [api, root] = [await serve(manager), await trustRoot(manager)];
-  await expectResponse(api, root, "this token gives no access");
+  await expectResponse(api, root, "the token is invalid or has been revoked");
   await manager.ask("POST", "/swarm/leave?force=1");
-  await expectResponse(api, root, "this node is in no swarm");
+  await expectResponse(api, root, "this node is not part of a swarm");
 });
 
 withDocker("the certificate error names the reason when a node was never in a swarm", async () => {
   const api = await serve(await world.start("new"));
   const errors = await errorsOf(api, createRoot(realClock.now(), realRandom).certificate);
-  for (const error of errors) expect(error).toContain("this node is in no swarm: create or join one");
+  for (const error of errors) expect(error).toContain("this node is not part of a swarm: create or join one");
 });

@@ -12,7 +12,7 @@ function hostsOf(argv: readonly string[], environment?: Record<string, string>):
   return settingsOf(argv, environment).hosts.map((host) => (host.kind === "tcp" ? urlOf(host) : JSON.stringify(host)));
 }
 
-describe("--host takes what dockerd's takes", () => {
+describe("--host accepts dockerd's formats", () => {
   test.each([
     ["tcp://", "tcp://127.0.0.1:2375", "tcp://127.0.0.1:2376"],
     ["tcp://:2377", "tcp://127.0.0.1:2377", "tcp://127.0.0.1:2377"],
@@ -22,16 +22,16 @@ describe("--host takes what dockerd's takes", () => {
     ["[::1]:99", "tcp://[::1]:99", "tcp://[::1]:99"],
     ["unix:///run/x.sock", '{"kind":"unix","path":"/run/x.sock"}', '{"kind":"unix","path":"/run/x.sock"}'],
     ["fd://", '{"kind":"fd"}', '{"kind":"fd"}'],
-  ])("%s", (host, plain, secure) => {
+  ])("accepts %s", (host, plain, secure) => {
     expect(hostsOf(["-H", host])).toEqual([plain]);
     expect(hostsOf([`--host=${host}`, "--tlsverify"])).toEqual([secure]);
   });
 
   test.each(["0.0.0.0", "192.0.2.1:5", "[::]", "[2001:db8::1]:2376", "manager-1.example.com"])(
-    "%s, but only with TLS",
+    "accepts %s only with TLS",
     (host) => {
       expect(() => hostsOf(["--host", `tcp://${host}`])).toThrow(
-        /^--host: .* would make everybody root .* add --tlsverify/,
+        /^--host: .* would give root access .* add --tlsverify/,
       );
       expect(hostsOf(["--host", `tcp://${host}`, "--tlsverify"])).toHaveLength(1);
     },
@@ -49,18 +49,18 @@ describe("--host takes what dockerd's takes", () => {
       "[",
       "://",
     ],
-  ])("%s is refused with the flag and an example", (host) => {
+  ])("rejects %s with the flag name and an example", (host) => {
     expect(() => hostsOf(["--host", host])).toThrow(/^--host: ".*" (must be like tcp:|has a port that is not)/);
   });
 
-  test("but not the engine's own socket", () => {
+  test("rejects the engine's own socket", () => {
     const more = (path: string) => otherSockets(settingsOf(["--host", `unix://${path}`]));
     expect(more("/run/skein/skein.sock")).toEqual([]);
     expect(more("/run/x.sock")).toEqual(["/run/x.sock"]);
     expect(() => more("/var/run/docker.sock")).toThrow("is the Docker Engine's own socket: choose another path");
   });
 
-  test("several times, or by a variable with commas or spaces", () => {
+  test("accepts a repeated flag, or an environment variable separated by commas or spaces", () => {
     const expected = ["tcp://127.0.0.1:1", "tcp://[::1]:2"];
     expect(hostsOf(["-H", "tcp://127.0.0.1:1", "-H", "tcp://[::1]:2", "-H", "tcp://127.0.0.1:1"])).toEqual(expected);
     expect(hostsOf([], { SKEIND_HOST: "tcp://127.0.0.1:1, tcp://[::1]:2" })).toEqual(expected);
@@ -89,20 +89,20 @@ describe("TLS", () => {
   });
 
   test.each([
-    [["--tlsverify=false"], '--tlsverify: "false" is not possible, because callers are always verified'],
-    [["--tlsverify", "--tlscert=/c"], "--tlscert and --tlskey belong together"],
+    [["--tlsverify=false"], '--tlsverify: "false" is not supported, because TLS clients are always verified'],
+    [["--tlsverify", "--tlscert=/c"], "--tlscert and --tlskey must be used together"],
     [["--tlsverify", "--tlscacert=ca.pem"], '--tlscacert: "ca.pem" must be an absolute path'],
-  ])("%j is refused", (argv, reason) => {
+  ])("rejects %j", (argv, reason) => {
     expect(() => settingsOf([...host, ...argv])).toThrow(reason);
   });
 
-  test("files without --tlsverify would have no effect", () => {
+  test("rejects TLS files without --tlsverify", () => {
     expect(() => settingsOf(["--host", "tcp://", "--tlskey", "/k"])).toThrow(
       "--tlskey has no effect without --tlsverify",
     );
   });
 
-  test("the variables of Docker's clients change nothing where no TCP address is served", () => {
+  test("ignores the Docker client's environment variables when no TCP address is configured", () => {
     const environment = { DOCKER_TLS_VERIFY: "1", DOCKER_CERT_PATH: "/home/alice/.docker" };
     expect(settingsOf([], environment)).toMatchObject({ hosts: [] });
     expect(settingsOf([], environment).tls).toBeUndefined();

@@ -2,24 +2,24 @@ import { join } from "node:path";
 import { SkeinError } from "../base/error.ts";
 import { type Host, parseHost } from "./hosts.ts";
 
-/** Where the API listens besides its own socket, and how callers are known there. */
+/** The API's additional addresses, and how their clients are authenticated. */
 export interface RemoteSettings {
   readonly hosts: readonly Host[];
   /** Absent without --tlsverify. */
   readonly tls?: TlsFiles;
-  /** Whether the dashboard's pages are served there as well. */
+  /** Whether the dashboard is also served on these addresses. */
   readonly hasDashboard?: boolean;
 }
 
 /** Paths of PEM files. */
 export interface TlsFiles {
-  /** Whom this CA has certified is an admin. */
+  /** Clients with a certificate signed by this CA get the admin role. */
   readonly clientCa?: string;
-  /** Without it, the swarm's CA gives the server its certificate. */
+  /** If absent, the swarm's CA issues the server certificate. */
   readonly server?: { readonly certificate: string; readonly key: string };
 }
 
-/** A flag's values, and where they come from: `source` is for example "--host" or "SKEIND_HOST". */
+/** A flag's values and their source, such as "--host" or "SKEIND_HOST". */
 interface Given {
   readonly source: string;
   readonly values: readonly string[];
@@ -36,41 +36,45 @@ export interface RemoteFlags {
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** What these flags mean together, with the variables that dockerd reads as well. Throws SkeinError BAD_REQUEST. */
+/**
+ * Combines the remote API flags with the environment variables that dockerd also reads. Throws SkeinError BAD_REQUEST.
+ */
 export function remoteSettings(flags: RemoteFlags, environment: Environment): RemoteSettings {
   const isAsked = flags.tlsverify.values.some((value) => requireTrue(value, flags.tlsverify.source));
   const hasTls = isAsked || (environment["DOCKER_TLS_VERIFY"] ?? "") !== "";
   const { source, values } = flags.host;
   const texts = [...new Set(values.flatMap((value) => value.split(/[\s,]+/)).filter((text) => text !== ""))];
   const hosts = texts.map((text) => parseHost({ source, text, hasTls }));
-  // The other variables may be meant for Docker's clients alone.
+  // Without a TCP address, the DOCKER_* variables may be meant only for Docker clients.
   if (!hosts.some(({ kind }) => kind === "tcp")) {
     if (!isTrue(flags.dashboard)) return { hosts };
-    throw refuse(`${flags.dashboard.source} needs an address: add --host tcp://0.0.0.0:2376 --tlsverify`);
+    throw refuse(`${flags.dashboard.source} requires a TCP address: add --host tcp://0.0.0.0:2376 --tlsverify`);
   }
   const hasDashboard = isTrue(flags.dashboard);
   if (hasTls) return { hosts, tls: tlsFiles(flags, environment["DOCKER_CERT_PATH"] ?? ""), hasDashboard };
   if (hasDashboard)
-    throw refuse(`${flags.dashboard.source} needs --tlsverify; on this machine \`skein dashboard\` needs neither`);
+    throw refuse(`${flags.dashboard.source} requires --tlsverify; for local use, run \`skein dashboard\` instead`);
   const idle = [flags.tlscacert, flags.tlscert, flags.tlskey].find(({ values: [path = ""] }) => path !== "");
   if (idle === undefined) return { hosts };
-  throw refuse(`${idle.source} has no effect without --tlsverify: add that, or leave this out`);
+  throw refuse(`${idle.source} has no effect without --tlsverify: add --tlsverify, or remove this setting`);
 }
 
 function isTrue({ values: [value = ""], source }: Given): boolean {
   if (["", "0", "false"].includes(value)) return false;
   if (["1", "true"].includes(value)) return true;
-  throw refuse(`${source}: "${value}" is not true or false`);
+  throw refuse(`${source}: "${value}" must be true or false`);
 }
 
-/** Without verification dockerd lets everybody in who reaches the port. */
+/** Rejects false, because in dockerd it gives access to anyone who can reach the port. */
 function requireTrue(value: string, source: string): boolean {
   if (value === "") return false;
   if (["1", "t", "T", "TRUE", "true", "True"].includes(value)) return true;
-  throw refuse(`${source}: "${value}" is not possible, because callers are always verified: leave it out for no TLS`);
+  throw refuse(
+    `${source}: "${value}" is not supported, because TLS clients are always verified: omit the setting to disable TLS`,
+  );
 }
 
-/** `folder` has the files that no flag names, with the names that Docker's clients expect. */
+/** Files that no flag specifies are read from `directory`, under Docker's standard names. */
 function tlsFiles({ tlscacert, tlscert, tlskey }: RemoteFlags, folder: string): TlsFiles {
   const pathOf = ({ source, values: [path = ""] }: Given, name: string): string | undefined => {
     if (path === "") return folder === "" ? undefined : join(folder, name);
@@ -85,7 +89,9 @@ function tlsFiles({ tlscacert, tlscert, tlskey }: RemoteFlags, folder: string): 
   const ca = clientCa === undefined ? {} : { clientCa };
   if (certificate !== undefined && key !== undefined) return { ...ca, server: { certificate, key } };
   if (certificate === undefined && key === undefined) return ca;
-  throw refuse("--tlscert and --tlskey belong together: give both, or none for a certificate by the swarm's CA");
+  throw refuse(
+    "--tlscert and --tlskey must be used together: specify both, or neither to use a certificate from the swarm's CA",
+  );
 }
 
 function refuse(reason: string): SkeinError {

@@ -5,7 +5,7 @@ import { createLogger } from "./log.ts";
 import { Renewal } from "./renewal.ts";
 import { workerIdentity } from "./test/worker-identity.ts";
 
-/* When a node asks for another certificate. Time is advanced. */
+/* Tests when a node requests a new certificate, using fake timers. */
 
 const hourMs = 3_600_000;
 let identity: Identity;
@@ -32,7 +32,7 @@ beforeEach(async () => {
     log: createLogger({ level: "error", now: realClock.now, print: () => undefined }),
     signal: stop.signal,
   });
-  renewal.run().catch(() => undefined); // It ends with the signal's reason.
+  renewal.run().catch(() => undefined); // run() rejects with the signal's abort reason.
 });
 afterEach(() => {
   stop.abort(new Error("the test is over"));
@@ -43,13 +43,13 @@ const gets = (root: string) => () => {
   identity = { ...identity, root };
 };
 
-test("nothing is asked for while the certificate is good", async () => {
+test("sends no request while the certificate is not due for renewal", async () => {
   renewal.follow({ roots: "first", spreadMs: 0 });
   await vi.advanceTimersByTimeAsync(24 * hourMs);
   expect(asked).toEqual([]);
 });
 
-test("another root is asked for within the time that all nodes share", async () => {
+test("renews for a new root CA within the rotation's spread period", async () => {
   answer = gets("second");
   renewal.follow({ roots: "second", spreadMs: 60_000 });
   await vi.advanceTimersByTimeAsync(29_000);
@@ -60,7 +60,7 @@ test("another root is asked for within the time that all nodes share", async () 
   expect(asked).toEqual(["first"]);
 });
 
-test("roots that change while the answer is on its way are asked for again", async () => {
+test("renews again when the root CAs change during a request", async () => {
   answer = () => {
     answer = gets("third");
     renewal.follow({ roots: "third", spreadMs: 0 });
@@ -72,14 +72,14 @@ test("roots that change while the answer is on its way are asked for again", asy
   expect(identity.root).toBe("third");
 });
 
-test("the leader's answer counts, also if it is not what somebody behind it has told", async () => {
+test("trusts the leader's response over root CAs from a lagging manager", async () => {
   answer = gets("second");
   renewal.follow({ roots: "outdated", spreadMs: 0 });
   await vi.advanceTimersByTimeAsync(hourMs);
   expect(asked).toEqual(["first"]);
 });
 
-test("a manager that refuses a new certificate as well is not obeyed", async () => {
+test("does not renew again when a manager rejects a newly issued certificate", async () => {
   renewal.refused();
   await vi.advanceTimersByTimeAsync(5_000);
   expect(asked).toHaveLength(1);
@@ -92,7 +92,7 @@ test("a manager that refuses a new certificate as well is not obeyed", async () 
   expect(asked).toHaveLength(2);
 });
 
-test("what has failed is tried again, and tells why", async () => {
+test("retries a failed renewal and reports the cause", async () => {
   answer = () => {
     throw new Error("no manager answers");
   };

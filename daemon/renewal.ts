@@ -9,9 +9,9 @@ import type { Logger } from "./log.ts";
 
 export interface RenewalOptions {
   readonly identity: () => Identity;
-  /** Gets a new certificate and takes it. */
+  /** Requests a new certificate and stores it. */
   readonly renew: () => Promise<void>;
-  /** Says what is wrong with the clocks, if anything is. */
+  /** Describes the clock skew to the managers, if there is any. */
   readonly clockFault: () => Promise<string | undefined>;
   readonly clock: Clock;
   readonly random: Random;
@@ -20,23 +20,20 @@ export interface RenewalOptions {
 }
 
 const hourMs = 3_600_000;
-/** Protects the leader from certificates that are valid for so short that they are due again at once. */
+/** Protects the leader from a renewal loop when certificates are so short-lived that they are due again immediately. */
 const pauseMs = 1_000;
-/** Without a valid certificate, the node can do nothing else than try again. */
+/** Caps the retry delay, because a node without a valid certificate can do nothing else. */
 const outsideRetryMsMax = 60_000;
 const newMs = 60_000;
 
-/**
- * Renews this node's certificate: when it is due, when managers do not accept it any more, and when they want it to be signed by another
- * root.
- */
+/** Renews this node's certificate when it is due, when a manager rejects it, and when the root CA is rotated. */
 export class Renewal {
   readonly #options: RenewalOptions;
   #sleep = new AbortController();
   #isStranger = false;
   /** On the monotonic clock. */
   #renewedAt = Number.NEGATIVE_INFINITY;
-  /** The roots that the managers want this node to trust, and when to ask for them, on the monotonic clock. */
+  /** The root CAs that this node should trust, and the monotonic time at which to renew for them. */
   #wanted: { readonly roots: string; readonly at: number } | undefined;
   #fault: string | undefined;
 
@@ -44,12 +41,12 @@ export class Renewal {
     this.#options = options;
   }
 
-  /** Why the last attempt has failed; undefined if it has not. */
+  /** The error of the last attempt. Undefined if it succeeded. */
   get fault(): string | undefined {
     return this.#fault;
   }
 
-  /** Tells which roots the managers want this node to trust. */
+  /** Sets the root CAs that this node should trust, and schedules a renewal if they have changed. */
   follow({ roots, spreadMs }: TrustItem): void {
     if (this.#wanted?.roots === roots) return;
     const { clock, random } = this.#options;
@@ -57,9 +54,9 @@ export class Renewal {
     this.#sleep.abort();
   }
 
-  /** Tells that a manager does not know this node by its certificate. */
+  /** Called when a manager rejects this node's certificate. */
   refused(): void {
-    // A manager that refuses a new one has a wrong clock, and would refuse the next one as well.
+    // A manager that rejects a newly issued certificate has a wrong clock, and would also reject the next one.
     const isNew = this.#options.clock.monotonic() - this.#renewedAt < newMs;
     if (this.#isStranger || isNew) return;
     this.#isStranger = true;
@@ -73,7 +70,7 @@ export class Renewal {
       const certificate = identity().certificate;
       const ms = this.#dueInMs(certificate, fraction);
       if (ms > 0) {
-        // Wakes up at least every hour, because the machine may have slept.
+        // Wakes up at least every hour, because the host may have been suspended.
         await this.#rest(Math.min(ms, hourMs));
         continue;
       }
@@ -84,16 +81,16 @@ export class Renewal {
         await renew();
         [failures, fraction] = [0, random.fraction()];
         [this.#isStranger, this.#fault, this.#renewedAt] = [false, undefined, this.#options.clock.monotonic()];
-        // The leader knows best which roots count. What came meanwhile may be newer than its answer.
+        // The leader's response is authoritative for the root CAs, unless an update arrived during the request.
         if (this.#wanted === wanted) this.#wanted = { roots: identity().root, at: 0 };
-        log.info("the certificate is renewed", { until: validityOf(identity().certificate).notAfter });
+        log.info("renewed the node certificate", { until: validityOf(identity().certificate).notAfter });
         await wait(pauseMs, this.#options.signal);
       } catch (error) {
         this.#options.signal.throwIfAborted();
         failures += 1;
         const clocks = await this.#options.clockFault();
         this.#fault = clocks ?? getErrorMessage(error);
-        log.warn("could not renew the certificate", { error: getErrorMessage(error), ...(clocks && { clocks }) });
+        log.warn("failed to renew the node certificate", { error: getErrorMessage(error), ...(clocks && { clocks }) });
         await this.#rest(Math.min(renewalRetryMs(failures - 1), isOutside ? outsideRetryMsMax : hourMs));
       }
     }
@@ -113,7 +110,7 @@ export class Renewal {
     return notBefore <= now && now <= notAfter;
   }
 
-  /** Resolves after the time, or when there is news. */
+  /** Sleeps for `ms`, or until a rejection or root CA change wakes it up. */
   async #rest(ms: number): Promise<void> {
     const { signal } = this.#options;
     await wait(ms, AbortSignal.any([signal, this.#sleep.signal])).catch(() => signal.throwIfAborted());

@@ -8,7 +8,7 @@ import { createDataplane, type Dataplane, type DataplaneOptions } from "../overl
 import { addressBehindNat } from "../overlay-net/io/host-links.ts";
 
 /**
- * A data path that can be torn down and replaced by a fresh one, when the node leaves a swarm. The engine needs its network driver at all
+ * A data plane that is torn down and replaced when the node leaves a swarm. The engine needs a network driver at all
  * times.
  */
 export class ReplaceableDataplane {
@@ -20,7 +20,7 @@ export class ReplaceableDataplane {
     this.#dataplane = createDataplane(options);
   }
 
-  /** Forwards calls to the current data path. */
+  /** Forwards calls to the current data plane. */
   readonly current = {
     apply: (assignments: Assignments): Promise<void> => this.#dataplane.apply(assignments),
     diagnose: (step: DoctorStep): Promise<readonly ProbeResult[]> => this.#dataplane.diagnose(step),
@@ -49,7 +49,8 @@ export class ReplaceableDataplane {
   }
 
   /**
-   * Removes the swarm's networks and rules from this machine, and starts a fresh data path, which goes on serving the engine as its driver.
+   * Removes the swarm's networks and firewall rules from this host, and starts a new data plane to serve as the
+   * engine's network driver.
    */
   async replace(): Promise<void> {
     await this.#dataplane.teardown();
@@ -57,7 +58,7 @@ export class ReplaceableDataplane {
     await this.#dataplane.start();
   }
 
-  /** Ends this process's part. Traffic goes on. */
+  /** Stops managing the data plane. Traffic keeps flowing. */
   async stop(): Promise<void> {
     await this.#dataplane.stop();
   }

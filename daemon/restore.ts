@@ -19,8 +19,8 @@ import { ownCertificate } from "./own-certificate.ts";
 import { addressFieldsOf, type NodeOptions, newId, startMember } from "./start-member.ts";
 
 /**
- * The Raft index continues this far beyond the backup's. Object versions are Raft indexes, and clients and nodes may hold
- * versions from after the backup: those must never match, or look newer than, a version in the restored cluster.
+ * The Raft index skips this far ahead of the backup's. Object versions are Raft indexes, and clients and nodes may hold
+ * versions from after the backup. Such a version must never equal or exceed a version in the restored cluster.
  */
 const indexGap = 1_000_000_000;
 
@@ -30,7 +30,9 @@ export interface PreparedRestore {
   readonly result: RestoreResult;
 }
 
-/** Reads the whole backup and makes this node its only manager, in memory. Throws SkeinError, and changes nothing on disk. */
+/**
+ * Reads the whole backup, and makes this node its only manager in memory. Changes nothing on disk. Throws SkeinError.
+ */
 export async function prepareRestore(
   request: RestoreRequest,
   addresses: Addresses,
@@ -65,9 +67,9 @@ export async function prepareRestore(
   return { identity, store, result };
 }
 
-/** The identity is written last. After a crash before that, the next start removes the Raft directory again. */
+/** The identity is written last. If the process crashes before that, the next start removes the Raft directory. */
 export async function startRestored({ identity, store }: PreparedRestore, options: NodeOptions): Promise<Member> {
-  const { id, key } = assertPresent(identity.raft, "a manager's Raft id");
+  const { id, key } = assertPresent(identity.raft, "a manager's Raft ID");
   await importSnapshot({
     id,
     address: identity.advertiseAddress,
@@ -86,7 +88,7 @@ async function readBackup({ header, snapshot }: RestoreRequest): Promise<Store> 
   const store = new Store();
   try {
     await store.restore(snapshot, header.index);
-    if (store.state.cluster()?.id !== header.clusterId) throw new Error("the cluster is missing");
+    if (store.state.cluster()?.id !== header.clusterId) throw new Error("the cluster record is missing");
     return store;
   } catch (error) {
     if (error instanceof SkeinError) throw error;

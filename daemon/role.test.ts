@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { inNewWorlds } from "./test/new-worlds.ts";
 import { type Machine, until, type World } from "./test/world.ts";
 
-/* Roles that change again before the node has finished the first change. */
+/* Role changes that start before the previous change has finished. */
 
 let world: World;
 inNewWorlds((fresh) => {
@@ -33,17 +33,17 @@ async function askRole(via: Machine, id: string | undefined, Role: "manager" | "
   return (await via.ask("POST", `/nodes/${id}/update?version=${Version.Index}`, { ...Spec, Role })).status;
 }
 
-test("a promotion that cannot succeed can be taken back", async () => {
+test("reverts a promotion that cannot succeed", async () => {
   const first = await founder();
   const worker = await joined(first, "w1", { AdvertiseAddr: "127.0.0.1:9" });
   const id = worker.node.state().nodeId;
   await setRole(first, id, "manager");
-  await until("the attempt to join", async () => world.logs.includes("could not join the managers yet"));
+  await until("the attempt to join", async () => world.logs.includes("failed to join the managers; retrying"));
   await setRole(first, id, "worker");
   await until("a worker again", async () => worker.node.state().role === "worker");
 });
 
-test("a manager that was made one anew while it was away is another member of Raft: the one that it was may go at any moment", async () => {
+test("uses a new Raft ID for a manager that was demoted and promoted while offline", async () => {
   const first = await founder();
   await joined(first, "m2");
   const away = await joined(first, "m3");
@@ -61,7 +61,7 @@ test("a manager that was made one anew while it was away is another member of Ra
   expect(first.node.raftMembers.filter((member) => before.includes(member.id))).toHaveLength(2);
 });
 
-test("a manager that was made one anew while it was away joins, though nobody is left whom it knows", async () => {
+test("rejoins a manager that was demoted and promoted while offline, even if all managers it knew are gone", async () => {
   const first = await founder();
   const [second, away] = [await joined(first, "m2"), await joined(first, "m3")];
   const id = away.node.state().nodeId;
@@ -71,7 +71,7 @@ test("a manager that was made one anew while it was away joins, though nobody is
     [second, first],
     [first, second],
   ] as const) {
-    // It joins with a new Raft id.
+    // The manager joins with a new Raft ID.
     await setRole(via, machine.node.state().nodeId, "worker");
     await until("a worker", async () => machine.node.state().role === "worker");
     await setRole(via, machine.node.state().nodeId, "manager");
@@ -82,14 +82,14 @@ test("a manager that was made one anew while it was away joins, though nobody is
   await until("it to know the swarm", async () => back.node.state().controlAvailable);
 }, 60_000);
 
-/** The swarm has one manager again, which can commit changes. */
+/** Checks that the swarm is back to one manager, which can commit changes. */
 async function isAlone(first: Machine): Promise<void> {
   await until("one member of Raft", async () => first.node.raftMembers.length === 1);
   expect((await first.ask("GET", "/nodes")).status).toBe(200);
 }
 
 test.each(["changing role", "changed role", "connected to a peer"])(
-  "a node that leaves while it is promoted takes no majority along (%s)",
+  "keeps quorum when a node leaves during its promotion (%s)",
   async (moment) => {
     const first = await founder();
     const worker = await joined(first, "w1");
@@ -100,7 +100,7 @@ test.each(["changing role", "changed role", "connected to a peer"])(
   },
 );
 
-test("a manager that gives up joining takes no majority along", async () => {
+test("keeps quorum when a manager aborts its join", async () => {
   const first = await founder();
   const second = await world.start("m2");
   const JoinToken = (await first.ask("GET", "/swarm")).body.JoinTokens.Manager;
@@ -111,7 +111,7 @@ test("a manager that gives up joining takes no majority along", async () => {
   await isAlone(first);
 });
 
-/** A swarm with one manager, which `w2` is to replace. `w1` has no part in it. */
+/** Creates a swarm whose only manager is about to be replaced by `w2`. `w1` is not involved in the change. */
 async function heritage(): Promise<{ readonly first: Machine; readonly idle: Machine; readonly heir: Machine }> {
   const first = await founder();
   const [idle, heir] = [await joined(first, "w1"), await joined(first, "w2")];
@@ -126,12 +126,12 @@ async function heritage(): Promise<{ readonly first: Machine; readonly idle: Mac
   return { first, idle, heir };
 }
 
-test("a worker without work hears of new managers", async () => {
+test("sends new manager addresses to an idle worker", async () => {
   const { idle } = await heritage();
   await until("the news to arrive", async () => idle.node.state().remoteManagers.length === 2);
 });
 
-test("a worker finds the manager that takes the place of the only one, however fast", async () => {
+test("lets a worker find the new manager when the only manager is replaced quickly", async () => {
   const { first, heir } = await heritage();
   await until("it to be dispensable", async () => (await askRole(first, first.node.state().nodeId, "worker")) === 200);
   const session = `"session with the leader","manager":"${heir.address}"`;

@@ -10,7 +10,7 @@ import { inNewWorlds } from "./test/new-worlds.ts";
 import { isOn, swarmOf } from "./test/rotation.ts";
 import { type Machine, until, type World } from "./test/world.ts";
 
-/* The commands of users, against a swarm whose nodes really move. */
+/* Runs CLI commands against a swarm whose nodes really rotate their certificates. */
 
 const docker = "/usr/local/bin/docker";
 const isHere = existsSync(docker);
@@ -21,7 +21,7 @@ inNewWorlds((fresh) => {
   world = fresh;
 });
 
-test.runIf(isHere)("docker swarm ca --rotate ends by itself and prints the new root", async () => {
+test.runIf(isHere)("docker swarm ca --rotate waits for the rotation and prints the new root CA", async () => {
   const machines = await swarmOf(world, 1, 1);
   const [via] = machines as [Machine];
   const env = { DOCKER_HOST: `unix://${via.socket}`, DOCKER_API_VERSION: "1.48", HOME: world.directory };
@@ -30,7 +30,7 @@ test.runIf(isHere)("docker swarm ca --rotate ends by itself and prints the new r
   for (const machine of machines) await until(`${machine.name} to trust it`, () => isOn(machine, root));
 });
 
-test("skein swarm ca changes to a root of one's own, and says what is wrong with it", async () => {
+test("skein swarm ca rotates to a user-provided root CA, and reports an invalid one", async () => {
   const machines = await swarmOf(world, 1, 1);
   const [via] = machines as [Machine];
   const [root, other] = [createRoot(realClock.now(), realRandom), createRoot(realClock.now(), realRandom)];

@@ -26,7 +26,7 @@ async function allAreOn(root: string, machines: readonly Machine[]): Promise<voi
   for (const machine of machines) await until(`${machine.name} to trust it`, () => isOn(machine, root));
 }
 
-test("all nodes move to a new root certificate, and none loses its session", async () => {
+test("rotates all nodes to a new root CA without dropping a session", async () => {
   const machines = await machinesOf(3, 1);
   const [first, second] = machines;
   const before = (await first.ask("GET", "/swarm")).body;
@@ -45,7 +45,7 @@ test("all nodes move to a new root certificate, and none loses its session", asy
   await joined(late, second, after.JoinTokens.Manager);
 });
 
-test("a leader that goes in the middle leaves the rest to the next one, and moves when it returns", async () => {
+test("continues a rotation under a new leader, and rotates the old leader when it returns", async () => {
   const machines = await machinesOf(3, 0);
   const leader = await until("a leader", async () => machines.find(({ node }) => node.leads));
   const [left] = machines.filter((machine) => machine !== leader);
@@ -63,7 +63,7 @@ test("a leader that goes in the middle leaves the rest to the next one, and move
   await until("it to be ready", async () => (await stateOf()) === "ready");
 });
 
-test("a rotation can be replaced by another, and by the way back", async () => {
+test("supersedes a rotation with another rotation, or with a return to the current root CA", async () => {
   const machines = await machinesOf(1, 1);
   const [via] = machines;
   const [one, other] = [newRoot(), newRoot()];
@@ -77,7 +77,7 @@ test("a rotation can be replaced by another, and by the way back", async () => {
   await allAreOn(one.certificate, machines);
 });
 
-test("a worker that becomes a manager in the middle moves as well", async () => {
+test("rotates a worker that is promoted during the rotation", async () => {
   const machines = await machinesOf(1, 1);
   const [via, worker] = machines;
   const root = newRoot();
@@ -101,7 +101,7 @@ async function withExternalCa(root: Root, work: (server: ExternalCaServer) => Pr
   }
 }
 
-test("an external CA takes over from the managers, and they from it", async () => {
+test("rotates to an external CA and back to the built-in CA", async () => {
   const machines = await machinesOf(1, 1);
   const [via] = machines;
   const root = newRoot();
@@ -123,11 +123,11 @@ test("an external CA takes over from the managers, and they from it", async () =
   });
 });
 
-test("a swarm begins with an external CA's root, or with one that the user brings", async () => {
+test("creates a swarm with an external or a user-provided root CA", async () => {
   const [root, own] = [newRoot(), newRoot()];
   const [first, second] = [await world.start("a1"), await world.start("b1")];
   await withExternalCa(root, async ({ url }) => {
-    // As `docker swarm init --external-ca` sends it.
+    // Matches the request of `docker swarm init --external-ca`.
     const ExternalCAs = [{ Protocol: "cfssl", URL: url, CACert: "" }];
     const { status, body } = await first.ask("POST", "/swarm/init", { Spec: { CAConfig: { ExternalCAs } } });
     expect([status, body.message]).toEqual([200, undefined]);

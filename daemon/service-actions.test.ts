@@ -25,7 +25,7 @@ async function founded(): Promise<Machine> {
   return manager;
 }
 
-/** The nodes of the running tasks, once their number is right and no other task is wanted. */
+/** Waits until exactly `count` tasks are running and no other task is desired, and returns their nodes. */
 function running(manager: Machine, count: number): Promise<readonly string[]> {
   return until(`${count} tasks to run`, async () => {
     const tasks: readonly Row[] = (await manager.ask("GET", "/tasks")).body;
@@ -42,7 +42,7 @@ async function act(manager: Machine, path: string): Promise<void> {
   });
 }
 
-test("a service is stopped and comes back as it was, through a leader that starts anew", async () => {
+test("restores a stopped service unchanged after the leader restarts", async () => {
   const manager = await founded();
   await manager.ask("POST", "/services/create", web(3));
   await running(manager, 3);
@@ -59,7 +59,7 @@ test("a service is stopped and comes back as it was, through a leader that start
   await running(again, 3);
 });
 
-test("a revision is gone back to by its number", async () => {
+test("rolls back to a revision by number", async () => {
   const manager = await founded();
   await manager.ask("POST", "/services/create", web(1));
   await running(manager, 1);
@@ -76,7 +76,7 @@ test("a revision is gone back to by its number", async () => {
   ]);
 });
 
-test("a node that joins gets its share when asked for", async () => {
+test("rebalances tasks onto a new node on request", async () => {
   const manager = await founded();
   await manager.ask("POST", "/services/create", web(4));
   await running(manager, 4);

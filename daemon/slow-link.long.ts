@@ -23,7 +23,7 @@ inNewWorlds((fresh) => {
 
 vi.setConfig({ testTimeout: 300_000 });
 
-test("a manager joins at 1 Mbit/s when the cluster state takes longer than a call's timeout, and forwards large requests", async () => {
+test("a manager joins and forwards large requests at 1 Mbit/s, although the state transfer exceeds the RPC timeout", async () => {
   const { manager, link: toLeader } = await managerBehindLink(world);
   const configs = await createConfigs(manager, { count: 3, bytes: 600_000 });
   const { JoinTokens } = (await manager.ask("GET", "/swarm")).body;
@@ -38,7 +38,7 @@ test("a manager joins at 1 Mbit/s when the cluster state takes longer than a cal
   expect((await second.ask("GET", "/configs")).body).toHaveLength(4);
 });
 
-test("a task starts at 512 kbit/s when its configs take longer than a missing config may", async () => {
+test("a task starts at 512 kbit/s, although its configs take longer than the missing-config timeout", async () => {
   const { manager, worker, link } = await workerBehindLink(world);
   const configs = await createConfigs(manager, { count: 2, bytes: 1_000_000 });
   const sessions = sessionsOf(world, worker);

@@ -28,7 +28,8 @@ vi.setConfig({ testTimeout: 300_000 });
 
 test("a worker at 1 Mbit/s keeps its session, and starts other tasks while large configs arrive", async () => {
   const { manager, worker, link } = await workerBehindLink(world);
-  // Each config takes longer than three heartbeat periods. The small task shares a set with the second config, so the third decides the order.
+  // Each config takes longer than three heartbeat periods. The small task shares an assignment set with the second
+  // config, so the third config determines the order.
   const configs = await createConfigs(manager, { count: 3, bytes: 420_000 });
   const sessions = sessionsOf(world, worker);
   link.speed = { megabitsPerSecond: 1, rttMs: 100 };
@@ -79,7 +80,7 @@ test("the HTTP/2 window grows on a fast link with 100 ms of latency", async () =
   expect(link.outward.peakBytes).toBeGreaterThan(3 * 65_535);
 });
 
-test("the restarts of a task neither transfer nor store its configs again", async () => {
+test("does not transfer or store a task's configs again when the task restarts", async () => {
   const { manager, worker, link } = await workerBehindLink(world);
   await createService(manager, "large", await createConfigs(manager, { count: 2, bytes: 1_000_000 }));
   const journal = join(statePaths(worker.stateDir).worker, "worker.journal");

@@ -9,13 +9,13 @@ export interface NodeOptions extends Omit<MemberOptions, "random"> {
   readonly clock: Clock;
   readonly engineSocket: string;
   readonly defaults: { readonly advertise: string; readonly dataPath: string; readonly listen: string };
-  /** This machine's description by its engine; undefined while the engine does not answer. */
+  /** Returns this host's description from its engine, or undefined if the engine is unavailable. */
   readonly describe: () => Promise<NodeDescription | undefined>;
-  /** Removes the swarm's networks from this machine, after the node has left. */
+  /** Removes the swarm's networks from this host after the node has left. */
   readonly cleanUp: () => Promise<void>;
 }
 
-/** The fields of an identity that contain addresses. */
+/** Converts addresses to the corresponding identity fields. */
 export function addressFieldsOf({ advertise, listen, dataPath }: Addresses): {
   readonly advertiseAddress: string;
   readonly listenAddress: string;
@@ -24,7 +24,10 @@ export function addressFieldsOf({ advertise, listen, dataPath }: Addresses): {
   return { advertiseAddress: advertise, listenAddress: listen, dataPathAddress: dataPath };
 }
 
-/** Starts a new member of a swarm. `first` contains the steps that may be refused; the identity is written to disk after them. */
+/**
+ * Starts a new swarm member. `prepare` runs the steps that may be rejected, and the identity is written to disk
+ * afterwards.
+ */
 export async function startMember(member: Member, first: () => Promise<void>): Promise<Member> {
   try {
     await first();

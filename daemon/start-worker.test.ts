@@ -5,14 +5,14 @@ import { createRoot } from "../manager/ca/io/certificate.ts";
 import { MemoryEngine } from "../worker/engine/memory.ts";
 import { describe, tlsReader } from "./start-worker.ts";
 
-test("a node says with what version it runs, as a label that docker shows and filters by", async () => {
+test("reports the Skein version as an engine label", async () => {
   const manifest = readFileSync(new URL("../package.json", import.meta.url), "utf8");
-  const { version } = JSON.parse(manifest) as { version: string }; // npm defines the shape of package.json.
+  const { version } = JSON.parse(manifest) as { version: string }; // The cast matches npm's package.json format.
   const { engineLabels } = await describe(new MemoryEngine());
   expect(engineLabels).toMatchObject({ "skein.version": version });
 });
 
-test("a root certificate is read once, until there is another", async () => {
+test("parses the root certificate only when it changes", async () => {
   const [first, second] = [createRoot(0, realRandom).certificate, createRoot(0, realRandom).certificate];
   const read = tlsReader();
   const known = await read(first);

@@ -26,7 +26,7 @@ export interface WorkerStartOptions {
   readonly engineSocket: string;
   readonly socket: string;
   readonly dataplane: Dataplane;
-  /** This machine's description as a node with this identity. Rejects while its engine does not answer. */
+  /** Returns this host's node description for the identity. Rejects if the engine is unavailable. */
   readonly describe: (identity: PublicIdentity) => Promise<NodeDescription>;
   readonly clock: Clock;
   readonly random: Random;
@@ -34,7 +34,7 @@ export interface WorkerStartOptions {
   readonly onFatal: (error: unknown) => void;
 }
 
-/** Returns the function that starts a member's worker part with this engine and data path. */
+/** Returns a function that starts a member's worker with this engine and data plane. */
 export function workerStarter(options: WorkerStartOptions): StartWorker {
   const { stateDir, engine, engineSocket, socket, dataplane, describe, clock, random, log, onFatal } = options;
   const tlsOf = tlsReader();
@@ -60,7 +60,7 @@ export function workerStarter(options: WorkerStartOptions): StartWorker {
       credentials: context.credentials,
       describe: async () => {
         const identity = context.identity();
-        const tls = await tlsOf(identity.root); // First, because the node's key may change meanwhile.
+        const tls = await tlsOf(identity.root); // Awaited first, because the node's key may change in the meantime.
         return { ...(await describe(identity)), tls };
       },
       onAssignments: (assignments) => {
@@ -85,7 +85,7 @@ export function workerStarter(options: WorkerStartOptions): StartWorker {
   };
 }
 
-/** Returns the function that keeps a locked manager's containers connected. */
+/** Returns a function that keeps a locked manager's containers connected. */
 export function containerKeeper(
   options: Pick<WorkerStartOptions, "stateDir" | "engine" | "dataplane" | "clock" | "log">,
 ): KeepContainers {
@@ -105,7 +105,10 @@ export function containerKeeper(
   };
 }
 
-/** The engine's description of this machine, with the version of Skein. Throws EngineError while the engine does not answer. */
+/**
+ * Returns the engine's description of this host, with the Skein version. Throws EngineError if the engine is
+ * unavailable.
+ */
 export async function describe(engine: Pick<Engine, "info">): Promise<NodeDescription> {
   const description = descriptionOf(await engine.info(), hostname());
   const engineLabels = { ...description.engineLabels, [versionLabel]: version };
@@ -121,12 +124,12 @@ export async function describe(engine: Pick<Engine, "info">): Promise<NodeDescri
 
 type Tls = NonNullable<NodeDescription["tls"]>;
 
-/** Returns a function that reads a root certificate once for all descriptions of this node, which are made every few seconds. */
+/** Returns a caching parser for the root certificate, because the node description is rebuilt every few seconds. */
 export function tlsReader(): (root: string) => Promise<Tls> {
   let known: { readonly root: string; readonly tls: Tls } | undefined;
   return async (root) => {
     if (known?.root === root) return known.tls;
-    // Imported after the start, because it loads the DER reader.
+    // Imported lazily, because it loads the DER parser.
     const { tlsOf } = await import("../manager/ca/io/certificate.ts");
     known = { root, tls: tlsOf(root) };
     return known.tls;

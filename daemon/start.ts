@@ -24,7 +24,7 @@ import { ReplaceableDataplane } from "./replaceable-dataplane.ts";
 import { containerKeeper, describe, workerStarter } from "./start-worker.ts";
 
 export interface Daemon {
-  /** Stops the parts in reverse order. Containers and their traffic go on. */
+  /** Stops the components in reverse order. Containers and their traffic keep running. */
   stop(): Promise<void>;
 }
 
@@ -33,11 +33,11 @@ export interface DaemonOptions {
   /** If systemd passed a socket, the API listens on it instead of the path in the settings. */
   readonly activatedSocket: ActivatedSocket;
   readonly log: Logger;
-  /** Called when a part has failed, so that the process must end. */
+  /** Called when a component has failed and the process must exit. */
   readonly onFatal: (error: unknown) => void;
 }
 
-/** Builds all parts and starts them in order. They are joined nowhere else. */
+/** Creates all components, wires them together and starts them in order. */
 export async function startDaemon({ settings, activatedSocket, log, onFatal }: DaemonOptions): Promise<Daemon> {
   const { stateDir, socket, engineSocket, pluginDir } = settings;
   const tell = (message: string, error?: unknown): void => {
@@ -45,7 +45,7 @@ export async function startDaemon({ settings, activatedSocket, log, onFatal }: D
   };
   const isInSwarm = (await readIdentity(stateDir)) !== undefined;
   const checked = checkMachine(log, isInSwarm);
-  // In a swarm, the check never fails, and the engine may be waiting for its network driver.
+  // A swarm member does not wait, because its check never fails and the engine may be waiting for the network driver.
   if (!isInSwarm) await checked;
   const dataplane = new ReplaceableDataplane({
     stateDir: statePaths(stateDir).network,
@@ -54,7 +54,7 @@ export async function startDaemon({ settings, activatedSocket, log, onFatal }: D
     engineSocket,
     log: tell,
   });
-  // The network driver comes first, because a starting engine calls it, and containers that the engine restarts need it.
+  // The network driver starts first, because the engine calls it at startup and when it restarts containers.
   await dataplane.start();
   const engine = new DockerEngine(engineSocket);
   const describeMachine = async (identity?: PublicIdentity): Promise<NodeDescription> => {
@@ -76,13 +76,13 @@ export async function startDaemon({ settings, activatedSocket, log, onFatal }: D
     startWorker: workerStarter({ ...basis, socket, engine, dataplane: dataplane.current, describe: describeMachine }),
     keepContainers: containerKeeper({ ...basis, engine, dataplane: dataplane.current }),
     handle: (request, signal) =>
-      parts.api?.handle(request, signal) ?? Promise.reject(new Error("the API is not built yet")),
+      parts.api?.handle(request, signal) ?? Promise.reject(new Error("the API is not initialized yet")),
     defaults: {
       advertise: settings.advertiseAddress,
       dataPath: settings.dataPathAddress,
       listen: settings.listenAddress,
     },
-    // Without an engine the node can still join. It sends its description as soon as the engine answers.
+    // The node can join without an engine. It sends its description once the engine is available.
     describe: () => describeMachine().catch(() => undefined),
     cleanUp: () => dataplane.replace(),
   });
@@ -92,7 +92,8 @@ export async function startDaemon({ settings, activatedSocket, log, onFatal }: D
   const others = otherSockets(settings);
   const tcp = settings.hosts.filter((host) => host.kind === "tcp");
   if (tcp.length > 0) {
-    // Comes first, so that clients on the socket are told what is wrong with an address. Imported here, because few nodes need it.
+    // Runs before the local socket is taken, so that its clients receive any startup error. Imported lazily, because
+    // few nodes need it.
     const { serveRemotely } = await import("./remote-api.ts");
     await serveRemotely({ ...basis, hosts: tcp, tls: settings.tls, hasDashboard: settings.hasDashboard, api, node });
   }
@@ -100,7 +101,7 @@ export async function startDaemon({ settings, activatedSocket, log, onFatal }: D
   const passed = activatedSocket.take();
   if (passed === undefined && settings.hosts.some(({ kind }) => kind === "fd")) {
     throw new SkeinError("BAD_REQUEST", {
-      reason: "--host fd://: systemd passes no socket: start skeind.socket first",
+      reason: "--host fd://: systemd did not pass a socket: start skeind.socket first",
     });
   }
   const fromHere = localCallers(node);
@@ -110,9 +111,9 @@ export async function startDaemon({ settings, activatedSocket, log, onFatal }: D
   const metrics =
     settings.metricsAddress === "" ? undefined : await serveMetrics(settings.metricsAddress, node, version);
   const hosts = tcp.map(urlOf);
-  log.info("skeind serves", { version, socket, ...(hosts.length > 0 && { hosts }), stateDir, pid: process.pid });
+  log.info("API is listening", { version, socket, ...(hosts.length > 0 && { hosts }), stateDir, pid: process.pid });
   await node.resume();
-  log.info("skeind is up", { ...summaryOf(node) });
+  log.info("skeind started", { ...summaryOf(node) });
   return {
     async stop() {
       metrics?.close();
@@ -121,7 +122,7 @@ export async function startDaemon({ settings, activatedSocket, log, onFatal }: D
       await node.stop({ handOver: true });
       engine.close();
       await dataplane.stop();
-      log.info("skeind has stopped");
+      log.info("skeind stopped");
     },
   };
 }

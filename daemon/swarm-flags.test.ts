@@ -27,7 +27,7 @@ type Cli = "skein" | "docker";
 type Path = "init" | "recovery" | "join as worker" | "join as manager" | "update";
 
 interface Setup {
-  /** The node that runs the command, and a manager of its swarm. They differ only for a join. */
+  /** The node that runs the command, and a manager of its swarm. They differ only when joining. */
   readonly machine: Machine;
   readonly manager: Machine;
   readonly port: number;
@@ -207,15 +207,17 @@ describe.each<Cli>(["skein", "docker"])("%s CLI", (cli) => {
   });
 });
 
-// "join as manager" is left out: its --advertise-addr works only together with --listen-addr.
+// "join as manager" is omitted, because its --advertise-addr only works together with --listen-addr.
 const aloneCases = await Promise.all(
   (["init", "recovery", "join as worker", "update"] as const).map(async (path) =>
     (await flagsOf("skein", path)).filter((name) => !isRejected(path, name)).map((name) => ({ path, name })),
   ),
 );
-test.each(aloneCases.flat())("$path applies $name alone", ({ path, name }) => expectEffects("skein", path, [name]));
+test.each(aloneCases.flat())("$path applies $name when it is the only flag", ({ path, name }) =>
+  expectEffects("skein", path, [name]),
+);
 
-test("recovery advertises a new --listen-addr, and signs for a new --cert-expiry", async () => {
+test("recovery advertises a new --listen-addr, and applies a new --cert-expiry to its certificate", async () => {
   const setup = await prepare("recovery");
   expect(await runWith("skein", setup, ["listen-addr", "cert-expiry"])).toMatchObject({ exitCode: 0 });
   expect(nodeOn(setup)?.manager?.address).toBe(`127.0.0.2:${setup.port}`);
@@ -237,7 +239,7 @@ test("recovery with the skein CLI does not mistake a flag with the default value
   const setup = await prepare("init");
   await runWith("skein", setup, ["autolock", "default-addr-pool-mask-length"]);
   const recover = (flag: string) => run("skein", setup.machine.socket, ["swarm", "init", "--force-new-cluster", flag]);
-  expect((await recover("--default-addr-pool-mask-length=24")).stderr).toContain("the swarm has 26");
+  expect((await recover("--default-addr-pool-mask-length=24")).stderr).toContain("keep the current value (26)");
   expect(await recover("--autolock=false")).toMatchObject({ exitCode: 0 });
   expect((await swarmOn(setup)).Spec.EncryptionConfig.AutoLockManagers).toBe(false);
 });
@@ -248,7 +250,7 @@ test("joins through the second remote address when the first is unreachable", as
   expect((await machine.ask("POST", "/swarm/join", body)).status).toBe(200);
 });
 
-test("--max-snapshots retains older snapshots, except those with the key from before autolock", async () => {
+test("--max-snapshots retains older snapshots, except snapshots encrypted with the pre-autolock key", async () => {
   const { manager } = await prepare("init");
   const init = ["swarm", "init", "--max-snapshots=2", "--snapshot-interval=5"];
   expect(await run("skein", manager.socket, init)).toMatchObject({ exitCode: 0 });

@@ -9,7 +9,7 @@ inNewWorlds((fresh) => {
   world = fresh;
 });
 
-/** A fake engine that answers `/info`. Its port also stands for the process that listens there. */
+/** A fake engine that serves `/info`. Its port also acts as the port that is in use. */
 let engine: ReturnType<typeof createServer>;
 const other = createServer();
 afterEach(async () => {
@@ -17,9 +17,9 @@ afterEach(async () => {
 });
 
 test.each([
-  ["active", /^this machine is in a swarm of the Docker Engine's own, which listens on .* swarm leave --force/],
-  ["inactive", /^another process listens on 127\.0\.0\.1:\d+: end it, or choose another port/],
-])("while the engine's own swarm is %s, a taken port is explained", async (LocalNodeState, reason) => {
+  ["active", /^Docker Engine on this host is in swarm mode and is listening on .* swarm leave --force/],
+  ["inactive", /^another process is listening on 127\.0\.0\.1:\d+: stop it, or choose another port/],
+])("explains a port conflict when the engine's swarm state is %s", async (LocalNodeState, reason) => {
   const machine = await world.start("m1");
   const headers = { "api-version": "1.41" };
   engine = createServer((request, response) =>

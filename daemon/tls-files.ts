@@ -4,20 +4,20 @@ import { getErrorMessage, SkeinError } from "../base/error.ts";
 import type { ServerCertificate } from "../manager/api/http/tls-server.ts";
 import type { TlsFiles } from "./remote-settings.ts";
 
-/** The certificates in a PEM file, at least one. Throws SkeinError BAD_REQUEST, which names the file. */
+/** Reads the certificates in a PEM file. Throws SkeinError BAD_REQUEST with the path if there are none. */
 export async function readCertificates(path: string): Promise<readonly X509Certificate[]> {
   const blocks = (await read(path)).match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g);
-  if (blocks === null) throw refuse(path, "there is no certificate (PEM) in it");
+  if (blocks === null) throw refuse(path, "the file contains no PEM certificate");
   return parsed(path, () => blocks.map((block) => new X509Certificate(block)));
 }
 
-/** The server's certificate with its key, after a check that they belong together. Throws SkeinError BAD_REQUEST, which names the file. */
+/** Reads the server's certificate and key, and checks that they match. Throws SkeinError BAD_REQUEST with the path. */
 export async function readServerCertificate(paths: NonNullable<TlsFiles["server"]>): Promise<ServerCertificate> {
   const [leaf] = await readCertificates(paths.certificate);
   const [cert, key] = [await read(paths.certificate), await read(paths.key)];
   const privateKey = parsed(paths.key, () => createPrivateKey(key));
   if (leaf?.checkPrivateKey(privateKey) === true) return { cert, key };
-  throw refuse(paths.key, `it is not the private key of the certificate in ${paths.certificate}`);
+  throw refuse(paths.key, `the key does not match the certificate in ${paths.certificate}`);
 }
 
 async function read(path: string): Promise<string> {
@@ -37,5 +37,5 @@ function parsed<Value>(path: string, parse: () => Value): Value {
 }
 
 function refuse(path: string, reason: string): SkeinError {
-  return new SkeinError("BAD_REQUEST", { reason: `${path} cannot be used for TLS: ${reason}` });
+  return new SkeinError("BAD_REQUEST", { reason: `failed to load TLS file ${path}: ${reason}` });
 }

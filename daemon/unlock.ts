@@ -14,7 +14,7 @@ const answerMs = 5_000;
 const retryMs = 100;
 const nonceBytes = 32;
 
-/** How managers refuse a wrong key. */
+/** The error codes with which managers reject a wrong key. */
 const refusals: readonly ErrorCode[] = ["FORBIDDEN", "NOT_FOUND"];
 
 interface Asking {
@@ -25,8 +25,9 @@ interface Asking {
 }
 
 /**
- * Opens a locked manager's identity with the key that its disk is locked with, or with the swarm's newest one: then another manager tells the
- * former key. Throws BAD_REQUEST for a text that is no key, UNAUTHENTICATED for the wrong key.
+ * Decrypts a locked manager's identity. If `unlockKey` is the swarm's newest key but the disk uses an older one,
+ * fetches the older key from another manager. Throws BAD_REQUEST for a malformed key, and UNAUTHENTICATED for a wrong
+ * key.
  */
 export async function openIdentity(identity: LockedIdentity, unlockKey: string, asking: Asking): Promise<Identity> {
   const name = nameOfUnlockKey(unlockKey);
@@ -37,8 +38,8 @@ export async function openIdentity(identity: LockedIdentity, unlockKey: string, 
   const removed = answers.find(({ refusal }) => refusal?.code === "CONFLICT")?.refusal;
   if (removed !== undefined) throw removed;
   const silent = answers.filter(({ refusal }) => refusal === undefined || !refusals.includes(refusal.code)).length;
-  const hint = "If the key has changed while this manager was away, give the former one";
-  const more = silent === 0 ? "" : `. ${hint}: ${silent} of the other managers did not answer`;
+  const hint = "If the key was rotated while this manager was down, enter the previous key";
+  const more = silent === 0 ? "" : `. ${hint}: ${silent} of the other managers did not respond`;
   throw new SkeinError("UNAUTHENTICATED", { reason: `swarm could not be unlocked: invalid key provided${more}` });
 }
 
@@ -46,7 +47,7 @@ function opened(identity: LockedIdentity, unlockKey: string): Identity {
   const found = unlocked(identity, unlockKey);
   if (found !== undefined) return found;
   throw new SkeinError("UNKNOWN", {
-    reason: "the key is right, but identity.json is damaged: leave the swarm with --force, and join it again",
+    reason: "the unlock key is correct, but identity.json is corrupt: leave the swarm with --force, then join again",
   });
 }
 
@@ -55,7 +56,10 @@ interface FormerKeyAnswer {
   readonly refusal?: SkeinError;
 }
 
-/** Asks all managers, because one that was cut off may not know the newest key. The first one that tells a key is enough. */
+/**
+ * Queries all managers, because a partitioned manager may not have the newest key. Returns as soon as one of them
+ * provides the key.
+ */
 async function formerKeys(
   identity: LockedIdentity,
   unlockKey: string,
@@ -73,22 +77,23 @@ async function formerKeys(
     } catch (error) {
       signal.throwIfAborted();
       const refusal = fromServiceError(error);
-      log.info("a manager told no former unlock key", { address, error: getErrorMessage(refusal) });
+      log.info("failed to fetch the previous unlock key from a manager", { address, error: getErrorMessage(refusal) });
       return refusal instanceof SkeinError ? { refusal } : {};
     }
   };
   const answers = managers.filter((address) => address !== advertiseAddress).map(ask);
   const told = answers.map(async (asked) => {
     const answer = await asked;
-    if (answer.key === undefined) throw new Error("this manager told no key");
+    if (answer.key === undefined) throw new Error("the manager returned no key");
     return [answer];
   });
   return await Promise.any(told).catch(() => Promise.all(answers));
 }
 
 /**
- * Gives the other managers a few seconds to lock their disks with a new key. Otherwise a power failure would leave some that do not open
- * with the key which the user has just been shown. A manager accepts a key's proof once its disk is locked with that key.
+ * Waits a few seconds for the other managers to lock their disks with a new key. Otherwise, after a power failure, some
+ * of them would not accept the key that the user was just shown. A manager accepts the proof for a key only once its
+ * disk is locked with that key.
  */
 export async function othersLockedWith(identity: Identity, unlockKey: string, log: Logger): Promise<void> {
   const { nodeId, root, managers, advertiseAddress } = identity;
@@ -96,12 +101,12 @@ export async function othersLockedWith(identity: Identity, unlockKey: string, lo
   const request = formerKeyRequest(nodeId, nameOfUnlockKey(unlockKey), unlockKey);
   const confirm = async (address: string): Promise<void> => {
     try {
-      await wait(retryMs, settings.signal); // Also before the first try, because a refusal takes a second.
+      await wait(retryMs, settings.signal); // Also waits before the first attempt, because a rejection takes a second.
       await callOnce(authority.formerKey, request, { ...settings, address });
     } catch (cause) {
       const error = fromServiceError(cause);
       if (error instanceof SkeinError && ["FORBIDDEN", "BUSY"].includes(error.code)) return await confirm(address);
-      log.warn("a manager's disk may still be locked with the former key", { address, error: getErrorMessage(error) });
+      log.warn("a manager's disk may still be locked with the previous key", { address, error: getErrorMessage(error) });
     }
   };
   await Promise.all(managers.filter((address) => address !== advertiseAddress).map(confirm));

@@ -9,8 +9,8 @@ import { viewingContainer } from "../worker/docker-socket.ts";
 import { type Machine, until, World } from "./test/world.ts";
 
 /*
- * The requests of Dozzle, in its plain and its swarm mode, on the socket that only reads. In swarm mode it runs on every
- * node, and finds the name of its service by inspecting the container that has its host name.
+ * Replays Dozzle's requests, in its standalone and swarm modes, on the read-only socket. In swarm mode, Dozzle runs on
+ * every node and finds its service name by inspecting the container with its hostname.
  */
 
 const id = "d0".repeat(32);
@@ -64,14 +64,14 @@ describe.each(["leader", "follower", "worker"])("Dozzle on a %s", (name) => {
       sent.once("error", reject).end();
     });
 
-  test("learns which node it is on", async () => {
+  test("can identify its node", async () => {
     expect(await ask("HEAD", "/_ping")).toMatchObject({ status: 200 });
     expect(await ask("GET", "/v1.50/version")).toMatchObject({ status: 200 });
     const { Swarm, NCPU } = JSON.parse((await ask("GET", "/v1.50/info")).said);
     expect([Swarm.NodeID, NCPU]).toEqual([nodes.get(name)?.machine.node.state().nodeId, 2]);
   });
 
-  test("finds its own service, the node's containers, and their events", async () => {
+  test("can find its own service, the node's containers and their events", async () => {
     const { Config } = JSON.parse((await ask("GET", `/v1.50/containers/${short}/json`)).said);
     expect(Config).toEqual({ Labels, Env: ["TOKEN="] });
     const filters = encodeURIComponent(JSON.stringify({ label: { "com.docker.swarm.service.name": true } }));
@@ -85,12 +85,12 @@ describe.each(["leader", "follower", "worker"])("Dozzle on a %s", (name) => {
     "stats?stream=true",
     "logs?follow=1&since=1700000000.950000000&stderr=1&stdout=1&tail=100&timestamps=1",
     "logs?since=1700000000.000000000&stderr=1&stdout=1&tail=&timestamps=1&until=1700000060.000000000",
-  ])("gets %s from the engine", async (rest) => {
+  ])("receives %s from the engine", async (rest) => {
     const { said } = await ask("GET", `/v1.50/containers/${short}/${rest}`);
     expect(JSON.parse(said).url).toBe(`/v1.41/containers/${id}/${rest}`);
   });
 
-  test("has no actions and no shell", async () => {
+  test("cannot run container actions or open a shell", async () => {
     const changes = ["start", "stop", "restart", "exec", "attach"].map((verb) => `/containers/${short}/${verb}`);
     for (const path of [...changes, "/images/create?fromImage=dozzle", "/services/dozzle/update?version=1"]) {
       expect(await ask("POST", `/v1.50${path}`), path).toMatchObject({ status: 403 });

@@ -3,7 +3,7 @@ import type { VolumeCopy } from "../model/api/volume-responses.ts";
 import { inNewWorlds } from "./test/new-worlds.ts";
 import { type Machine, until, type World } from "./test/world.ts";
 
-/* Volume reports from real workers, over real sessions, to a real leader. */
+/* Sends volume reports from real workers over real sessions to a real leader. */
 
 let world: World;
 inNewWorlds((fresh) => {
@@ -49,7 +49,7 @@ test("waits for a decision when two nodes report data, and runs on the chosen no
   expect(JSON.stringify(body)).toContain("volume use data");
 });
 
-test("learns of changes that happened while there was no leader", async () => {
+test("picks up changes that happened while there was no leader", async () => {
   const { manager, worker } = await startCluster();
   worker.engine.volumeStore.set("first", "data");
   await untilCopies(manager, 1);
@@ -60,7 +60,7 @@ test("learns of changes that happened while there was no leader", async () => {
   expect(copies.map(({ Name }) => Name).sort()).toEqual(["second", "third"]);
 });
 
-test("stores the volumes with data first when a node has more than the limit", async () => {
+test("prefers volumes with data when a node reports more than the limit", async () => {
   const { manager, worker } = await startCluster();
   for (let index = 0; index < 5_100; index += 1)
     worker.engine.volumeStore.set(`empty-${index}`.padEnd(200, "x"), "empty");

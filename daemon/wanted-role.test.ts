@@ -39,7 +39,7 @@ async function identityOf(id: string, role: Role, address: string): Promise<Iden
   };
 }
 
-test("what the leader says while a certificate for the former role is on its way is not forgotten", async () => {
+test("keeps a role update that arrives while a certificate for the previous role is being issued", async () => {
   const address = `127.0.0.1:${await freePort()}`;
   const stateDir = mkdtempSync(join(tmpdir(), "skein-role-"));
   let say: (role: Role) => void = () => undefined;

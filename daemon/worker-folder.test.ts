@@ -39,7 +39,7 @@ const place = (wanted: WorkerPlace): Promise<void> => placeWorkerFolder(stateDir
 const config = (): string => readFileSync(join(worker, "configs", "tasks", "motd"), "utf8");
 const isInMemory = (): boolean => lstatSync(worker).isSymbolicLink();
 
-test("the folder moves into memory and back, with its path and the modes of its files", async () => {
+test("moves the directory to memory and back, keeping its path and file modes", async () => {
   for (const wanted of ["memory", "memory", "disk", "disk", "memory"] as const) {
     await place(wanted);
     expect([isInMemory(), config()]).toEqual([wanted === "memory", "hello"]);
@@ -47,10 +47,10 @@ test("the folder moves into memory and back, with its path and the modes of its 
   }
 });
 
-test.each(["disk", "memory"] as const)("a move to the %s that was interrupted anywhere is repeated", async (wanted) => {
+test.each(["disk", "memory"] as const)("completes a move to %s that was interrupted at any step", async (wanted) => {
   const other = wanted === "disk" ? "memory" : "disk";
   const [former, next] = [`${worker}.former`, `${worker}.former.next`];
-  // Half a copy, then a folder that has gone aside, then a new one beside the old.
+  // Simulates a partial copy, then a renamed directory, then the new directory next to the old one.
   await place(other);
   mkdirSync(next);
   await place(wanted);
@@ -66,7 +66,7 @@ test.each(["disk", "memory"] as const)("a move to the %s that was interrupted an
   expect(() => lstatSync(former)).toThrow("ENOENT");
 });
 
-test("after a reboot the folder is there, and empty", async () => {
+test("recreates the directory empty after a reboot", async () => {
   await place("memory");
   rmSync(memory, { recursive: true });
   await place("memory");
@@ -76,11 +76,11 @@ test("after a reboot the folder is there, and empty", async () => {
   expect(isInMemory()).toBe(false);
 });
 
-test("what cannot be moved stays where it is, with a word in the log", async () => {
-  const socket = createServer().listen(join(worker, "socket")); // Nobody can copy that.
+test("logs an error and leaves the directory in place when it cannot be moved", async () => {
+  const socket = createServer().listen(join(worker, "socket")); // A socket file cannot be copied.
   await once(socket, "listening");
   await place("memory");
-  expect(problems.splice(0).join()).toContain("what tasks use could not be moved to the memory");
+  expect(problems.splice(0).join()).toContain("failed to move the worker state to memory");
   expect([isInMemory(), config()]).toEqual([false, "hello"]);
   socket.close();
   await once(socket, "close");

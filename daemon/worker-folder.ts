@@ -9,18 +9,20 @@ import { memoryFolder } from "./memory-folder.ts";
 export type WorkerPlace = "disk" | "memory";
 
 /**
- * Brings the worker part's folder to the disk or into memory, where it is on locked managers: it has tasks' settings and configs in clear,
- * because containers use them. Its path stays, because containers have mounts from it. After a reboot the folder in memory is empty, but then
- * no task runs either. The worker part must not run meanwhile. What fails is logged: containers and their names matter more, and the next
- * start tries again.
+ * Moves the worker's directory to disk or to memory. Managers with autolock keep it in memory, because it holds task
+ * specs and configs unencrypted. The path does not change, because containers mount files from it. After a reboot the
+ * in-memory directory is empty, but no tasks are running then either. The worker must be stopped during the move.
+ * Failures are only logged, because keeping containers and DNS running matters more, and the next start retries.
  */
 export async function placeWorkerFolder(stateDir: string, wanted: WorkerPlace, log: Logger): Promise<void> {
   try {
     await move(stateDir, wanted);
     if (wanted === "disk" || isInMemory(memoryFolder(stateDir, "worker"))) return;
-    log.warn("/run is no tmpfs: what tasks use stays on this manager's disk in clear, though autolock is on");
+    log.warn(
+      "/run is not a tmpfs: task specs and configs stay unencrypted on this manager's disk, although autolock is enabled",
+    );
   } catch (error) {
-    const text = `what tasks use could not be moved to the ${wanted}: make space there, and restart skeind`;
+    const text = `failed to move the worker state to ${wanted}: free up space there, then restart skeind`;
     log.error(text, { error: getErrorMessage(error) });
   }
 }
@@ -30,12 +32,12 @@ async function move(stateDir: string, wanted: WorkerPlace): Promise<void> {
   const { worker, formerWorker: former } = statePaths(stateDir);
   const memory = memoryFolder(stateDir, "worker");
   const next = `${former}.next`;
-  // The last call was interrupted before the new folder was in its place.
+  // The previous move was interrupted before the new directory was in place.
   if ((await placeOf(worker)) === undefined && (await placeOf(former)) !== undefined) await rename(former, worker);
   const place = await placeOf(worker);
   for (const path of [former, next]) await rm(path, { recursive: true, force: true });
   if (place === wanted || (place === undefined && wanted === "disk")) {
-    if (wanted === "memory") await mkdir(memory, { recursive: true, mode: 0o700 }); // It is gone after a reboot.
+    if (wanted === "memory") await mkdir(memory, { recursive: true, mode: 0o700 }); // The directory no longer exists after a reboot.
     return;
   }
   if (wanted === "memory") {
@@ -56,7 +58,10 @@ async function placeOf(path: string): Promise<WorkerPlace | undefined> {
   return found && (found.isSymbolicLink() ? "memory" : "disk");
 }
 
-/** Copies a folder with the owners and modes of its files, which containers rely on. Without a source the copy is empty. */
+/**
+ * Copies a directory, preserving the file owners and modes that containers rely on. A missing source yields an empty
+ * directory.
+ */
 async function copy(from: string, to: string): Promise<void> {
   const { mode = 0o700, uid = 0, gid = 0 } = (await unlessMissing(lstat(from))) ?? {};
   await mkdir(to, { recursive: true, mode });

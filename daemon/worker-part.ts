@@ -5,30 +5,30 @@ import type { TrustItem } from "../model/task/assignment.ts";
 import type { Worker } from "../worker/io/worker.ts";
 import type { PublicIdentity } from "./identity.ts";
 
-/** What the worker part needs from the member that it belongs to. */
+/** The callbacks and values that a member provides to its worker. */
 interface WorkerContext {
   readonly identity: () => PublicIdentity;
   /** Addresses of managers to try. */
   readonly managers: () => readonly string[];
-  /** The last known leader, which a node that has just joined knows. */
+  /** The last known leader's address. A node that has just joined already has it. */
   readonly leader: string | undefined;
   /** Called for every connection, because certificates are renewed while the process runs. */
   readonly credentials: () => grpc.ChannelCredentials;
-  /** Called when the leader wants this node to have that role. */
+  /** Called with the node's desired role, as assigned by the leader. */
   readonly onWantedRole: (role: Role) => void;
-  /** Called when the leader tells which root certificates this node is to trust. */
+  /** Called with the root certificates that the leader wants this node to trust. */
   readonly onRoots: (trust: TrustItem) => void;
-  /** Called when a manager does not know this node by its certificate. */
+  /** Called when a manager rejects this node's certificate. */
   readonly onStranger: () => void;
 }
 
-/** The running worker part. */
+/** A handle to the running worker. */
 export interface WorkerPart extends Pick<Worker, "attachedTask" | "attachmentOf" | "reportContainer" | "hostPorts"> {
-  /** The managers' addresses as leaders sent them. */
+  /** The manager addresses last received from a leader. */
   managers(): readonly string[];
   /** Moves the worker's session to the leader that this node's Raft has announced. */
   reconsider(leader: string): void;
-  /** Leaves containers and traffic as they are. */
+  /** Stops without affecting containers or their traffic. */
   stop(): Promise<void>;
   /** Stops and removes all of the swarm's containers on this node. Throws if some cannot be removed. */
   leave(): Promise<void>;
@@ -36,11 +36,11 @@ export interface WorkerPart extends Pick<Worker, "attachedTask" | "attachmentOf"
 
 export type StartWorker = (context: WorkerContext) => Promise<WorkerPart>;
 
-/** What is left of the worker part on a locked manager: containers, their traffic and names go on as it last knew them. */
+/** Replaces the worker on a locked manager. Keeps the containers' networking and DNS in their last known state. */
 export interface KeptContainers {
-  /** The managers' addresses as the worker part knew them. */
+  /** The manager addresses that the worker last stored. */
   readonly managers: readonly string[];
-  /** Leaves containers and traffic as they are. */
+  /** Stops without affecting containers or their traffic. */
   stop(): Promise<void>;
   /** Stops and removes all of the swarm's containers on this node. Throws if some cannot be removed. */
   leave(): Promise<void>;

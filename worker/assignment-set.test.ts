@@ -13,7 +13,7 @@ const part = (complete: boolean, last: boolean, ...steps: AssignmentPart["steps"
 });
 const keys = (assignments: Assignments | undefined): string[] | undefined => assignments && [...assignments.keys()];
 
-test("a complete set replaces what was there, once its last part is there", () => {
+test("replaces all assignments once the last part of a complete set has arrived", () => {
   const reader = new AssignmentReader();
   const before = holding("old");
   expect(reader.read(before, part(true, false, { put: [aTask("a")], drop: [] }))).toBe(undefined);
@@ -21,7 +21,7 @@ test("a complete set replaces what was there, once its last part is there", () =
   expect(keys(after)).toEqual(["task/a", "task/b"]);
 });
 
-test("a delta changes what was there", () => {
+test("applies a delta to the current assignments", () => {
   const reader = new AssignmentReader();
   const changed = aTask("a", { desiredState: "shutdown" });
   const delta = part(false, true, { put: [changed, aTask("c")], drop: ["task/b"] });
@@ -30,13 +30,13 @@ test("a delta changes what was there", () => {
   expect(after?.get(getItemKey(changed))).toBe(changed);
 });
 
-test("of two steps the later one counts", () => {
+test("lets the later of two steps win", () => {
   const changed = aTask("a", { desiredState: "shutdown" });
   const both = part(false, true, { put: [aTask("a")], drop: [] }, { put: [changed], drop: [] });
   expect(new AssignmentReader().read(holding(), both)?.get(getItemKey(changed))).toBe(changed);
 });
 
-test("what was read does not come again", () => {
+test("does not apply the same steps twice", () => {
   const reader = new AssignmentReader();
   reader.read(holding(), part(true, true, { put: [aTask("a")], drop: ["task/x"] }));
   expect(keys(reader.read(holding("x"), part(false, true)))).toEqual(["task/x"]);
@@ -58,9 +58,9 @@ const hostPort: AssignmentItem = {
 };
 const setOf = (...items: AssignmentItem[]): Assignments => new Map(items.map((item) => [getItemKey(item), item]));
 
-test("of a complete set the kept shelves stay as they were in the hello, and nothing else does", () => {
+test("keeps only the unchanged buckets from the hello when it receives a complete set", () => {
   const held = setOf(aTask("a"), peer("1a"), peer("1b"), hostPort);
-  // Meanwhile another leader has assigned more, which the leader of this session does not know of.
+  // Another leader has assigned more items in the meantime, which this session's leader has not seen.
   const current = setOf(aTask("a"), peer("1a", 2), peer("2a"), peer("1b"), hostPort);
   const kept = { ...part(true, false, { put: [aTask("b")], drop: [] }), kept: ["peer/a", "port/0"] };
   const reader = new AssignmentReader(held);
@@ -70,7 +70,7 @@ test("of a complete set the kept shelves stay as they were in the hello, and not
   expect(keys(reader.read(after ?? new Map(), part(true, true)))).toEqual([]);
 });
 
-test("the next session keeps the items of an interrupted set, if its leader confirms them", () => {
+test("keeps the items of an interrupted set when the next session's leader confirms them", () => {
   const current = holding("old");
   const first = new AssignmentReader(current);
   first.read(current, part(true, false, { put: [aTask("a"), aTask("b")], drop: [] }));
@@ -80,7 +80,7 @@ test("the next session keeps the items of an interrupted set, if its leader conf
   expect(keys(new AssignmentReader(received).read(current, rest))).toEqual(["task/a", "task/c"]);
 });
 
-test("a later complete set of the same session keeps current items", () => {
+test("keeps the current items when a later complete set arrives in the same session", () => {
   const reader = new AssignmentReader();
   reader.read(holding(), part(true, true));
   expect(keys(reader.read(holding("a", "b"), { ...part(true, true), kept: ["task/b"] }))).toEqual(["task/b"]);

@@ -1,15 +1,15 @@
 import { type AssignmentItem, type Assignments, getItemKey } from "../model/task/assignment.ts";
 import { getBucket } from "../model/task/assignment-bucket.ts";
 
-/** One assignment message from the leader, parsed. */
+/** A parsed assignment message from the leader. */
 export interface AssignmentPart {
   readonly complete: boolean;
   readonly last: boolean;
-  /** Names of the shelves that this node already has up to date, so that the leader does not send them. */
+  /** The buckets that are already up to date on this node, and that the leader therefore omits. */
   readonly kept: readonly string[];
   /** Secrets or configs of the assigned tasks follow in later sets. */
   readonly payloadsFollow?: boolean;
-  /** Applied in this order: for the same key a later step wins. */
+  /** Applied in order. For the same key, a later step wins. */
   readonly steps: readonly AssignmentStep[];
 }
 
@@ -24,8 +24,8 @@ export interface AssignmentStep {
  */
 export class AssignmentReader {
   /**
-   * The assignments that the leader was told of when the session began. The current ones may be newer, because the
-   * session with the previous leader may have gone on meanwhile. Undefined after the first complete set.
+   * The assignments that were reported to the leader when the session began. The current assignments may be newer,
+   * because the session with the previous leader may still have been running. Undefined after the first complete set.
    */
   #held: Assignments | undefined;
   #isComplete = false;
@@ -36,7 +36,7 @@ export class AssignmentReader {
     this.#held = held;
   }
 
-  /** The assignments that result from this part; undefined while further parts are missing. */
+  /** Returns the resulting assignments, or undefined if more parts are expected. */
   read(current: Assignments, part: AssignmentPart): Assignments | undefined {
     for (const name of part.kept) this.#kept.add(name);
     this.#steps.push(...part.steps);
@@ -48,13 +48,13 @@ export class AssignmentReader {
   }
 
   /**
-   * The assignments together with the items of an unfinished set. The next session reports them to the leader, so that an interrupted
-   * transfer resumes. They take effect only if that leader confirms their digests.
+   * Returns the assignments plus the items of an unfinished set. The next session reports them to the leader, so that
+   * an interrupted transfer resumes. They take effect only if that leader confirms their digests.
    */
   received(current: Assignments): Assignments {
     const before = this.#held ?? current;
     if (this.#steps.length === 0) return before;
-    // A complete set replaces whole buckets. Older items would spoil the digests of these buckets.
+    // A complete set replaces whole buckets. Older items would make the digests of those buckets mismatch.
     const replaced = new Set(this.#isComplete ? this.#steps.flatMap(({ put }) => put.map(getBucket)) : []);
     return this.#withSteps([...before].filter(([, item]) => !replaced.has(getBucket(item))));
   }

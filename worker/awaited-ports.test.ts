@@ -9,7 +9,7 @@ const port = (TargetPort: number, more: Partial<PortConfig> = {}): PortConfig =>
 };
 const attached = (address: string) => [{ networkId: "n1", address, aliases: [] }] as unknown as TaskItem["attachments"];
 
-describe("which ports a task's requests wait for", () => {
+describe("awaitedPorts", () => {
   const web = { attachments: attached("10.0.1.5/24") };
   const cases: readonly [string, Partial<TaskItem>, readonly number[], ReturnType<typeof awaitedPorts>][] = [
     ["all that are published", { ports: [port(80), port(443)] }, [9000], { ports: [80, 443], all: true }],
@@ -31,7 +31,7 @@ describe("which ports a task's requests wait for", () => {
   });
 });
 
-describe("whether a program listens", () => {
+describe("detecting listening ports", () => {
   const title = "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode\n";
   const row = (local: string, state = "0A", remote = "00000000:0000"): string =>
     `${title}   0: ${local} ${remote} ${state} 00000000:00000000 00:00000000 00000000     0        0 5 1 0 100 0 0 10 0\n`;
@@ -51,7 +51,7 @@ describe("whether a program listens", () => {
     expect(isListening({ ports: [80], all: true }, listeningPorts(table))).toBe(expected);
   });
 
-  test("one of several ports, or all", () => {
+  test("requires either one port or all ports", () => {
     expect(isListening({ ports: [80, 443], all: false }, [80])).toBe(true);
     expect(isListening({ ports: [80, 443], all: true }, [80])).toBe(false);
     expect(isListening({ ports: [80, 443], all: true }, [80, 443])).toBe(true);

@@ -4,13 +4,14 @@ import type { ContainerStatus } from "./container.ts";
 /** The TCP ports that a container must listen on before requests are sent to its task. */
 export interface AwaitedPorts {
   readonly ports: readonly number[];
-  /** Whether each port counts, or any one of them is enough. */
+  /** Whether all ports must be open, as opposed to any one of them. */
   readonly all: boolean;
 }
 
 /**
- * Undefined if no request can reach the task through the data path, or nothing is known of its ports. The ports that an
- * image exposes are only a hint: many images name some that their program opens for certain settings alone.
+ * Returns undefined if no request can reach the task through the data plane, or if its ports are unknown. An image's
+ * exposed ports are only a hint, because many images list ports that the application opens only in certain
+ * configurations.
  */
 export function awaitedPorts(task: TaskItem, { exposedPorts = [] }: ContainerStatus): AwaitedPorts | undefined {
   const isJob = task.desiredState === "complete";
@@ -27,7 +28,7 @@ export function isListening({ ports, all }: AwaitedPorts, open: readonly number[
   return all ? ports.every((port) => open.includes(port)) : ports.some((port) => open.includes(port));
 }
 
-/** The ports that others can connect to, by the text of /proc/PID/net/tcp or tcp6. */
+/** Parses /proc/PID/net/tcp or tcp6, and returns the listening ports that are not bound to loopback. */
 export function listeningPorts(table: string): readonly number[] {
   const rows = table.matchAll(/^ *\d+: ([0-9A-F]+):([0-9A-F]{4}) [0-9A-F]+:0000 0A /gm);
   return [...rows]
@@ -35,7 +36,7 @@ export function listeningPorts(table: string): readonly number[] {
     .map(([, , port = ""]) => Number.parseInt(port, 16));
 }
 
-/** The kernel prints each 32-bit word of an address in the machine's byte order: 127.0.0.1 is 0100007F on x86 and ARM. */
+/** The kernel prints each 32-bit word of an address in host byte order: 127.0.0.1 is 0100007F on x86 and ARM. */
 function isLoopback(address: string): boolean {
   return /^(0{16}FFFF0000)?[0-9A-F]{6}7F$/.test(address) || address === "00000000000000000000000001000000";
 }

@@ -3,7 +3,7 @@ import { Candidates } from "./candidates.ts";
 
 const randomOf = (fraction: number) => ({ fraction: () => fraction });
 
-/** The addresses of all managers that are dialled at that time. */
+/** Returns the addresses of all managers that are dialed at time `now`. */
 function dialled(candidates: Candidates, now: number): string[] {
   const addresses: string[] = [];
   for (;;) {
@@ -19,8 +19,8 @@ function searching(known: readonly string[], fraction = 0): Candidates {
   return candidates;
 }
 
-describe("whom to dial", () => {
-  test("one a little after the other while nobody answers, from a place that chance gives", () => {
+describe("dial order", () => {
+  test("staggers dials from a random starting point while no manager responds", () => {
     for (const [fraction, order] of [
       [0, ["a", "b", "c"]],
       [0.5, ["b", "c", "a"]],
@@ -37,7 +37,7 @@ describe("whom to dial", () => {
     }
   });
 
-  test("nobody before a random part of the time over which all come back", () => {
+  test("delays the first dial by a random fraction of the spread period", () => {
     for (const [fraction, from] of [
       [0.25, 50],
       [0.75, 150],
@@ -49,7 +49,7 @@ describe("whom to dial", () => {
     }
   });
 
-  test("after a leader is lost, the others in an order of chance", () => {
+  test("dials the other managers in random order after losing the leader", () => {
     for (const [draws, first] of [
       [[0.5, 0.3, 0.1], "c"],
       [[0.5, 0.1, 0.3], "b"],
@@ -64,7 +64,7 @@ describe("whom to dial", () => {
     }
   });
 
-  test("one alone for longer when thousands search: who does not answer them has much to do", () => {
+  test("staggers dials further apart when thousands of workers are reconnecting", () => {
     for (const [spreadMs, aloneMs, patienceMs] of [
       [0, 200, 8_000],
       [300, 200, 8_000],
@@ -79,21 +79,21 @@ describe("whom to dial", () => {
     }
   });
 
-  test("the next one at once when the first has answered", () => {
+  test("dials the next manager immediately when the first has responded", () => {
     const candidates = searching(["a", "b"]);
     expect(dialled(candidates, 0)).toEqual(["a"]);
     candidates.failed("a", 3);
     expect(dialled(candidates, 3)).toEqual(["b"]);
   });
 
-  test("nobody known, nobody dialled, until somebody is", () => {
+  test("dials nothing until a manager address is known", () => {
     const candidates = searching([], 0.9);
     expect(candidates.next(0)).toEqual({ wakeAt: Number.POSITIVE_INFINITY });
     candidates.hint("x");
     expect(dialled(candidates, 1)).toEqual(["x"]);
   });
 
-  test("a leader that has just answered is asked first, and alone for a while", () => {
+  test("dials a confirmed leader first, and delays the other dials", () => {
     const candidates = new Candidates(["a", "b"], randomOf(0));
     candidates.certain("b");
     candidates.begin(0);
@@ -102,7 +102,7 @@ describe("whom to dial", () => {
     expect([2_100, 2_300, 2_500].map((now) => dialled(candidates, now))).toEqual([["b"], [], []]);
   });
 
-  test("whoever is named as leader comes next, even if not known", () => {
+  test("dials a hinted leader next, even if its address is new", () => {
     const candidates = searching(["a", "b"]);
     dialled(candidates, 0);
     candidates.hint("x");
@@ -110,7 +110,7 @@ describe("whom to dial", () => {
     expect(dialled(candidates, 5)).toEqual(["x"]);
   });
 
-  test("nobody twice at a time, and the session itself not at all", () => {
+  test("does not dial a manager that already has an attempt or a session", () => {
     const candidates = searching(["a"]);
     dialled(candidates, 0);
     candidates.hint("a");
@@ -120,7 +120,7 @@ describe("whom to dial", () => {
     expect(dialled(candidates, 9_000)).toEqual([]);
   });
 
-  test("two that name each other are not asked without end", () => {
+  test("does not loop between two managers that redirect to each other", () => {
     const candidates = searching(["a", "b"]);
     const other = { a: "b", b: "a" } as Readonly<Record<string, string>>;
     let dials = 0;
@@ -134,7 +134,7 @@ describe("whom to dial", () => {
     expect(dials).toBeLessThanOrEqual(25);
   });
 
-  test("a leader that was lost is asked last", () => {
+  test("dials the lost leader last", () => {
     const candidates = searching(["a", "b", "c"]);
     dialled(candidates, 0);
     candidates.found(1);
@@ -143,7 +143,7 @@ describe("whom to dial", () => {
     expect([0, 200, 400].flatMap((later) => dialled(candidates, 60_000 + later))).toEqual(["b", "c", "a"]);
   });
 
-  test("what the leader says about managers counts, unless it says nothing", () => {
+  test("adopts the leader's manager list unless it is empty", () => {
     const candidates = searching(["a"]);
     candidates.learn([]);
     expect(candidates.known).toEqual(["a"]);
@@ -152,8 +152,8 @@ describe("whom to dial", () => {
   });
 });
 
-describe("the pace", () => {
-  /** The pauses between a failure and the next attempt. */
+describe("backoff", () => {
+  /** Returns the delays between each failure and the next attempt. */
   function pauses(candidates: Candidates, from: number, count: number): number[] {
     let now = from;
     return Array.from({ length: count }, () => {
@@ -166,13 +166,13 @@ describe("the pace", () => {
     });
   }
 
-  test("is quick while a new leader waits for its nodes, and calm later", () => {
+  test("retries quickly during a new leader's reconnect grace period, and slowly afterwards", () => {
     const candidates = searching(["a"], 0.5);
     expect(pauses(candidates, 0, 5)).toEqual([100, 200, 300, 300, 300]);
     expect(pauses(candidates, 20_000, 2)).toEqual([2_000, 2_000]);
   });
 
-  test("is quick again after a session that lasted, and not after one that was over at once", () => {
+  test("resets after a stable session, but not after a short-lived session", () => {
     for (const { lasted, pause } of [
       { lasted: 1_999, pause: 2_000 },
       { lasted: 2_000, pause: 100 },
@@ -185,7 +185,7 @@ describe("the pace", () => {
     }
   });
 
-  test("who was silent gets longer the next time", () => {
+  test("increases the timeout for a manager that timed out", () => {
     const candidates = searching(["a"], 0.5);
     const patience = [0, 10_000, 40_000, 80_000].map((now) => {
       const { dial } = candidates.next(now);
@@ -196,10 +196,10 @@ describe("the pace", () => {
   });
 });
 
-/** How a host answers when it is dialled at that time: after which delay, and with what. */
+/** A simulated host. Returns its response and delay when it is dialed at time `now`. */
 type Host = (now: number) => { readonly afterMs: number; readonly says: "welcome" | { readonly leader?: string } };
 
-/** Runs the search in virtual time; returns the time at which a manager sent its welcome. */
+/** Runs the search in virtual time, and returns the time at which a manager sent its welcome. */
 function search(candidates: Candidates, hosts: Readonly<Record<string, Host>>, from: number): number {
   const coming: { readonly at: number; readonly happen: () => "welcome" | undefined }[] = [];
   const start = (address: string, patienceMs: number, now: number): void => {
@@ -234,17 +234,17 @@ function search(candidates: Candidates, hosts: Readonly<Record<string, Host>>, f
   throw new Error("never found");
 }
 
-describe("a leader whose host vanished", () => {
+describe("when the leader's host disappears", () => {
   const dead: Host = () => ({ afterMs: Number.POSITIVE_INFINITY, says: {} });
   const fractions = [0, 0.1, 0.3, 0.5, 0.7, 0.9, 0.999];
-  /** Followers name the old leader until a new one is elected. Every live manager answers after 20 ms. */
+  /** Followers redirect to the old leader until a new leader is elected. Every live manager responds after 20 ms. */
   const world = (electedAt: number): Readonly<Record<string, Host>> => ({
     old: dead,
     follower: (now) => ({ afterMs: 20, says: { leader: now < electedAt ? "old" : "next" } }),
     next: (now) => ({ afterMs: 20, says: now < electedAt ? { leader: "old" } : "welcome" }),
   });
 
-  test.each(fractions)("is replaced within 600 ms of the election, chance %d", (fraction) => {
+  test.each(fractions)("finds the new leader within 600 ms of the election (random value %d)", (fraction) => {
     for (const electedAt of [0, 300, 1_000, 1_900, 3_700]) {
       for (const order of [
         ["old", "follower", "next"],
@@ -256,16 +256,19 @@ describe("a leader whose host vanished", () => {
     }
   });
 
-  test.each(fractions)("and so it is with the session's own end before, chance %d", (fraction) => {
-    const candidates = new Candidates(["old", "follower", "next"], randomOf(fraction));
-    const alone: Host = () => ({ afterMs: 20, says: "welcome" });
-    candidates.found(search(candidates, { old: alone, follower: alone, next: alone }, 0));
-    for (const address of ["old", "follower", "next"]) candidates.dropped(address, 100_000);
-    candidates.failed("old", 100_000);
-    expect(search(candidates, world(101_500), 100_000) - 101_500).toBeLessThanOrEqual(600);
-  });
+  test.each(fractions)(
+    "finds the new leader as quickly when the old session ended first (random value %d)",
+    (fraction) => {
+      const candidates = new Candidates(["old", "follower", "next"], randomOf(fraction));
+      const alone: Host = () => ({ afterMs: 20, says: "welcome" });
+      candidates.found(search(candidates, { old: alone, follower: alone, next: alone }, 0));
+      for (const address of ["old", "follower", "next"]) candidates.dropped(address, 100_000);
+      candidates.failed("old", 100_000);
+      expect(search(candidates, world(101_500), 100_000) - 101_500).toBeLessThanOrEqual(600);
+    },
+  );
 
-  test("among six that are dead, the one that lives is found by its turn", () => {
+  test("finds the only live manager among six dead managers within one round of dials", () => {
     const names = ["d1", "d2", "d3", "d4", "d5", "d6"];
     const hosts: Record<string, Host> = { live: () => ({ afterMs: 20, says: "welcome" }) };
     expect(search(new Candidates([...names, "live"], randomOf(0)), hosts, 0)).toBe(6 * 200 + 20);

@@ -10,17 +10,20 @@ export interface Dial {
 
 export interface Step {
   readonly dial?: Dial;
-  /** When to call next() again, unless something happens earlier. */
+  /** When to call next() again, unless an event occurs earlier. */
   readonly wakeAt: number;
 }
 
 interface Standing {
-  /** There is an attempt or a session with this manager, so it is not dialled again. */
+  /** Whether there is an attempt or a session with this manager, which prevents another dial. */
   busy: boolean;
-  /** While this manager is busy, no other one is dialled before this time. */
+  /** While this manager is busy, no other manager is dialed before this time. */
   aloneUntil: number;
   endedAt: number;
-  /** Random, drawn for each search: workers that lost the same leader should not all ask the same follower first. */
+  /**
+   * A random tie-breaker for each search, so that workers that lost the same leader do not all dial the same follower
+   * first.
+   */
   turn: number;
   readyAt: number;
   failures: number;
@@ -28,9 +31,8 @@ interface Standing {
 }
 
 /**
- * Decides which managers to dial in the search for the leader. Attempts overlap, each started a little after the one
- * before, and every manager has its own retry times: a silent host delays no other. All times are milliseconds of one
- * monotonic clock.
+ * Decides which managers to dial while searching for the leader. Attempts are staggered and may overlap. Each manager
+ * has its own backoff, so an unresponsive host does not delay the others. All times are monotonic milliseconds.
  */
 export class Candidates {
   readonly #random: Pick<Random, "fraction">;
@@ -41,14 +43,14 @@ export class Candidates {
   /** When the current or last search began. */
   #since = Number.NEGATIVE_INFINITY;
   #foundAt: number | undefined;
-  /** For the current search: the pause after each dial, and how long to wait for a manager's first answer. */
+  /** The delay after each dial, and the timeout for a manager's first response, in the current search. */
   #aloneMs: number = staggerMs.other;
   #patienceMs: number = patienceMs.first;
 
   constructor(known: readonly string[], random: Pick<Random, "fraction">) {
     this.#random = random;
     this.#known = known;
-    // Workers that start together should not all ask the same manager first.
+    // Workers that start together should not all dial the same manager first.
     const first = Math.floor(random.fraction() * known.length);
     for (const address of [...known.slice(first), ...known.slice(0, first)]) this.#standing(address);
   }
@@ -58,9 +60,8 @@ export class Candidates {
   }
 
   /**
-   * Starts a search, because the leader is lost or in doubt. Retries start over with short pauses, unless the last
-   * session was shorter than `lastedMs`: then the pauses go on growing. No manager is dialled before a random part of
-   * `spreadMs` has passed.
+   * Starts a search, because the leader is lost or suspect. Resets the backoff, unless the last session was shorter
+   * than `stableSessionMs`. The first dial is delayed by a random fraction of `spreadMs`.
    */
   begin(now: number, spreadMs = 0): void {
     const readyAt = now + this.#random.fraction() * spreadMs;
@@ -77,7 +78,7 @@ export class Candidates {
     this.#since = now;
   }
 
-  /** The manager to dial now, if any. To be called again right after each dial, and whenever something has happened. */
+  /** Returns the manager to dial now, if any. Call it again after each dial and after every event. */
   next(now: number): Step {
     const free = this.#candidates().filter(([, { busy }]) => !busy);
     const readyAt = Math.min(never, ...free.map(([, standing]) => standing.readyAt));
@@ -95,7 +96,7 @@ export class Candidates {
     };
   }
 
-  /** Takes over the leader's list of managers; an empty list is ignored. */
+  /** Adopts the leader's list of managers. An empty list is ignored. */
   learn(known: readonly string[]): void {
     if (known.length === 0) return;
     this.#known = known;
@@ -104,46 +105,46 @@ export class Candidates {
     for (const address of known) this.#standing(address);
   }
 
-  /** Somebody named this manager as the leader, so it is dialled next. */
+  /** Records that this manager is believed to be the leader, so that it is dialed next. */
   hint(address: string): void {
     const standing = this.#standing(address);
     if (standing.busy) return;
     this.#hint = address;
-    // There is still a pause: two managers that name each other as the leader must not be asked in turn without end.
+    // A short delay remains, so that two managers that redirect to each other do not cause a tight loop.
     standing.readyAt = Math.min(standing.readyAt, standing.endedAt + hintPauseMs);
   }
 
   /**
-   * This manager has just answered another request as the leader: it is dialled next, and the others only after a
-   * longer pause.
+   * Records that this manager has just served a request as the leader. It is dialed next, and other dials are delayed
+   * for longer.
    */
   certain(address: string): void {
     this.#certain = address;
     this.hint(address);
   }
 
-  /** The leader has welcomed this worker. */
+  /** Records that the leader has accepted this worker's session. */
   found(now: number): void {
     this.#foundAt = now;
     this.#hint = undefined;
   }
 
-  /** The manager did not answer within the `patienceMs` of its dial. */
+  /** Records that the manager did not respond within the dial's timeout. */
   silent(address: string, now: number): void {
     this.failed(address, now);
     this.#standing(address).silences += 1;
   }
 
-  /** This worker ended the attempt itself, so it does not count as a failure of the manager. */
+  /** Records that this worker canceled the attempt, which is not a failure of the manager. */
   dropped(address: string, now: number): void {
     Object.assign(this.#standing(address), { busy: false, endedAt: now });
   }
 
-  /** The manager does not lead, could not be reached, or the session with it has ended. */
+  /** Records that the manager is not the leader, is unreachable, or has closed the session. */
   failed(address: string, now: number): void {
     const standing = this.#standing(address);
-    // At first retries are frequent, because a new leader takes a node that comes too late for dead. Later they are
-    // rarer, to spare the managers.
+    // Retries are frequent at first, because a new leader marks late nodes as down. Later they slow down to reduce the
+    // load on the managers.
     const most = now - this.#since < urgentMs ? retryMs.urgent : retryMs.most;
     const pause = withJitter(
       backoffDelay({ first: retryMs.first, max: most }, standing.failures),
@@ -152,15 +153,15 @@ export class Candidates {
     Object.assign(standing, { busy: false, endedAt: now, readyAt: now + pause, failures: standing.failures + 1 });
   }
 
-  /** No manager is dialled before this time, so that the one dialled last has a moment to answer. */
+  /** Returns the earliest time for the next dial, which gives the most recently dialed manager time to respond. */
   #staggeredTo(): number {
     const alone = this.#candidates().flatMap(([, { busy, aloneUntil }]) => (busy ? [aloneUntil] : []));
     return Math.max(Number.NEGATIVE_INFINITY, ...alone);
   }
 
   /**
-   * The manager named as leader comes first, then the one whose last attempt or session ended longest ago. So a lost
-   * leader comes last.
+   * The hinted leader comes first, then the manager whose last attempt or session ended longest ago. A lost leader
+   * therefore comes last.
    */
   #isBefore(left: readonly [string, Standing], right: readonly [string, Standing]): boolean {
     if (left[0] === this.#hint) return true;
@@ -168,7 +169,7 @@ export class Candidates {
     return left[1].endedAt === right[1].endedAt ? left[1].turn < right[1].turn : left[1].endedAt < right[1].endedAt;
   }
 
-  /** The managers to choose from, in the order in which they became known. */
+  /** Returns the managers to choose from, in the order in which they were added. */
   #candidates(): readonly (readonly [string, Standing])[] {
     const wanted = new Set([...this.#known, ...(this.#hint === undefined ? [] : [this.#hint])]);
     return [...this.#standings].filter(([address, { busy }]) => busy || wanted.has(address));
@@ -185,20 +186,20 @@ export class Candidates {
 }
 
 /**
- * Pause between two dials while the first is unanswered. `certain`: a leader that has just issued this node's
- * certificate and is slow to welcome it is busy, because many nodes join at once; asking other managers as well would
- * add to their load. `many`: the longest pause, for when many workers search at once.
+ * The delay between two dials while the first is unanswered. `certain` applies to a leader that has just issued this
+ * node's certificate: if it is slow, many nodes are joining, and dialing other managers would add load. `many` is the
+ * maximum, for when many workers search at once.
  */
 const staggerMs = { certain: 1_500, other: 200, many: 4_000 } as const;
 /**
- * How long to wait for a manager's welcome; no other dial is delayed by that. When thousands of workers return at once,
- * their handshakes queue up, and starting over makes it worse. So this is longer than all of them should take, and
- * longer still for a host that was too slow before.
+ * How long to wait for a manager's welcome. This does not delay other dials. When thousands of workers reconnect at
+ * once, their handshakes queue up and retrying makes it worse. The timeout therefore covers all of them, and grows for
+ * a host that has timed out before.
  */
 const patienceMs = { first: 8_000, most: 32_000 } as const;
 const retryMs = { first: 100, urgent: 300, most: 2_000 } as const;
-/** For this long a search retries at the fast pace (`retryMs.urgent`). Longer than a new leader waits for its nodes. */
+/** How long a search uses the short retry delay. This is longer than a new leader's reconnect grace period. */
 const urgentMs = 10_000;
 const hintPauseMs = 100;
-/** A session of at least this length resets the retry pauses. */
+/** A session that lasts at least this long resets the backoff. */
 const lastedMs = 2_000;

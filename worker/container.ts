@@ -1,6 +1,6 @@
 import type { Labels } from "../model/cluster/meta.ts";
 
-/** One container as the engine describes it. */
+/** A container's status, as reported by the engine. */
 export interface ContainerStatus {
   readonly id: string;
   readonly name: string;
@@ -8,19 +8,19 @@ export interface ContainerStatus {
   readonly hostname?: string;
   readonly labels: Labels;
   readonly state: ContainerState;
-  /** 0 unless the container runs. */
+  /** 0 unless the container is running. */
   readonly pid: number;
   readonly exitCode: number;
-  /** Why the engine could not start the container, or what went wrong when it ended; often "". */
+  /** The engine's error from starting or running the container. Often empty. */
   readonly error: string;
   readonly outOfMemory: boolean;
   readonly health: Health;
-  /** The signal that asks the process to stop, from the spec or the image. */
+  /** The signal that stops the process, from the spec or the image. */
   readonly stopSignal: string;
   readonly tty: boolean;
-  /** The TCP ports that the image says it listens on; absent if only the engine's list tells of the container. */
+  /** The TCP ports that the image exposes. Absent if the container has only been listed, not inspected. */
   readonly exposedPorts?: readonly number[];
-  /** Absent unless the container runs and was inspected. */
+  /** Absent unless the container is running and has been inspected. */
   readonly network?: ContainerNetwork;
 }
 
@@ -41,10 +41,10 @@ export interface ContainerEndpoint {
   readonly address: string;
 }
 
-/** "none": the container has no health check. */
+/** "none" means that the container has no health check. */
 export type Health = "none" | "starting" | "healthy" | "unhealthy";
 /**
- * `running` includes paused, `exited` includes dead and half removed, because all that matters is whether a process
- * exists.
+ * `running` includes paused containers, and `exited` includes dead and partly removed ones. Only the existence of a
+ * process matters here.
  */
 export type ContainerState = "created" | "running" | "exited";

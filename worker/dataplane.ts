@@ -4,34 +4,32 @@ import type { NodeEncryption } from "../model/network/encryption.ts";
 import type { MeshReachability } from "../model/node/reachability.ts";
 import type { Assignments, TaskItem } from "../model/task/assignment.ts";
 
-/** The node's network as the worker uses it; overlay-net/io implements it. */
+/** The worker's interface to the node's networking. It is implemented in overlay-net/io. */
 export interface Dataplane {
   /**
-   * Makes this node's links, neighbours, names and rules match the assignments. Level-triggered: may be called again
-   * with the same set. Rejects if something could not be applied. Never called twice at once.
+   * Makes this node's links, neighbor entries, DNS records and nftables rules match the assignments. It is
+   * level-triggered, so it may be called again with the same set. Rejects if anything could not be applied. Calls never
+   * overlap.
    */
   apply(assignments: Assignments): Promise<void>;
-  /**
-   * The networks and DNS servers for the task's container. Throws while the assignments lack something that they depend
-   * on.
-   */
+  /** Returns the networks and DNS servers for the task's container. Throws while the assignments are incomplete. */
   networkingOf(task: TaskItem, assignments: Assignments): ContainerNetworking;
-  /** Takes one step of `skein doctor`. */
+  /** Runs one step of `skein doctor`. */
   diagnose?(step: DoctorStep): Promise<readonly ProbeResult[]>;
   /**
-   * Calls the listener with the reason when this node has been cut off from the others for a while and cannot be put
-   * right, and with undefined when it is connected again.
+   * Calls the listener with the reason when this node has been disconnected from the others for a while and repair has
+   * failed. Calls it with undefined on recovery.
    */
   onCutOff?(listener: (reason: string | undefined) => void): void;
   /** Calls the listener when this node's public key, or its ability to encrypt, may have changed. */
   onEncryption?(listener: (state: NodeEncryption) => void): void;
-  /** Calls the listener whenever this node has measured its paths to the others. */
+  /** Calls the listener whenever this node has measured the path MTU to the other nodes. */
   onPathMtu?(listener: (mtu: number) => void): void;
   /** Calls the listener when other nodes start or stop responding on the routing mesh. */
   onMeshReach?(listener: (reach: MeshReachability) => void): void;
 }
 
-/** Does nothing: for tests and simulations that need no network. */
+/** A no-op data plane for tests and simulations that need no network. */
 export const noDataplane: Dataplane = {
   apply: () => Promise.resolve(),
   networkingOf: () => ({ attachments: [], dns: [] }),

@@ -12,20 +12,20 @@ test.each([
   ["view", "/run/./skein/../docker.sock", "/run/skein/skein.view"],
   ["view", "/var/run", "/var/run"],
   ["engine", "/var/run/docker.sock", "/var/run/docker.sock"],
-])("with skein.docker-socket=%s, %s is %s", (label, source, mounted) => {
+])("with skein.docker-socket=%s, maps %s to %s", (label, source, mounted) => {
   const Labels = label === undefined ? {} : { "skein.docker-socket": label };
   const ContainerSpec = { Image: "traefik", Labels, Mounts: [bind(source)] };
   const spec: TaskSpec = { ContainerSpec, ForceUpdate: 0, Runtime: "container" };
   expect(withDockerSocket(spec, "/run/skein/skein.sock").ContainerSpec.Mounts).toEqual([bind(mounted)]);
 });
 
-test("the socket that only reads is mounted read-only, so that no container changes its owner and mode", () => {
+test("mounts the read-only socket read-only, so that containers cannot change its owner or mode", () => {
   const Mounts = [{ ...bind("/var/run/docker.sock"), ReadOnly: false }];
   const ContainerSpec = { Image: "traefik", Labels: { "skein.docker-socket": "view" }, Mounts };
   const spec: TaskSpec = { ContainerSpec, ForceUpdate: 0, Runtime: "container" };
   expect(withDockerSocket(spec, "/run/skein/skein.sock").ContainerSpec.Mounts).toEqual([bind("/run/skein/skein.view")]);
 });
 
-test("a socket with another name has its own beside it", () => {
+test("derives the read-only socket's path from a custom socket name", () => {
   expect(viewSocketOf("/tmp/api")).toBe("/tmp/api.view");
 });

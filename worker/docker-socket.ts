@@ -3,13 +3,13 @@ import { isDockerSocket, keepsEngineSocket, usesReadOnlySocket } from "../model/
 import type { Mount, TaskSpec } from "../model/service/spec.ts";
 
 /**
- * Replaces the engine's socket with Skein's (`socket`) in the spec's mounts, unless a label keeps it. The engine knows
- * no services; Skein knows them, and answers everything else as the engine does.
+ * Replaces the engine's socket with Skein's `socket` in the spec's mounts, unless a label opts out. Skein serves the
+ * swarm API, which the engine lacks, and proxies everything else.
  */
 export function withDockerSocket(spec: TaskSpec, socket: string): TaskSpec {
   const { Mounts, Labels = {} } = spec.ContainerSpec;
   if (Mounts === undefined || keepsEngineSocket(Labels)) return spec;
-  // Through a writable mount, root in the container could change who on the node may use the socket.
+  // With a writable mount, root in the container could change the socket's permissions on the host.
   const ours = usesReadOnlySocket(Labels) ? { Source: viewSocketOf(socket), ReadOnly: true } : { Source: socket };
   const mounted = (mount: Mount): Mount =>
     mount.Type === "bind" && isDockerSocket(normalizePath(mount.Source ?? "")) ? { ...mount, ...ours } : mount;
@@ -27,12 +27,12 @@ function normalizePath(path: string): string {
 }
 
 /**
- * The path of the socket that only reads, beside the one that does everything: "api.view" beside "api.sock". It is
- * no longer than that, because the kernel's limit for such paths is short.
+ * Returns the path of the read-only socket: "api.view" for "api.sock". The suffix has the same length, because the
+ * kernel limits the length of socket paths.
  */
 export function viewSocketOf(socket: string): string {
   return `${socket.replace(/\.sock$/, "")}.view`;
 }
 
-/** Whoever calls on that socket: a proxy or dashboard in a container. */
+/** The caller on the read-only socket, such as a proxy or dashboard in a container. */
 export const viewingContainer: Caller = { name: "a container with skein.docker-socket=view", role: "view" };

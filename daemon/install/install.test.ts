@@ -8,14 +8,14 @@ const template = (name: string): string =>
   readFileSync(new URL(`../../deploy/systemd/${name}`, import.meta.url), "utf8");
 
 describe("renderUnit", () => {
-  test.each(["skeind.service", "skeind-clear.service"])("points %s at the installed program", (name) => {
+  test.each(["skeind.service", "skeind-clear.service"])("points %s at the installed binary", (name) => {
     const unit = renderUnit(template(name), { program: "/opt/my 100% $&/bin/skeind" });
     expect(unit).toContain('\nExecStart="/opt/my 100%% $&/bin/skeind" --state-dir');
     expect(unit).not.toContain("/usr/bin/skeind");
     expect(unit).not.toContain("PATH=");
   });
 
-  test("adds a Node.js that is not bundled to the PATH", () => {
+  test("adds the Node.js directory to PATH when Node.js is not bundled", () => {
     const unit = renderUnit(template("skeind.service"), { program: "/opt/skeind", nodeDirectory: "/opt/node/bin" });
     expect(unit).toContain('\nEnvironment="PATH=/opt/node/bin:/usr/local/sbin:');
   });
@@ -36,7 +36,7 @@ describe("checkPlatform", () => {
   });
 
   test("rejects 32-bit ARM", () => {
-    expect(() => checkPlatform({ platform: "linux", arch: "arm" })).toThrow("linux/arm: install a 64-bit Linux");
+    expect(() => checkPlatform({ platform: "linux", arch: "arm" })).toThrow("linux/arm: skeind requires 64-bit Linux");
   });
 
   test("names the native package when npm has not installed it", () => {

@@ -5,7 +5,7 @@ import { SkeinError } from "../../base/error.ts";
 export function checkPlatform({ platform, arch }: { readonly platform: string; readonly arch: string }): void {
   if (platform !== "linux" || (arch !== "x64" && arch !== "arm64")) {
     throw new SkeinError("NOT_IMPLEMENTED", {
-      reason: `unsupported platform ${platform}/${arch}: install a 64-bit Linux for x86-64 or arm64 on this host`,
+      reason: `unsupported platform ${platform}/${arch}: skeind requires 64-bit Linux on x86-64 or arm64`,
     });
   }
   const name = `@koromix/koffi-linux-${arch}`;

@@ -8,8 +8,8 @@ const unitDirectory = "/etc/systemd/system";
 const sysctlFile = "/etc/sysctl.d/30-skein.conf";
 
 /**
- * `skeind --install-systemd`: installs, enables and starts the systemd units for an npm installation or a clone.
- * `root` is the directory that contains `bin/` and `deploy/`.
+ * Implements `skeind --install-systemd`: installs, enables and starts the systemd units for an npm installation or a
+ * clone. `root` is the directory that contains `bin/` and `deploy/`.
  */
 export function installSystemdUnits(root: string, print: (line: string) => void): void {
   const program = `${root}/bin/skeind`;
@@ -35,7 +35,7 @@ export function installSystemdUnits(root: string, print: (line: string) => void)
   }
   run("systemctl", "enable", "--quiet", "skeind.service", "skeind-stopped.socket");
   if (!existsSync("/run/systemd/system")) {
-    print("systemd is not running. skeind starts at the next boot.");
+    print("systemd is not running. skeind will start at the next boot.");
     return;
   }
   run(`${root}/bin/apply-sysctl`);
@@ -47,10 +47,10 @@ export function installSystemdUnits(root: string, print: (line: string) => void)
 function checkHost(): void {
   if (process.getuid?.() !== 0) fail("permission denied: run this command as root");
   if (spawnSync("systemctl", ["--version"]).status !== 0) {
-    fail("this host has no systemd: configure its init system to start skeind before Docker Engine");
+    fail("systemd was not found on this host: configure your init system to start skeind before Docker Engine");
   }
   if (existsSync("/usr/lib/systemd/system/skeind.service")) {
-    fail("the Debian or RPM package has already installed them: run systemctl enable --now skeind");
+    fail("the Debian or RPM package has already installed the units: run systemctl enable --now skeind");
   }
   if (spawnSync("getent", ["group", "docker"]).status !== 0) {
     fail('the group "docker", which owns the API socket, does not exist: install Docker Engine first');

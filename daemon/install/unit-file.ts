@@ -3,7 +3,7 @@ import { SkeinError } from "../../base/error.ts";
 export interface Installation {
   /** The absolute path of the `skeind` script. */
   readonly program: string;
-  /** The directory of a Node.js that is not bundled. systemd's own PATH may not contain it. */
+  /** The directory of the Node.js binary, if it is not bundled. systemd's default PATH may not contain it. */
   readonly nodeDirectory?: string;
 }
 
@@ -11,7 +11,7 @@ const packagedProgram = "/usr/bin/skeind";
 const systemPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 const header = '# Written by "skeind --install-systemd", which overwrites changes. Use "systemctl edit" instead.\n';
 
-/** Adapts a unit file of deploy/systemd to an installation outside /usr/bin. */
+/** Adapts a unit file from deploy/systemd to an installation outside /usr/bin. */
 export function renderUnit(template: string, { program, nodeDirectory }: Installation): string {
   const path = escapePath(program);
   const environment =
@@ -27,7 +27,7 @@ export function renderUnit(template: string, { program, nodeDirectory }: Install
 function escapePath(path: string): string {
   if (/["'\\\p{Cc}]/u.test(path)) {
     throw new SkeinError("BAD_REQUEST", {
-      reason: `systemd cannot run programs from ${JSON.stringify(path)}: install into a path without quotes, backslashes or control characters`,
+      reason: `systemd cannot run executables from ${JSON.stringify(path)}: install into a path without quotes, backslashes or control characters`,
     });
   }
   return path.replaceAll("%", "%%");

@@ -49,7 +49,7 @@ async function lockThirdManager(): Promise<LockedCluster> {
   return { leader, locked, nodeId, unlockKey };
 }
 
-test("a locked manager keeps its running tasks as backends, and gets new tasks only after the unlock", async () => {
+test("a locked manager keeps its running tasks as backends, and gets new tasks only after it is unlocked", async () => {
   const { leader, locked, nodeId, unlockKey } = await lockThirdManager();
   expect((await statusOf(leader, nodeId)).Message).toContain("docker swarm unlock");
   const [task] = tasksOf(leader, "db");
@@ -81,7 +81,7 @@ test("a locked manager keeps its tasks after a second restart, and does not dela
   expect(tasksOf(leader, "db").filter(isBackend)).toHaveLength(1);
 });
 
-test("rejects a locked manager's certificate in exchange for a node certificate", async () => {
+test("does not exchange a locked manager's session certificate for a node certificate", async () => {
   const { leader, locked } = await lockThirdManager();
   const session = locked.node.memory.read("session");
   if (session === undefined) throw new Error("the session certificate is missing");
@@ -104,7 +104,7 @@ test("removes the containers and the keys in memory when a locked manager leaves
   expect(locked.node.memory.read("session")).toBeUndefined();
 });
 
-test("stores no key in a directory that is on a disk", () => {
+test("stores no key in a disk-backed directory", () => {
   // Unlike /tmp, /var/tmp is always on a disk.
   const directory = mkdtempSync("/var/tmp/skein-keys-");
   onTestFinished(() => rmSync(directory, { recursive: true }));

@@ -14,8 +14,9 @@ export interface LockedWorkerOptions {
 }
 
 /**
- * Starts the worker of a locked manager. With the session certificate, the worker reports its tasks and receives network changes, so that
- * the tasks keep their traffic. Without it, for example after a reboot, only the last known data plane is applied.
+ * Starts the worker of a locked manager. With the session certificate, the worker reports its tasks and receives
+ * network changes, so that the tasks keep receiving traffic. Without it, for example after a reboot, only the last
+ * known data plane configuration is applied.
  */
 export async function startLockedWorker(
   identity: LockedIdentity,

@@ -18,8 +18,8 @@ interface Entries {
 }
 
 /**
- * The keys that a manager needs while it is locked. They are stored in a tmpfs only, so they survive a restart of skeind, as containers do,
- * and are never on a disk.
+ * The keys that a manager needs while it is locked. They are stored only in a tmpfs, so they survive a restart of
+ * skeind, as containers do, but never reach the disk.
  */
 export class MemoryCredentials {
   readonly #directory: string;
@@ -28,7 +28,7 @@ export class MemoryCredentials {
     this.#directory = directory;
   }
 
-  /** Undefined after a reboot. */
+  /** Returns undefined after a reboot. */
   read<Name extends keyof Entries>(name: Name): Entries[Name] | undefined {
     try {
       return JSON.parse(readFileSync(this.#pathOf(name), "utf8")) as Entries[Name]; // Only write() creates the file.

@@ -26,8 +26,8 @@ export interface SessionCertificateOptions {
 }
 
 /**
- * While autolock is on, keeps a certificate in memory with which this manager's worker can open a session after a restart, before the
- * manager is unlocked. The certificate is valid for nothing else. Runs until the signal aborts.
+ * While autolock is on, keeps a session certificate in memory. After a restart, the manager's worker uses it to open a
+ * session before the manager is unlocked. The certificate is valid for nothing else. Runs until the signal aborts.
  */
 export async function maintainSessionCertificate(
   options: SessionCertificateOptions,
@@ -61,7 +61,9 @@ export async function maintainSessionCertificate(
       failures = 0;
     } catch (error) {
       if (signal.aborted) break;
-      log.warn("failed to issue the certificate for this manager's locked state", { error: getErrorMessage(error) });
+      log.warn("failed to issue the session certificate that this manager uses while locked", {
+        error: getErrorMessage(error),
+      });
       delayMs = renewalRetryMs(failures);
       failures += 1;
     }
@@ -71,7 +73,7 @@ export async function maintainSessionCertificate(
 }
 
 async function sign(cluster: Cluster, options: SessionCertificateOptions): Promise<Credentials> {
-  // Imported here, because they load the DER reader.
+  // Imported lazily, because these modules load the DER parser.
   const [{ signerOf }, { createRequest }] = await Promise.all([
     import("../../manager/ca/io/signer.ts"),
     import("../../manager/ca/io/request.ts"),

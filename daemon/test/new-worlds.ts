@@ -1,7 +1,7 @@
 import { afterEach, beforeEach } from "vitest";
 import { World } from "./world.ts";
 
-/** Gives each test of the file a new world. The logs of its machines are printed if the test fails, or with LOGS=1. */
+/** Creates a new test cluster for each test in the file. Prints the nodes' logs if the test fails, or with LOGS=1. */
 export function inNewWorlds(take: (world: World) => void): void {
   let world: World;
   beforeEach(() => {

@@ -5,7 +5,7 @@ import { type Machine, until, type World } from "./world.ts";
 
 const names = ["m1", "m2", "m3", "m4", "m5"];
 
-/** How often each kind of event occurs. `leader` is the node that leads when the event begins. */
+/** The weight of each kind of event. `leader` stands for the node that is the leader when the event begins. */
 const kinds: readonly (readonly [number, string])[] = [
   [5, "promote"],
   [5, "demote"],
@@ -27,13 +27,13 @@ const kinds: readonly (readonly [number, string])[] = [
 ];
 const weighed = kinds.flatMap(([weight, kind]) => Array.from({ length: weight }, () => kind));
 /**
- * These events never coincide with another one. If a manager is lost for good while another one leaves, the majority may be lost. At rest
- * nothing else may happen.
+ * These events never run concurrently with another event. Losing one manager permanently while another leaves could
+ * cause loss of quorum, and `rest` needs an idle cluster.
  */
 const alone = ["leave", "wipe", "rest"];
 const together = weighed.filter((kind) => !alone.includes(kind));
 
-/** Random events as lines of text. Events in one line happen at the same time. */
+/** Generates random events as lines of text. Events on the same line run concurrently. */
 export function linesOf(random: Random): readonly string[] {
   const one = (from: readonly string[]): string => {
     const [verb, object = random.pick(names)] = (random.pick(from) ?? "rest").split(" ");
@@ -43,7 +43,7 @@ export function linesOf(random: Random): readonly string[] {
   return Array.from({ length: 6 + random.below(10) }, line);
 }
 
-/** The fields that are used here of a node, service or task in Docker's API. */
+/** The Docker API node, service and task fields that are used here. */
 interface Row {
   readonly ID: string;
   readonly Version: { readonly Index: number };
@@ -60,16 +60,19 @@ const service = (name: string, Replicas: number) => ({
   Mode: { Replicated: { Replicas } },
 });
 
-/** A swarm that random events happen to. Requests may be refused, and machines stop and return, but at rest all nodes must agree. */
+/**
+ * A swarm that is subjected to random events. Requests may fail and nodes may restart, but all nodes must converge
+ * afterwards.
+ */
 export class RandomSwarm {
   readonly #world: World;
   readonly #machines = new Map<string, Machine>();
   readonly #off = new Set<string>();
-  /** The last change of each machine's power, so that changes run one after the other. */
+  /** The latest start or stop of each node, used to serialize them. */
   readonly #power = new Map<string, Promise<void>>();
   /** Services whose creation was confirmed. */
   readonly #created = ["web"];
-  /** The unlock keys that the operator was told. */
+  /** The unlock keys that the API has returned to the operator. */
   readonly #told: string[] = [];
 
   constructor(world: World) {
@@ -90,7 +93,7 @@ export class RandomSwarm {
     await Promise.all(line.split(" & ").map((command) => this.#do(command)));
   }
 
-  /** Switches every machine on, removes lost nodes like an operator would, and waits until all nodes agree. */
+  /** Starts every node, removes failed nodes as an operator would, and waits until all nodes converge. */
   async rest(): Promise<void> {
     this.#world.note("rest");
     for (const name of names) await this.#switch(name, true);
@@ -99,7 +102,7 @@ export class RandomSwarm {
       last = (await this.#tidy()) ?? (await this.#disagreement()) ?? "";
       return last === "";
     }).catch((error: unknown) => {
-      throw new Error(`they do not agree: ${last}`, { cause: error });
+      throw new Error(`the nodes did not converge: ${last}`, { cause: error });
     });
   }
 
@@ -139,7 +142,7 @@ export class RandomSwarm {
     }
   }
 
-  /** Sends a request. Returns status 0 if the machine is switched off meanwhile. */
+  /** Sends a request. Returns status 0 if the node stops during the request. */
   async #ask(machine: Machine | undefined, ...question: Parameters<Machine["ask"]>): ReturnType<Machine["ask"]> {
     const none = { status: 0, body: {} };
     return (
@@ -185,12 +188,12 @@ export class RandomSwarm {
     if (typeof UnlockKey === "string" && UnlockKey !== "") this.#told.push(UnlockKey);
   }
 
-  /** Tries the keys that were told, the newest first. */
+  /** Tries the known unlock keys, newest first. */
   async #unlock(machine: Machine): Promise<void> {
     for (const UnlockKey of this.#told.toReversed()) {
       if (machine.node.state().local !== "locked") return;
       const { status, body } = await this.#ask(machine, "POST", "/swarm/unlock", { UnlockKey });
-      this.#world.note(`${machine.name} is unlocked: ${status} ${body.message ?? ""}`);
+      this.#world.note(`unlock of ${machine.name} returned ${status} ${body.message ?? ""}`);
     }
   }
 
@@ -199,7 +202,7 @@ export class RandomSwarm {
     if (await this.#isSpared(name)) await this.#ask(this.#machine(name), "POST", "/swarm/leave?force=1");
   }
 
-  /** Switches a machine off, deletes its Raft log and switches it on again. */
+  /** Stops a node, deletes its Raft log and starts it again. */
   async #wipe(name: string): Promise<void> {
     if (!(await this.#isSpared(name))) return;
     await this.#switch(name, false);
@@ -207,7 +210,10 @@ export class RandomSwarm {
     await this.#switch(name, true);
   }
 
-  /** Whether the swarm keeps its majority without this node for good. For a manager that is certain only while all nodes agree. */
+  /**
+   * Whether the swarm keeps quorum if this node is lost permanently. For a manager, that is only certain after
+   * convergence.
+   */
   async #isSpared(name: string): Promise<boolean> {
     if (this.#off.has(name)) return false;
     if (this.#machine(name).node.state().role !== "manager") return true;
@@ -227,12 +233,12 @@ export class RandomSwarm {
     if (reply.status === 201) this.#created.push(name);
   }
 
-  /** Removes lost nodes like an operator would. Returns what is still to be done. */
+  /** Removes failed nodes as an operator would. Returns a description of the remaining work. */
   async #tidy(): Promise<string | undefined> {
     const via = this.#manager;
     if (via === undefined) return "there is no manager";
     const { status, body } = await this.#ask(via, "GET", "/nodes");
-    if (status !== 200) return `the nodes are not listed: ${body.message}`;
+    if (status !== 200) return `failed to list nodes: ${body.message}`;
     const rows: readonly Row[] = body;
     const lost = this.#running.filter(({ node }) => {
       const { local, nodeId } = node.state();
@@ -240,7 +246,7 @@ export class RandomSwarm {
     });
     for (const { name, node } of lost) {
       const reply = await this.#ask(this.#machine(name), "POST", "/swarm/leave?force=1");
-      if (reply.status !== 200) return `${name} (${node.state().nodeId}) cannot leave: ${reply.body.message}`;
+      if (reply.status !== 200) return `${name} (${node.state().nodeId}) failed to leave: ${reply.body.message}`;
     }
     const gone = rows.find(({ ID }) => !this.#running.some(({ node }) => node.state().nodeId === ID));
     if (gone === undefined) return undefined;
@@ -249,37 +255,39 @@ export class RandomSwarm {
       Role: "worker",
     });
     const reply = await this.#ask(via, "DELETE", `/nodes/${gone.ID}?force=1`);
-    return `${gone.ID} is removed: ${reply.status} ${reply.body.message}`;
+    return `removal of ${gone.ID} returned ${reply.status} ${reply.body.message}`;
   }
 
   async #disagreement(): Promise<string | undefined> {
     const leader = this.#leader;
-    if (leader === undefined) return "nobody leads";
+    if (leader === undefined) return "there is no leader";
     const { status, body } = await this.#ask(leader, "GET", "/nodes");
-    if (status !== 200) return `the nodes are not listed: ${body.message}`;
+    if (status !== 200) return `failed to list nodes: ${body.message}`;
     const rows: readonly Row[] = body;
     const members = this.#running.filter(({ node }) => node.state().local !== "inactive");
     for (const { name, node } of members) {
       const { nodeId, role, controlAvailable } = node.state();
       const row = rows.find(({ ID }) => ID === nodeId);
       if (row?.Status.State !== "ready") return `${name} is ${row?.Status.State}`;
-      if (row.Spec.Role !== role) return `${name} is a ${role} and is to be a ${row.Spec.Role}`;
-      if (controlAvailable !== (role === "manager")) return `${name} is a ${role} without its parts`;
+      if (row.Spec.Role !== role) return `${name} is a ${role} but should be a ${row.Spec.Role}`;
+      if (controlAvailable !== (role === "manager"))
+        return `${name} is a ${role} but its components do not match that role`;
     }
     const managers = members.filter(({ node }) => node.state().role === "manager").map(({ address }) => address);
     const voters = leader.node.raftMembers.filter(({ learner }) => !learner).map(({ address }) => address);
-    if (`${managers.sort()}` !== `${voters.sort()}`) return `the voters are ${voters}, the managers ${managers}`;
+    if (`${managers.sort()}` !== `${voters.sort()}`) return `voters (${voters}) do not match managers (${managers})`;
     return await this.#lostWork(leader);
   }
 
   async #lostWork(leader: Machine): Promise<string | undefined> {
     const services: readonly Row[] = (await this.#ask(leader, "GET", "/services")).body;
     const lost = this.#created.find((name) => !services.some(({ Spec }) => Spec.Name === name));
-    if (lost !== undefined) return `service ${lost} is lost`;
+    if (lost !== undefined) return `service ${lost} is missing`;
     const tasks: readonly Row[] = (await this.#ask(leader, "GET", "/tasks")).body;
     const running = tasks.filter(({ DesiredState }) => DesiredState === "running");
     const states = running.map(({ Status }) => Status.State);
-    if (states.length !== replicas || states.some((state) => state !== "running")) return `the tasks are ${states}`;
+    if (states.length !== replicas || states.some((state) => state !== "running"))
+      return `unexpected task states: ${states}`;
     const containers = this.#running.flatMap(({ name, engine }) =>
       [...engine.containers.values()].filter(({ state }) => state === "running").map((one) => `${name} ${one.name}`),
     );
@@ -288,7 +296,7 @@ export class RandomSwarm {
       return containers.find((container) => container.startsWith(`${on?.name} `) && container.endsWith(ID));
     });
     if (containers.length === replicas && !wanted.includes(undefined)) return undefined;
-    return `the containers are ${containers}, the tasks ${running.map(({ ID }) => ID)}`;
+    return `containers (${containers}) do not match tasks (${running.map(({ ID }) => ID)})`;
   }
 
   get #running(): readonly Machine[] {
@@ -299,7 +307,7 @@ export class RandomSwarm {
     return this.#running.find(({ node }) => node.leads);
   }
 
-  /** A manager that answers: the last one, which is usually not the leader. */
+  /** Returns the last available manager, which is usually not the leader. */
   get #manager(): Machine | undefined {
     return this.#running.findLast(({ node }) => node.state().controlAvailable);
   }
@@ -310,7 +318,7 @@ export class RandomSwarm {
 
   #machine(name: string): Machine {
     const machine = this.#machines.get(name);
-    if (machine === undefined) throw new Error(`there is no machine ${name}`);
+    if (machine === undefined) throw new Error(`unknown node ${name}`);
     return machine;
   }
 }

@@ -3,10 +3,16 @@ import { connect, createServer, type Socket } from "node:net";
 import { pipeline } from "node:stream";
 import { setImmediate } from "node:timers/promises";
 
-/** Single bytes hit characters and frame headers. The large primes keep megabytes cheap, and move the next cuts. */
+/**
+ * Single bytes split characters and frame headers. The large primes keep big transfers fast, and shift the following
+ * boundaries.
+ */
 const sizes = [1, 1, 2, 1, 3, 5, 1, 7, 251, 1, 1, 4_099, 1, 1, 131_071];
 
-/** The same bytes in other chunks, one chunk per event loop iteration, so that a socket's reader gets each chunk alone. */
+/**
+ * Splits a byte stream into different chunks. Yields one chunk per event loop iteration, so that a socket's reader
+ * receives each chunk separately.
+ */
 export async function* recut(chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   let count = 0;
   for await (const chunk of chunks) {
@@ -19,7 +25,7 @@ export async function* recut(chunks: Iterable<Uint8Array> | AsyncIterable<Uint8A
   }
 }
 
-/** Listens on a unix socket next to `target`, and passes both directions of each connection through `recut`. */
+/** Listens on a Unix socket next to `target`, and passes both directions of each connection through `rechunk`. */
 export async function recutProxy(target: string): Promise<{ readonly path: string; close(): void }> {
   const sockets = new Set<Socket>();
   const server = createServer({ allowHalfOpen: true }, (client) => {
@@ -44,7 +50,7 @@ export async function recutProxy(target: string): Promise<{ readonly path: strin
   };
 }
 
-/** Text with characters of one to four bytes, ten bytes for each repetition. */
+/** Returns text made of one- to four-byte characters. Each repetition is ten bytes. */
 export function mixedText(bytes: number): string {
   return "aé€😀".repeat(bytes / 10);
 }

@@ -19,7 +19,7 @@ import { createLogger } from "../log.ts";
 import { serveRemotely } from "../remote-api.ts";
 import type { TlsFiles } from "../remote-settings.ts";
 
-/** A node with what the remote API needs to know of it. */
+/** A fake node with the fields that the remote API needs. */
 class RemoteNode extends FakeNode {
   credentials: Credentials | undefined;
 
@@ -28,16 +28,16 @@ class RemoteNode extends FakeNode {
   }
 }
 
-/** A folder for DOCKER_CERT_PATH. */
+/** A directory for DOCKER_CERT_PATH. */
 export interface ClientFiles {
   readonly folder: string;
   readonly cert: string;
   readonly key: string;
-  /** As a grant has it. */
+  /** The public key digest, in the format stored in a grant. */
   readonly digest: string;
 }
 
-/** The whole API on a TCP port of this machine's loopback interface, with a swarm and an engine in memory. */
+/** The full API on a loopback TCP port, backed by an in-memory swarm and engine. */
 export class RemoteEndpoint {
   readonly base: FakeEndpoint;
   readonly node = new RemoteNode();
@@ -61,7 +61,7 @@ export class RemoteEndpoint {
     this.node.credentials = this.#nodeCredentials();
   }
 
-  /** Returns the port. */
+  /** Starts listening, and returns the port. */
   async listen(tls?: TlsFiles, address = "127.0.0.1", wanted = 0): Promise<number> {
     const { node, clock, base } = this;
     const log = createLogger({ level: "debug", now: Date.now, print: (line) => this.logged.push(line) });
@@ -69,7 +69,7 @@ export class RemoteEndpoint {
     const listen: FakeEndpoint["api"]["listen"] = async (socket, callerOf) => {
       const server = await base.api.listen(socket, callerOf);
       this.servers.push(server);
-      resolve((server.address() as AddressInfo).port); // It listens on a port, not on a path.
+      resolve((server.address() as AddressInfo).port); // The server listens on a TCP port, so its address is not a path.
       return server;
     };
     const host = { kind: "tcp", address, port: wanted } as const;
@@ -99,13 +99,13 @@ export class RemoteEndpoint {
     for (const listener of this.node.commitListeners) listener([{ change: { table: "grant", id }, at: 0 }]);
   }
 
-  /** Makes the next connection look at the certificate again. */
+  /** Advances the clock, so that the next connection checks the certificate again. */
   letSecondPass(): void {
     const { monotonic } = this.clock;
     this.clock.monotonic = () => monotonic() + 1_000;
   }
 
-  /** A certificate of the client's own making, or by a CA. */
+  /** Creates a client certificate, either self-signed or signed by `ca`. */
   client(name: string, ca?: ClientFiles): ClientFiles {
     const folder = `${this.base.folder}/${name}`;
     mkdirSync(folder);
@@ -130,7 +130,7 @@ export function sha256(content: string | Buffer): string {
   return createHash("sha256").update(content).digest("hex");
 }
 
-/** Resolves with the answer as soon as its headers are there. */
+/** Resolves with the response as soon as its headers arrive. */
 export function openSecurely(options: RequestOptions, body = ""): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     secureRequest({ host: "127.0.0.1", agent: false, ...options }, resolve)

@@ -3,7 +3,7 @@ import type { CaConfig } from "../../model/cluster/cluster.ts";
 import { readIdentity } from "../identity.ts";
 import { type Machine, until, type World } from "./world.ts";
 
-/* A swarm whose root certificate changes, and how docker's command looks at it. */
+/* Helpers for CA rotation tests, which observe the rotation as the docker CLI does. */
 
 interface TlsInfo {
   readonly TrustRoot: string;
@@ -37,10 +37,10 @@ export async function swarmOf(world: World, managers: number, workers: number): 
 
 export async function joined(machine: Machine, remote: Machine, JoinToken: string): Promise<void> {
   const { status, body } = await machine.ask("POST", "/swarm/join", { RemoteAddrs: [remote.address], JoinToken });
-  if (status !== 200) throw new Error(`${machine.name} could not join: ${body.message}`);
+  if (status !== 200) throw new Error(`${machine.name} failed to join: ${body.message}`);
 }
 
-/** Sends what `docker swarm ca --rotate` sends. Returns the answer. */
+/** Sends the request of `docker swarm ca --rotate`, and returns the response. */
 export async function rotate(via: Machine, config: Partial<CaConfig> = {}): ReturnType<Machine["ask"]> {
   const { Spec, Version } = (await via.ask("GET", "/swarm")).body;
   const { ForceRotate = 0 } = Spec.CAConfig;
@@ -49,7 +49,7 @@ export async function rotate(via: Machine, config: Partial<CaConfig> = {}): Retu
   return await via.ask("POST", `/swarm/update?version=${Version.Index}`, { ...Spec, CAConfig });
 }
 
-/** Whether `docker swarm ca --rotate` would end now. */
+/** Whether `docker swarm ca --rotate` would consider the rotation complete. */
 export async function hasRotated(via: Machine): Promise<boolean> {
   const { TLSInfo, RootRotationInProgress } = (await via.ask("GET", "/swarm")).body;
   const nodes: readonly NodeRow[] = (await via.ask("GET", "/nodes")).body;
@@ -64,7 +64,7 @@ export async function trustRoot(via: Machine): Promise<string> {
   return (await via.ask("GET", "/swarm")).body.TLSInfo.TrustRoot;
 }
 
-/** Whether the machine trusts this root alone, and has a certificate of it. */
+/** Whether the node trusts only this root CA, and has a certificate signed by it. */
 export async function isOn(machine: Machine, root: string): Promise<boolean> {
   const identity = await readIdentity(machine.stateDir);
   if (identity?.root !== root) return false;

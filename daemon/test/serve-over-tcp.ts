@@ -18,7 +18,7 @@ export async function serveOverTcp(world: World, { node, engineSocket }: Machine
   const { promise: port, resolve } = Promise.withResolvers<number>();
   const listen: Api["listen"] = async (socket, callerOf) => {
     const server = await api.listen(socket, callerOf);
-    resolve((server.address() as AddressInfo).port); // It listens on a port, not on a path.
+    resolve((server.address() as AddressInfo).port); // The server listens on a TCP port, so its address is not a path.
     return server;
   };
   const hosts = [{ kind: "tcp", address: "127.0.0.1", port: 0 }] as const;

@@ -80,6 +80,6 @@ export function hasIntactFiles(worker: Machine, service: string, configs: readon
   return configs.every(({ data }, at) => readFileSync(files[at]?.source ?? "").equals(data));
 }
 
-/** The size of the configs in base64. */
+/** Returns the Base64-encoded size of the configs. */
 export const encodedBytes = (configs: readonly Config[]): number =>
   configs.reduce((sum, { data }) => sum + (data.length * 4) / 3, 0);

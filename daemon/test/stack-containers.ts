@@ -1,9 +1,9 @@
-/* What a Docker Engine answers that runs one container for each task, and one that was started by hand. */
+/* Fake Docker Engine responses for one container per task, plus one standalone container. */
 
-// biome-ignore lint/suspicious/noExplicitAny: what came over the wire.
+// biome-ignore lint/suspicious/noExplicitAny: untyped JSON from the API.
 type Row = any;
 
-/** The answers of a `FakeEngine`. The containers are named after their stacks: "c-shop". */
+/** Returns the responses for a `FakeEngine`. Containers are named after their stacks, as in "c-shop". */
 export function engineAnswers(services: readonly Row[], tasks: readonly Row[]) {
   const all = containersOf(services, tasks);
   const images = all.map(({ stack }) => ({
@@ -50,7 +50,7 @@ export function engineAnswers(services: readonly Row[], tasks: readonly Row[]) {
   }
 }
 
-/** The engine's past events: one of each kind for each container. */
+/** Returns the engine's past events: one event of each type per container. */
 export function engineEvents(services: readonly Row[], tasks: readonly Row[]): string {
   const events = containersOf(services, tasks).flatMap(({ stack, listed: { Id, Labels } }) => [
     { Type: "container", Action: "start", Actor: { ID: Id, Attributes: { ...Labels, name: `c-${stack}` } } },
@@ -61,7 +61,7 @@ export function engineEvents(services: readonly Row[], tasks: readonly Row[]): s
   return events.map((event) => `${JSON.stringify({ ...event, timeNano: 1_500_000_000 })}\n`).join("");
 }
 
-/** All containers as members of a network. */
+/** Returns all containers in the format of a network's `Containers` field. */
 export function membersOf(services: readonly Row[], tasks: readonly Row[]): Readonly<Record<string, unknown>> {
   return Object.fromEntries(
     containersOf(services, tasks).map(({ stack, listed: { Id } }) => [Id, { Name: `c-${stack}` }]),

@@ -5,7 +5,7 @@ import { defaultSwarmSpec } from "../../model/parse/swarm-spec.ts";
 import type { Identity } from "../identity.ts";
 import { ownCertificate } from "../own-certificate.ts";
 
-/** The identity of a worker whose managers do not answer. */
+/** Returns the identity of a worker whose managers are unreachable. */
 export async function workerIdentity(): Promise<Identity> {
   const who = { nodeId: asId<"node">("w1"), clusterId: asId<"cluster">("c1"), role: "worker" } as const;
   const root = createRoot(realClock.now(), realRandom);

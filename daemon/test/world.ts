@@ -18,7 +18,7 @@ import type { StartWorker } from "../worker-part.ts";
 
 export { freePort };
 
-configureGarbageCollector(); // As skeind does.
+configureGarbageCollector(); // Matches skeind's configuration.
 
 export interface Machine {
   readonly name: string;
@@ -26,14 +26,17 @@ export interface Machine {
   readonly stateDir: string;
   readonly node: SwarmNode;
   readonly engine: MemoryEngine;
-  /** The socket on which the engine's API is expected. Nothing listens there unless a test does. */
+  /** The path of the engine's API socket. Nothing listens on it unless a test does. */
   readonly engineSocket: string;
-  /** The socket for clients. */
+  /** The API socket for clients. */
   readonly socket: string;
-  /** The leaders that the node's Raft announced to its worker part, in order. */
+  /** The leader addresses that the node's Raft announced to its worker, in order. */
   readonly told: readonly string[];
   readonly ask: (method: string, path: string, body?: unknown) => Promise<Reply>;
-  /** Stops the machine as abruptly as possible within one process: other nodes get no notice, and the leadership is not transferred. */
+  /**
+   * Stops the node as abruptly as possible within one process. Other nodes are not notified, and leadership is not
+   * transferred.
+   */
   readonly stop: () => Promise<void>;
 }
 
@@ -41,16 +44,17 @@ type Customize = (name: string, description: NodeDescription) => NodeDescription
 
 interface Reply {
   readonly status: number;
-  // biome-ignore lint/suspicious/noExplicitAny: what came over the wire; each test knows what it asked for.
+  // biome-ignore lint/suspicious/noExplicitAny: untyped JSON from the API; its type depends on the request.
   readonly body: any;
 }
 
 /**
- * Machines on the loopback interface, each with a port, a state directory and a fake engine in memory. Their containers have no network.
+ * In-process nodes on the loopback interface, each with a port, a state directory and an in-memory engine. Their
+ * containers have no network.
  */
 export class World {
   readonly directory = mkdtempSync(join(tmpdir(), "skein-world-"));
-  /** Stands in for /run, which is not a tmpfs on every host that runs tests. */
+  /** Replaces /run, which is not a tmpfs on every test host. */
   readonly #memory = join("/dev/shm", basename(this.directory));
   readonly #machines = new Map<string, Machine>();
   readonly #engines = new Map<string, MemoryEngine>();
@@ -59,12 +63,12 @@ export class World {
 
   readonly #customize: Customize;
 
-  /** `customize` changes the description that a machine reports, for example to give it a hostname. */
+  /** `customize` changes the description that a node reports, for example to set its hostname. */
   constructor(customize: Customize = (_name, description) => description) {
     this.#customize = customize;
   }
 
-  /** Starts a machine. With the name of a stopped machine, switches that one on again; its containers have survived. */
+  /** Starts a node. If a stopped node has this name, restarts it with its containers intact. */
   async start(name: string): Promise<Machine> {
     const port = this.#ports.get(name) ?? (await freePort());
     const engine = this.#engines.get(name) ?? new MemoryEngine();
@@ -95,7 +99,8 @@ export class World {
       credentialsDir: join(this.#memory, name),
       startWorker: listening(workerStarter({ ...basis, socket, engine, dataplane: noDataplane }), told),
       keepContainers: containerKeeper({ ...basis, engine, dataplane: noDataplane }),
-      handle: (handed, signal) => parts.api?.handle(handed, signal) ?? Promise.reject(new Error("no api yet")),
+      handle: (handed, signal) =>
+        parts.api?.handle(handed, signal) ?? Promise.reject(new Error("the API is not initialized yet")),
       defaults: { advertise: `127.0.0.1:${port}`, dataPath: "", listen: `127.0.0.1:${port}` },
       cleanUp: () => Promise.resolve(),
     });
@@ -123,12 +128,12 @@ export class World {
     return machine;
   }
 
-  /** Writes what the test does into the machines' logs. */
+  /** Adds a marker line to the cluster's log. */
   note(text: string): void {
     this.#logs.push(`-- ${text}\n`);
   }
 
-  /** What the machines logged, for a failed test. */
+  /** The combined log of all nodes, which is printed when a test fails. */
   get logs(): string {
     return this.#logs.join("");
   }
@@ -145,7 +150,7 @@ export class World {
 
 const removal = { recursive: true, force: true } as const;
 
-/** Wraps the start of the worker part and records the leaders that it is told of. */
+/** Wraps a worker factory to record the leader addresses that the worker receives. */
 function listening(start: StartWorker, told: string[]): StartWorker {
   return async (context) => {
     const part = await start(context);
@@ -157,7 +162,7 @@ function listening(start: StartWorker, told: string[]): StartWorker {
   };
 }
 
-/** Repeats a request until it has an answer. Throws with `what` after 45 seconds. */
+/** Polls until `check` returns a value. Throws after 45 seconds, with `description` in the message. */
 export async function until<Value>(what: string, look: () => Promise<Value | undefined | false>): Promise<Value> {
   const deadline = AbortSignal.timeout(45_000);
   const pauseMs = 20;
@@ -165,7 +170,7 @@ export async function until<Value>(what: string, look: () => Promise<Value | und
     const value = await look();
     if (value !== undefined && value !== false) return value;
     await wait(pauseMs, deadline).catch(() => {
-      throw new Error(`waited in vain for ${what}`);
+      throw new Error(`timed out waiting for ${what}`);
     });
   }
 }

@@ -10,7 +10,7 @@ test.each<[Partial<ContainerSpec>, RegExp]>([
   [{ Isolation: "hyperv" }, /^Isolation "hyperv" needs a Windows node$/],
   [{ Privileges: { CredentialSpec: { File: "f" } } }, /^Privileges.CredentialSpec needs a Windows node$/],
   [{ Mounts: [{ Type: "cluster", Source: "v", Target: "/v" }] }, /^mounts of type cluster are not supported$/],
-])("%j is refused by every engine", (spec, reason) => {
+])("rejects %j on every engine version", (spec, reason) => {
   expect(reasonOf(spec, 41)).toMatch(reason);
   expect(reasonOf(spec, 47)).toMatch(reason);
 });
@@ -32,14 +32,14 @@ test.each<[string, number, Partial<ContainerSpec>]>([
     44,
     { Mounts: [{ Type: "bind", Source: "/v", Target: "/v", BindOptions: { ReadOnlyForceRecursive: true } }] },
   ],
-])("%s needs API 1.%i", (field, minor, spec) => {
+])("%s requires API 1.%i", (field, minor, spec) => {
   expect(reasonOf(spec, minor)).toBeUndefined();
   const reason = reasonOf(spec, minor - 1);
   expect(reason).toContain(`${field} needs engine API 1.${minor} (Docker Engine `);
   expect(reason).toContain(`this node's engine supports 1.${minor - 1}`);
 });
 
-test("an ordinary spec is supported", () => {
+test("supports an ordinary spec", () => {
   expect(reasonOf({ Isolation: "default", Mounts: [{ Type: "tmpfs", Target: "/t" }] }, 41)).toBeUndefined();
 });
 
@@ -52,7 +52,7 @@ const warnings = [
 test.each([
   [{ SwapBytes: 5 }, /^Resources.SwapBytes cannot be honoured: Your kernel .* without swap.$/],
   [{ Limits: { NanoCPUs: 5e8 } }, /^Resources.Limits.NanoCPUs cannot be honoured: Your kernel .* discarded.$/],
-])("%j is not left out", (Resources, reason) => {
+])("reports an error when the engine discards %j", (Resources, reason) => {
   const { spec } = aTask("t1");
   expect(droppedReason({ ...spec, Resources }, warnings)).toMatch(reason);
   expect(droppedReason({ ...spec, Resources }, [])).toBeUndefined();
@@ -63,7 +63,7 @@ test("accepts a task when the engine discards its swappiness, as on cgroup v2", 
   expect(droppedReason({ ...spec, Resources: { MemorySwappiness: 5 } }, warnings)).toBeUndefined();
 });
 
-test("what nobody asked for may be left out", () => {
+test("ignores warnings about limits that the spec does not set", () => {
   const { spec } = aTask("t1");
   expect(droppedReason({ ...spec, Resources: { MemorySwappiness: -1 } }, warnings)).toBeUndefined();
 });

@@ -2,14 +2,14 @@ import { checkEngineSupport } from "../../model/service/engine-api.ts";
 import type { TaskSpec } from "../../model/service/spec.ts";
 
 /**
- * Why an engine with API 1.`minor` cannot run the spec; undefined if it can. The engine itself would silently ignore
- * the field.
+ * Returns the reason why an engine with API 1.`minor` cannot run the spec, or undefined if it can. The engine itself
+ * would silently ignore the field.
  */
 export function unsupportedReason(spec: TaskSpec, minor: number): string | undefined {
   const container = spec.ContainerSpec;
-  if (container.Privileges?.CredentialSpec !== undefined) return "Privileges.CredentialSpec needs a Windows node";
+  if (container.Privileges?.CredentialSpec !== undefined) return "Privileges.CredentialSpec requires a Windows node";
   if (container.Isolation !== undefined && container.Isolation !== "default") {
-    return `Isolation "${container.Isolation}" needs a Windows node`;
+    return `Isolation "${container.Isolation}" requires a Windows node`;
   }
   const foreign = container.Mounts?.find(({ Type }) => !["bind", "volume", "tmpfs"].includes(Type));
   if (foreign !== undefined) return `mounts of type ${foreign.Type} are not supported`;
@@ -23,7 +23,7 @@ export function unsupportedReason(spec: TaskSpec, minor: number): string | undef
 export function droppedReason({ Resources }: TaskSpec, warnings: readonly string[]): string | undefined {
   const left = (field: string, words: RegExp): string | undefined => {
     const warning = warnings.find((one) => words.test(one));
-    return warning === undefined ? undefined : `Resources.${field} cannot be honoured: ${warning}`;
+    return warning === undefined ? undefined : `Resources.${field} cannot be enforced: ${warning}`;
   };
   return (
     ((Resources?.Limits?.NanoCPUs ?? 0) === 0 ? undefined : left("Limits.NanoCPUs", /\bCFS\b/)) ??

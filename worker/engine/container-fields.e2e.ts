@@ -6,8 +6,8 @@ import { DockerEngine } from "./docker.ts";
 import { type FieldCase, fieldCases, kernelCases, unstartedCases } from "./test/container-fields.ts";
 
 /*
- * Tests every field of a container spec on a real Docker Engine, whose socket SKEIN_ENGINE_SOCKET names. Each container
- * is created through DockerEngine and started; `inspect` must then show the requested values.
+ * Tests every container spec field against the real Docker Engine at SKEIN_ENGINE_SOCKET. Each container is created
+ * through DockerEngine and started. `inspect` must then show the requested values.
  */
 
 const socketPath = assertPresent(
@@ -32,7 +32,7 @@ test.each(fieldCases)("$what", async (field) => {
   expect(shown["HostConfig"]).toMatchObject(HostConfig);
 });
 
-test.each(kernelCases)("$what: honoured or refused", async (field) => {
+test.each(kernelCases)("applies or rejects $what", async (field) => {
   const outcome = await made(field).then(
     (shown) => shown["HostConfig"],
     (error: unknown) => isEngineError(error, "refused") && String(error),
@@ -48,7 +48,7 @@ test.each(unstartedCases)("$what", async (field) => {
   expect((await call("GET", `/containers/${id}/json`))["HostConfig"]).toMatchObject(field.body.HostConfig ?? {});
 });
 
-test("a field newer than the oldest engine is honoured or refused by name", async () => {
+test("applies a field that older engines lack, or rejects it by name", async () => {
   const Healthcheck = { Test: ["CMD", "true"], StartPeriod: 1_000_000_000, StartInterval: 5_000_000 };
   const outcome = await made({ what: "", container: { Healthcheck }, body: {} }).then(
     (shown) => shown["Config"],
@@ -62,7 +62,7 @@ test("a field newer than the oldest engine is honoured or refused by name", asyn
   ]).toContainEqual(outcome);
 });
 
-/** Creates and starts the container of a case; returns what `inspect` shows of it. */
+/** Creates and starts the container for a test case, and returns its `inspect` output. */
 async function made(field: FieldCase): Promise<Readonly<Record<string, unknown>>> {
   const id = await create(field);
   await engine.start(id);

@@ -6,18 +6,18 @@ import type { ContainerStatus } from "../container.ts";
 import type { ContainerEvent, Engine, LogLine } from "./engine.ts";
 import type { ContainerPlan } from "./plan.ts";
 
-/** An engine to test, and how the suite makes its containers do things. */
+/** An engine under test, with hooks that control its containers. */
 export interface Subject {
   readonly engine: Engine;
   /** An image with a shell that the engine already has. */
   readonly image: string;
-  /** Spec of a container that runs until SIGTERM ends it. */
+  /** The spec of a container that runs until it receives SIGTERM. */
   readonly sleeper: Partial<ContainerSpec>;
   /** Makes a running container exit with that code. */
   end(name: string, exitCode: number): Promise<void>;
   /** Makes the container print two lines: "out" on stdout, "err" on stderr. */
   printTwo(name: string): Promise<void>;
-  /** Makes the check of a container with `healthcheck` succeed from now on. */
+  /** Makes the container's `healthcheck` succeed from now on. */
   becomeHealthy(name: string): Promise<void>;
   readonly healthcheck: Healthcheck;
   readonly network: EngineNetwork;
@@ -28,7 +28,7 @@ const deadlineMs = 20_000;
 const ownerLabel = "skein.contract";
 const prefix = "skein-contract";
 
-/** Tests that every implementation of Engine must pass: the real Docker Engine and the one in memory. */
+/** Tests that every Engine implementation must pass, both the real Docker Engine and the in-memory fake. */
 export function engineContract(name: string, open: () => Promise<Subject>): void {
   describe(name, () => {
     let subject: Subject;
@@ -74,7 +74,7 @@ export function engineContract(name: string, open: () => Promise<Subject>): void
       }
     }
 
-    test("says that it is there, and what it is", async () => {
+    test("responds to ping and info", async () => {
       await subject.engine.ping();
       const info = await subject.engine.info();
       expect(info).toMatchObject({ os: "linux", architecture: expect.any(String), version: expect.any(String) });
@@ -82,7 +82,7 @@ export function engineContract(name: string, open: () => Promise<Subject>): void
       expect(info.memoryBytes).toBeGreaterThan(1_000_000);
     });
 
-    test("knows which images it has", async () => {
+    test("looks up and removes images", async () => {
       expect(await subject.engine.imageId(subject.image)).toMatch(/^sha256:/);
       expect(await subject.engine.imageId("skein/absent:none")).toBe(undefined);
       await subject.engine.removeImage("skein/absent:none");
@@ -90,7 +90,7 @@ export function engineContract(name: string, open: () => Promise<Subject>): void
       await expect(subject.engine.removeImage(subject.image)).rejects.toMatchObject({ kind: "conflict" });
     });
 
-    test("a container's life", async () => {
+    test("creates, starts, stops and removes a container", async () => {
       const wanted = plan();
       const { engine } = subject;
       const id = await engine.create(wanted);
@@ -111,7 +111,7 @@ export function engineContract(name: string, open: () => Promise<Subject>): void
       expect(await engine.list(ownerLabel)).toEqual([]);
     });
 
-    test("volumes: what there is stays as it is while a container has it, and can be made anew afterwards", async () => {
+    test("keeps a volume unchanged while it is in use, and removes it afterwards", async () => {
       const { engine } = subject;
       const mounting = (o: string): Partial<ContainerSpec> => {
         const Options = { type: "tmpfs", device: "tmpfs", o };
@@ -133,35 +133,35 @@ export function engineContract(name: string, open: () => Promise<Subject>): void
       expect(await engine.volume(volume)).toBe(undefined);
     });
 
-    test("exit codes", async () => {
+    test("reports a container's exit code", async () => {
       const wanted = plan();
       const id = await started(wanted);
       await subject.end(wanted.name, 7);
       expect(await untilState(id, "exited")).toMatchObject({ exitCode: 7, pid: 0 });
     });
 
-    test("SIGKILL ends everything", async () => {
+    test("kills a container with SIGKILL", async () => {
       const id = await started();
       await subject.engine.signal(id, "SIGKILL");
       expect((await untilState(id, "exited")).exitCode).toBe(137);
     });
 
-    test("removing, signalling and looking at what is gone", async () => {
+    test("tolerates remove, signal and inspect of a removed container", async () => {
       const id = await started();
-      await subject.engine.remove(id); // Removes it although it runs.
+      await subject.engine.remove(id); // Force-removes the running container.
       await subject.engine.remove(id);
       await subject.engine.signal(id, "SIGTERM");
       expect(await subject.engine.inspect(id)).toBe(undefined);
       await expect(subject.engine.start(id)).rejects.toMatchObject({ name: "EngineError", kind: "absent" });
     });
 
-    test("a name is taken once", async () => {
+    test("rejects a duplicate container name", async () => {
       const wanted = plan();
       await subject.engine.create(wanted);
       await expect(subject.engine.create(wanted)).rejects.toMatchObject({ kind: "conflict" });
     });
 
-    test("an image that is not there", async () => {
+    test("rejects a missing image", async () => {
       const created = subject.engine.create(plan({ Image: "skein/absent:none" }));
       await expect(created).rejects.toMatchObject({
         kind: "absent",
@@ -169,7 +169,7 @@ export function engineContract(name: string, open: () => Promise<Subject>): void
       });
     });
 
-    test("events tell of the containers with the label", async () => {
+    test("emits events only for containers with the label", async () => {
       const abort = new AbortController();
       const seen = collect(await subject.engine.events(ownerLabel, abort.signal), 3);
       const wanted = plan();
@@ -187,7 +187,7 @@ export function engineContract(name: string, open: () => Promise<Subject>): void
       expect(events[0]?.labels).toMatchObject(wanted.labels);
     });
 
-    test("health is told when it changes", async () => {
+    test("emits an event when a container's health changes", async () => {
       const { engine, healthcheck } = subject;
       const wanted = plan({ ...subject.sleeper, Healthcheck: healthcheck });
       const abort = new AbortController();
@@ -202,7 +202,7 @@ export function engineContract(name: string, open: () => Promise<Subject>): void
       expect(await engine.list(ownerLabel)).toMatchObject([{ state: "running", health: "healthy" }]);
     });
 
-    test("logs by stream, by tail, and as they come", async () => {
+    test("follows logs, and filters them by stream and tail", async () => {
       const wanted = plan();
       const id = await started(wanted);
       const abort = new AbortController();
@@ -221,7 +221,7 @@ export function engineContract(name: string, open: () => Promise<Subject>): void
       expect(last.length).toBe(1);
     });
 
-    test("networks are made once, found, and removed when nobody uses them", async () => {
+    test("creates a network once, lists it, and removes it only when unused", async () => {
       const { engine, network } = subject;
       await engine.ensureNetwork(network, ownerLabel);
       await engine.ensureNetwork(network, ownerLabel);
@@ -236,7 +236,7 @@ export function engineContract(name: string, open: () => Promise<Subject>): void
       expect(await engine.networks(ownerLabel)).toEqual([]);
     });
 
-    test("a network that has changed is made anew; a second leg comes before the start", async () => {
+    test("recreates a changed network, and connects a second network before the start", async () => {
       const { engine, network } = subject;
       const second = { ...network, name: `${network.name}-2`, subnet: "172.31.252.0/24", gateway: "172.31.252.1" };
       await engine.ensureNetwork(network, ownerLabel);
@@ -249,7 +249,7 @@ export function engineContract(name: string, open: () => Promise<Subject>): void
       await expect(engine.removeNetwork(second.name)).rejects.toMatchObject({ kind: "conflict" });
     });
 
-    test("everything it throws is an EngineError", async () => {
+    test("throws only EngineError", async () => {
       const failures = [
         subject.engine.start("absent"),
         subject.engine.connect("absent", { network: { ...subject.network, name: "absent" }, address: "" }),

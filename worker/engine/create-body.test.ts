@@ -25,7 +25,7 @@ function planOf(container: Partial<ContainerSpec>, task: Partial<TaskSpec> = {})
   };
 }
 
-test("the least that a container needs", () => {
+test("builds a minimal create request", () => {
   expect(createBody(planOf({}))).toEqual({
     Image: "busybox:latest",
     Labels: { a: "b" },
@@ -37,7 +37,7 @@ test.each([...fieldCases, ...kernelCases, ...unstartedCases])("$what", ({ contai
   expect(createBody(planOf(container, task))).toMatchObject(body);
 });
 
-test("every field of the container spec has its case", () => {
+test("has a test case for every container spec field", () => {
   const named = new Set(fieldCases.flatMap(({ container = {} }) => Object.keys(container)));
   const missing = Object.keys(allFields).filter((name) => !named.has(name));
   expect(missing.sort()).toEqual([...workerFields, "Image"].sort());
@@ -46,7 +46,7 @@ test("every field of the container spec has its case", () => {
 test.each([
   ["below what the engine takes", 1_000_000, undefined],
   ["above the limit, which the engine would refuse", 32_000_000, 16_000_000],
-])("a reservation %s stays with the scheduler", (_, reserved, limit) => {
+])("does not pass a reservation %s to the engine", (_, reserved, limit) => {
   const Limits = limit === undefined ? {} : { MemoryBytes: limit };
   const plan = planOf({}, { Resources: { Limits, Reservations: { MemoryBytes: reserved } } });
   expect(createBody(plan)["HostConfig"]).not.toHaveProperty("MemoryReservation");
@@ -61,12 +61,12 @@ test.each([
   expect(createBody(plan)["HostConfig"]).toMatchObject({ CpuPeriod: 100_000, ...body });
 });
 
-test("no limit of processes is none", () => {
+test("omits the PID limit when it is unlimited", () => {
   const plan = planOf({}, { Resources: { Limits: { Pids: -1 } } });
   expect(createBody(plan)["HostConfig"]).not.toHaveProperty("PidsLimit");
 });
 
-test("the first leg is given at creation, our resolver comes before the user's", () => {
+test("attaches the first network at creation, and lists Skein's DNS server before the user's", () => {
   const plan = {
     ...planOf({ DNSConfig: { Nameservers: ["9.9.9.9"] } }),
     networking: {
@@ -85,7 +85,7 @@ test("the first leg is given at creation, our resolver comes before the user's",
   });
 });
 
-test("the engine's own networks give addresses themselves", () => {
+test("lets the engine assign addresses on its own networks", () => {
   const host = { ...network, name: "host", driver: "host", subnet: "" };
   const plan = { ...planOf({}), networking: { attachments: [{ network: host, address: "" }], dns: [] } };
   expect(createBody(plan)).toMatchObject({
@@ -94,14 +94,14 @@ test("the engine's own networks give addresses themselves", () => {
   });
 });
 
-test("secrets and configs are read-only binds", () => {
+test("mounts secrets and configs as read-only binds", () => {
   const plan = { ...planOf({}), files: [{ source: "/run/s/1", target: "/run/secrets/key" }] };
   expect(createBody(plan)["HostConfig"]).toMatchObject({
     Mounts: [{ Type: "bind", Source: "/run/s/1", Target: "/run/secrets/key", ReadOnly: true }],
   });
 });
 
-test("what newer engines know of mounts is said to them", () => {
+test("passes mount options that only newer engines support", () => {
   const bind = { CreateMountpoint: true, ReadOnlyNonRecursive: true, ReadOnlyForceRecursive: true };
   const mounts = [
     { Type: "bind", Source: "/a", Target: "/b", BindOptions: bind } as const,
@@ -110,7 +110,7 @@ test("what newer engines know of mounts is said to them", () => {
   expect(createBody(planOf({ Mounts: mounts }))["HostConfig"]).toMatchObject({ Mounts: mounts });
 });
 
-test("swappiness -1 is the machine's own", () => {
+test("omits swappiness -1, which means the host's default", () => {
   const body = createBody(planOf({}, { Resources: { MemorySwappiness: -1 } }));
   expect(body["HostConfig"]).not.toHaveProperty("MemorySwappiness");
 });

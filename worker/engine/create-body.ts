@@ -13,7 +13,8 @@ import { mountOf, tmpfsOf } from "./mount-body.ts";
 import type { ContainerPlan } from "./plan.ts";
 
 /**
- * The Docker API's ContainerCreate body for a planned container. Absent fields are left to the engine and the image.
+ * Builds the Docker API's ContainerCreate body for a planned container. Omitted fields default to the engine's or
+ * image's values.
  */
 export function createBody(plan: ContainerPlan): Readonly<Record<string, unknown>> {
   const spec = plan.spec.ContainerSpec;
@@ -40,8 +41,8 @@ export function createBody(plan: ContainerPlan): Readonly<Record<string, unknown
 }
 
 /**
- * One network connection, as /networks/…/connect and ContainerCreate take it. Without an address the engine assigns
- * one, as on its own networks.
+ * Builds the settings of one network endpoint for /networks/…/connect and ContainerCreate. Without an address, the
+ * engine assigns one.
  */
 export function endpointSettings({
   address,
@@ -57,7 +58,7 @@ export function endpointSettings({
 }
 
 const nanosPerSecond = 1_000_000_000;
-/** The least memory that the engine accepts, as a limit and as a reservation. */
+/** The smallest memory limit or reservation that the engine accepts. */
 const memoryMin = 6 * 1024 * 1024;
 
 function hostConfig({ spec: task, networking, files }: ContainerPlan): Readonly<Record<string, unknown>> {
@@ -83,21 +84,21 @@ function hostConfig({ spec: task, networking, files }: ContainerPlan): Readonly<
     OomScoreAdj: spec.OomScoreAdj,
     SecurityOpt: nonEmpty(securityOptions(spec.Privileges)),
     ExtraHosts: nonEmpty((spec.Hosts ?? []).flatMap(extraHosts)),
-    // Skein's DNS server first: it knows the tasks, and leaves other names to the service's own DNS servers, if there
-    // are any.
+    // Skein's DNS server comes first. It resolves task names, and leaves other names to the service's own DNS servers,
+    // if any.
     Dns: nonEmpty([...networking.dns, ...(spec.DNSConfig?.Nameservers ?? [])]),
     DnsSearch: spec.DNSConfig?.Search,
     DnsOptions: nonEmpty([...(networking.dnsOptions ?? []), ...(spec.DNSConfig?.Options ?? [])]),
-    // Without a name these options are for the engine's default log driver.
+    // Without a driver name, the options apply to the engine's default log driver.
     LogConfig: task.LogDriver && { Type: task.LogDriver.Name ?? "", Config: task.LogDriver.Options ?? {} },
     Isolation: spec.Isolation === "default" ? "default" : undefined,
     NetworkMode: networking.attachments[0]?.network.name ?? "none",
-    // The engine never restarts a container: managers decide about restarts, and create a new task for each.
+    // The engine must never restart a container, because the managers handle restarts by creating a new task.
     RestartPolicy: { Name: "no" },
   });
 }
 
-/** Fields that Docker's API has for containers but not for services, which set them by labels. */
+/** Container fields that Docker's service API lacks. Services set them through labels. */
 function ofLabels(labels: Labels): Readonly<Record<string, unknown>> {
   const devices = parseDevices(labels).map(({ pathOnHost, pathInContainer, permissions }) => {
     return { PathOnHost: pathOnHost, PathInContainer: pathInContainer, CgroupPermissions: permissions };
@@ -124,20 +125,19 @@ function resources({ Resources }: TaskSpec): Readonly<Record<string, unknown>> {
     MemoryReservation: reserved >= memoryMin && reserved <= (limit ?? reserved) ? reserved : undefined,
     PidsLimit: pids > 0 ? Math.min(pids, pidsMax) : undefined,
     MemorySwap: swapOf(limit, Resources?.SwapBytes),
-    // -1 stands for the machine's own setting.
+    // -1 means the host's default.
     MemorySwappiness: Resources?.MemorySwappiness === -1 ? undefined : Resources?.MemorySwappiness,
   };
 }
 
-/** The largest limit that a kernel accepts; none can have more processes. */
+/** The kernel's maximum number of processes, and the largest limit that it accepts. */
 const pidsMax = 4_194_304;
 const cpuPeriodMicros = 100_000;
-/** The quota of a million processors. */
+/** The quota for one million CPUs. */
 const cpuQuotaMicrosMax = cpuPeriodMicros * 1_000_000;
 
 /**
- * The CPU limit as a quota of each period. As a number of processors (`NanoCpus`), the engine would refuse more than
- * its machine has.
+ * Expresses the CPU limit as a CFS quota. With `NanoCpus`, the engine would reject a limit above the host's CPU count.
  */
 function cpuShare(nanoCpus: number): Readonly<Record<string, unknown>> {
   if (nanoCpus === 0) return {};
@@ -145,13 +145,13 @@ function cpuShare(nanoCpus: number): Readonly<Record<string, unknown>> {
   return { CpuPeriod: cpuPeriodMicros, CpuQuota: Math.min(quota, cpuQuotaMicrosMax) };
 }
 
-/** The API's MemorySwap, which is memory and swap together; -1 means no limit. */
+/** Returns the API's MemorySwap, which is memory plus swap. -1 means unlimited. */
 function swapOf(memory: number | undefined, swap: number | undefined): number | undefined {
   if (memory === undefined || swap === undefined) return undefined;
   return swap < 0 || memory + swap >= 2 ** 63 ? -1 : memory + swap;
 }
 
-/** Turns "IP name alias…", as in /etc/hosts, into the engine's "name:IP", one for each name. */
+/** Converts an /etc/hosts line, "IP name alias…", to one "name:IP" entry per name. */
 function extraHosts(line: string): readonly string[] {
   const [address = "", ...names] = line.trim().split(/\s+/);
   return names.map((name) => `${name}:${address}`);
@@ -174,7 +174,7 @@ function securityOptions(privileges: Privileges | undefined): readonly string[] 
   ];
 }
 
-/** The API carries the profile as base64 of its bytes. */
+/** The API carries the seccomp profile as Base64. */
 function decoded(base64: string): string {
   return new TextDecoder().decode(Uint8Array.from(atob(base64), (character) => character.charCodeAt(0)));
 }

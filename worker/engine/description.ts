@@ -2,7 +2,7 @@ import { volumeStoreLabel } from "../../model/cluster/volume.ts";
 import type { NodeDescription } from "../../model/node/node.ts";
 import type { EngineInfo } from "./engine.ts";
 
-/** The node's description for the managers, from its engine's info. */
+/** Builds the node description for the managers from the engine's info. */
 export function descriptionOf(info: EngineInfo, hostname: string): NodeDescription {
   const { unsupportedLimits = [] } = info;
   return {

@@ -5,7 +5,7 @@ import type { PullRequest } from "./engine.ts";
 import { pullQuery } from "./image-reference.ts";
 import { jsonLines } from "./json-lines.ts";
 
-/** A line of the engine's response to a pull. `error` is deprecated since API 1.48. */
+/** A line of the engine's pull response. `error` is deprecated since API 1.48. */
 interface PullLine {
   readonly id?: string;
   readonly status?: string;

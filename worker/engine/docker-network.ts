@@ -8,8 +8,8 @@ import type { NetworkAnswer } from "./docker-shapes.ts";
 import { explained, withConfig } from "./local-network.ts";
 
 /**
- * Creates the network unless the engine already has it as wanted. An outdated one is replaced, if it is Skein's and no
- * container uses it.
+ * Creates the network unless the engine already has a matching one. An outdated network is replaced if Skein owns it
+ * and no container uses it.
  */
 export async function ensureDockerNetwork(http: DockerHttp, network: EngineNetwork, ownerLabel: string): Promise<void> {
   if (isPredefined(network)) return;
@@ -21,20 +21,21 @@ export async function ensureDockerNetwork(http: DockerHttp, network: EngineNetwo
   try {
     await http.call({ method: "POST", path: "/networks/create", body });
   } catch (error) {
-    // An earlier call may have created the network although its answer got lost.
+    // An earlier call may have created the network even though its response was lost.
     const now = isEngineError(error, "conflict") ? await inspect(http, network.name) : undefined;
     if (now === undefined || !isSame(now, network)) throw explained(error, network);
   }
 }
 
 /**
- * Older versions created attachable networks, and the flag cannot be changed. Returns whether the network was removed. It stays while any
- * container refers to it, because a stopped container cannot start after its network has got another ID.
+ * Older versions created attachable networks, and the flag cannot be changed. Returns whether the network was removed.
+ * The network is kept while any container refers to it, because a stopped container cannot start after its network's ID
+ * has changed.
  */
 async function removeIfAttachable(http: DockerHttp, found: NetworkAnswer, ownerLabel: string): Promise<boolean> {
   if (found.Attachable !== true || found.Labels?.[ownerLabel] === undefined) return false;
   const query = { all: "1", limit: "1", filters: JSON.stringify({ network: [found.Name, found.Id] }) };
-  const users = (await http.call({ path: "/containers/json", query })) as readonly unknown[]; // The Docker API's answer.
+  const users = (await http.call({ path: "/containers/json", query })) as readonly unknown[]; // The cast matches the Docker API.
   if (users.length > 0) return false;
   try {
     await removeDockerNetwork(http, found.Name);
@@ -45,15 +46,17 @@ async function removeIfAttachable(http: DockerHttp, found: NetworkAnswer, ownerL
   }
 }
 
-/** Whether every engine has this network by itself. */
+/** Whether the network is one of the engine's built-in networks. */
 function isPredefined({ name, driver }: EngineNetwork): boolean {
   return name === driver && ["host", "none", "bridge"].includes(name);
 }
 
-/** The network of exactly this name. Where there is none, the engine takes a name such as "db" for the start of an id. */
+/**
+ * Inspects the network with exactly this name. If there is none, the engine treats a name such as "db" as an ID prefix.
+ */
 async function inspect(http: DockerHttp, name: string): Promise<NetworkAnswer | undefined> {
   try {
-    const found = (await http.call({ path: `/networks/${encodeURIComponent(name)}` })) as NetworkAnswer; // The Docker API's answer.
+    const found = (await http.call({ path: `/networks/${encodeURIComponent(name)}` })) as NetworkAnswer; // The cast matches the Docker API.
     return found.Name === name ? found : undefined;
   } catch (error) {
     if (isEngineError(error, "absent") || /based on ID prefix/.test(getErrorMessage(error))) return undefined;
@@ -61,12 +64,15 @@ async function inspect(http: DockerHttp, name: string): Promise<NetworkAnswer | 
   }
 }
 
-/** Docker Engine 29 shows the subnets of a config-only network only in the networks that are made from it, so one is made for a moment. */
+/**
+ * Docker Engine 29 shows a config-only network's subnets only on networks created from it, so this creates a temporary
+ * network.
+ */
 async function readConfig(http: DockerHttp, name: string, network: EngineNetwork): Promise<NetworkAnswer | undefined> {
   const config = await inspect(http, name);
   if (config?.ConfigOnly !== true || (config.IPAM.Config ?? []).length > 0) return config;
   const body = { Name: `skein_config_${network.name}`, Driver: network.driver, ConfigFrom: { Network: name } };
-  await removeDockerNetwork(http, body.Name); // A crash may have left it.
+  await removeDockerNetwork(http, body.Name); // A crash may have left the temporary network behind.
   try {
     await http.call({ method: "POST", path: "/networks/create", body });
     const made = await inspect(http, body.Name);
@@ -80,7 +86,10 @@ async function readConfig(http: DockerHttp, name: string, network: EngineNetwork
 
 async function discard(http: DockerHttp, found: NetworkAnswer, ownerLabel: string): Promise<void> {
   if (found.Labels?.[ownerLabel] === undefined) {
-    throw new EngineError("conflict", `network ${found.Name} exists on this engine and is not Skein's`);
+    throw new EngineError(
+      "conflict",
+      `network ${found.Name} already exists on this engine and is not managed by Skein`,
+    );
   }
   await removeDockerNetwork(http, found.Name);
 }
@@ -91,7 +100,7 @@ export async function removeDockerNetwork(http: DockerHttp, name: string): Promi
     const found = await inspect(http, name);
     if (found !== undefined) await http.call({ method: "DELETE", path: `/networks/${found.Id}` });
   } catch (error) {
-    // The engine answers 403 if containers use the network.
+    // The engine responds with 403 if containers use the network.
     if (error instanceof EngineError && /active endpoints/.test(error.message)) {
       throw new EngineError("conflict", error.message, error);
     }
@@ -100,7 +109,7 @@ export async function removeDockerNetwork(http: DockerHttp, name: string): Promi
 }
 
 function isSame(found: NetworkAnswer, wanted: EngineNetwork): boolean {
-  // Engines change the settings of these, but the label tells which network of the swarm it was made for.
+  // Engines modify the settings of local networks, so the label identifies the swarm network instead.
   const id = localDrivers.includes(wanted.driver) ? wanted.labels["skein.network"] : undefined;
   if (id !== undefined) return found.Labels?.["skein.network"] === id;
   const subnets = (found.IPAM.Config ?? []).map(({ Subnet }) => Subnet);
@@ -123,7 +132,8 @@ function createBody(network: EngineNetwork, ownerLabel: string): Readonly<Record
     CheckDuplicate: true,
     Driver: driver,
     Internal: internal,
-    // When the engine leaves a swarm of its own, it disconnects all containers from attachable networks, even from local ones.
+    // When the engine leaves its built-in swarm, it disconnects all containers from attachable networks, even local
+    // ones.
     Attachable: false,
     IPAM: { Driver: ipamDriver, Config: pools },
     ...(network.ipv6 !== undefined && { EnableIPv6: true }),

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { containerStatus, type InspectAnswer } from "./docker-shapes.ts";
 
-test("an image's TCP ports are read, in whatever form an engine leaves out what there is none of", () => {
+test("reads an image's TCP ports, and accepts null or missing fields", () => {
   const state = { Status: "running", Running: true, Pid: 42, ExitCode: 0, Error: "", OOMKilled: false };
   const exposed = (ExposedPorts?: InspectAnswer["Config"]["ExposedPorts"]) => {
     const Config = { Labels: null, ...(ExposedPorts !== undefined && { ExposedPorts }) };

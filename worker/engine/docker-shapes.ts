@@ -4,8 +4,8 @@ import type { ContainerNetwork, ContainerState, ContainerStatus, Health } from "
 import type { ContainerEvent, ContainerListing, EngineInfo } from "./engine.ts";
 
 /*
- * The answers of the Docker API (1.41), with the fields that Skein reads, and their conversion into Skein's types. Go
- * writes absent lists and maps as null.
+ * Docker API (1.41) response types with the fields that Skein reads, and their conversion to Skein's types. Go encodes
+ * absent lists and maps as null.
  */
 
 export interface InspectAnswer {
@@ -16,7 +16,7 @@ export interface InspectAnswer {
     readonly Hostname?: string;
     readonly StopSignal?: string;
     readonly Tty?: boolean;
-    /** By port and protocol: "80/tcp". */
+    /** Keyed by port and protocol, such as "80/tcp". */
     readonly ExposedPorts?: Readonly<Record<string, unknown>> | null;
   };
   readonly State: {
@@ -44,7 +44,7 @@ export interface InspectAnswer {
 
 export interface CreateAnswer {
   readonly Id: string;
-  /** Tells, among other things, which requested limits the engine did not apply. */
+  /** Includes any requested limits that the engine did not apply. */
   readonly Warnings?: readonly string[] | null;
 }
 
@@ -52,7 +52,7 @@ export interface ListAnswer {
   readonly Id: string;
   readonly Names: readonly string[] | null;
   readonly State: string;
-  /** Such as "Up 2 minutes (healthy)". Only this field of the list tells the health. */
+  /** Such as "Up 2 minutes (healthy)". This is the only field of a listing that shows the health. */
   readonly Status: string;
   readonly Labels: Readonly<Record<string, string>> | null;
 }
@@ -183,7 +183,7 @@ function remappedRoot({ DockerRootDir }: InfoAnswer): Pick<EngineInfo, "remapped
   return uid === undefined ? {} : { remappedRoot: { uid: Number(uid), gid: Number(gid) } };
 }
 
-/** Undefined for an event that does not concern a task's container. */
+/** Returns undefined for an event that is irrelevant to a task's container. */
 export function containerEvent(answer: EventAnswer): ContainerEvent | undefined {
   const action = actionOf(answer.Action);
   if (answer.Type !== "container" || action === undefined) return undefined;
@@ -204,7 +204,7 @@ function healthOf(status: string | undefined): Health {
   return status === "starting" || status === "healthy" || status === "unhealthy" ? status : "none";
 }
 
-/** The port of "80/tcp"; none for other protocols. */
+/** Returns the port number of a value such as "80/tcp", or nothing for other protocols. */
 function tcpPort(exposed: string): readonly number[] {
   const [port, protocol] = exposed.split("/");
   return protocol === "tcp" ? [Number(port)] : [];

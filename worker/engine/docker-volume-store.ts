@@ -20,9 +20,9 @@ interface RunningContainer {
   readonly Mounts?: readonly { readonly Name?: string }[] | null;
 }
 
-/** Engines lose events in bursts, so the volumes are also listed at this interval. */
+/** Engines drop events during bursts, so the volumes are also listed at this interval. */
 const relistMs = 5 * 60_000;
-/** No event announces the first file in a volume, so volumes without files are checked at this interval. */
+/** The engine emits no event for the first file in a volume, so empty volumes are checked at this interval. */
 const recheckMs = 3_000;
 
 /** Docker Engine's volumes. Their files are read from the host's file system. */
@@ -71,7 +71,7 @@ export class DockerVolumeStore implements VolumeStore {
           return convertVolume(volume, withoutFiles.has(volume) ? unwritten : "data");
         });
         const isWatchingFiles = withoutFiles.size > 0;
-        // A thousand empty volumes are checked ten times less often.
+        // With 1,000 empty volumes, the interval is ten times longer.
         const delayMs = isWatchingFiles ? Math.max(recheckMs, 30 * withoutFiles.size) : relistMs;
         await changes.wait(delayMs, { forContainers: isWatchingFiles });
       }
@@ -86,7 +86,7 @@ export class DockerVolumeStore implements VolumeStore {
     try {
       return await measureDirectory(directory, (await stat(directory)).dev, signal);
     } catch {
-      return undefined; // The time is up, or the volume was removed.
+      return undefined; // The measurement timed out, or the volume was removed.
     }
   }
 
@@ -112,13 +112,13 @@ class VolumeEvents {
 
   constructor(stream: AsyncIterable<Buffer>) {
     const fail = (cause?: unknown): void => {
-      this.#failure = new EngineError("away", "the engine ended its event stream", cause);
+      this.#failure = new EngineError("away", "the engine closed its event stream", cause);
       this.#onEvent();
     };
     this.#read(stream).then(fail, fail);
   }
 
-  /** The named volumes that were created or removed, and whether a container has started or exited. */
+  /** Returns the named volumes that were created or removed, and whether a container has started or exited. */
   take(): { readonly volumes: ReadonlySet<string>; readonly containers: boolean } {
     if (this.#failure !== undefined) throw this.#failure;
     const changed = { volumes: this.#volumes, containers: this.#containers };
@@ -154,8 +154,8 @@ class VolumeEvents {
 }
 
 /**
- * Identifies an engine's data directory. The engine's id alone is not enough: before version 23 it is stored in
- * /etc/docker, and so survives the loss of the data directory.
+ * Identifies an engine's data directory. The engine ID alone is not enough, because before version 23 it is stored in
+ * /etc/docker and survives the loss of the data directory.
  */
 export async function storeIdOf({
   ID,
@@ -183,7 +183,7 @@ function directoryOf({ Driver, Options, Mountpoint }: ListedVolume): string | un
   return o.split(",").some((option) => option === "bind" || option === "rbind") ? device : undefined;
 }
 
-/** A directory that cannot be read counts as data. A directory that does not exist is empty. */
+/** An unreadable directory is assumed to contain data. A missing directory is empty. */
 async function isEmpty(directory: string | undefined): Promise<boolean> {
   if (directory === undefined) return false;
   try {
@@ -194,13 +194,13 @@ async function isEmpty(directory: string | undefined): Promise<boolean> {
   }
 }
 
-/** Adds up the sizes of the files, as `docker system df` does. Follows no symbolic link, and stays on one file system. */
+/** Adds up the file sizes, as `docker system df` does. Does not follow symbolic links or cross file systems. */
 async function measureDirectory(root: string, device: number, signal: AbortSignal): Promise<number> {
   let bytes = 0;
   const hardLinks = new Set<number>();
   const directories = [root];
   for (let directory = directories.pop(); directory !== undefined; directory = directories.pop()) {
-    // Applications remove files during the walk.
+    // Applications may remove files during the walk.
     for await (const entry of await opendir(directory).catch(() => [])) {
       signal.throwIfAborted();
       const path = join(directory, entry.name);

@@ -4,8 +4,8 @@ import { engineContract } from "./contract.ts";
 import { DockerEngine } from "./docker.ts";
 
 /*
- * Runs the engine contract on a real Docker Engine, whose socket SKEIN_ENGINE_SOCKET names. Its image
- * SKEIN_ENGINE_IMAGE (by default busybox:latest) must have a shell. The test removes everything that it created.
+ * Runs the engine contract against the real Docker Engine at SKEIN_ENGINE_SOCKET. The image SKEIN_ENGINE_IMAGE (default
+ * busybox:latest) must have a shell. The test removes everything that it creates.
  */
 
 const socketPath = assertPresent(
@@ -15,8 +15,8 @@ const socketPath = assertPresent(
 const image = process.env["SKEIN_ENGINE_IMAGE"] ?? "busybox:latest";
 
 /**
- * The container's script. Files tell it what to print and how to end. It traps SIGTERM, which a shell as process 1
- * would ignore.
+ * The container's script. Files control what it prints and how it exits. It traps SIGTERM, which a shell running as PID
+ * 1 would ignore.
  */
 const script = `
 trap 'exit 143' TERM
@@ -47,7 +47,7 @@ engineContract("the Docker Engine", async () => ({
   close: async () => undefined,
 }));
 
-/** Like docker exec. The interface Engine has no such call, because workers do not need it. */
+/** Like docker exec. The Engine interface has no exec, because workers do not need it. */
 async function order(name: string, command: string): Promise<void> {
   const { Id } = await post(`/containers/${name}/exec`, { Cmd: ["/bin/sh", "-c", command] });
   await post(`/exec/${Id}/start`, { Detach: true });

@@ -39,7 +39,7 @@ import { withManagedPlugins } from "./managed-plugins.ts";
 import type { ContainerPlan } from "./plan.ts";
 import { relabel } from "./selinux.ts";
 
-/** Docker Engine, 20.10 or newer, behind a unix socket. Its answers are cast to the types in docker-shapes.ts. */
+/** A client for Docker Engine 20.10 or newer on a Unix socket. Responses are cast to the types in docker-shapes.ts. */
 export class DockerEngine implements Engine {
   readonly volumeStore: DockerVolumeStore;
   readonly #http: DockerHttp;
@@ -74,7 +74,7 @@ export class DockerEngine implements Engine {
     const event = ["reload", "enable", "disable", "remove"];
     const query = { filters: JSON.stringify({ type: ["daemon", "plugin"], event }) };
     const news = await this.#http.open({ path: "/events", query, signal: this.#closed.signal, endless: true });
-    // Called at an event, and at the end of the stream.
+    // Invalidates the cache on any event, and when the stream closes.
     const forget = (): void => {
       this.#info = undefined;
       news.destroy();
@@ -134,7 +134,7 @@ export class DockerEngine implements Engine {
 
   async signal(containerId: string, signal: string): Promise<void> {
     const call = this.#http.call({ method: "POST", path: `/containers/${containerId}/kill`, query: { signal } });
-    // 409: the container does not run any more, which was the purpose of the signal.
+    // 409 means that the container has already stopped, which was the goal.
     await unless("absent", unless("conflict", call));
   }
 
@@ -144,7 +144,7 @@ export class DockerEngine implements Engine {
   }
 
   async removeImage(idOrName: string): Promise<void> {
-    // Removed by id, because the engine stores no name that has both a tag and a digest.
+    // Removes by ID, because the engine does not store names that have both a tag and a digest.
     const id = await this.imageId(idOrName);
     if (id !== undefined) await unless("absent", this.#http.call({ method: "DELETE", path: `/images/${id}` }));
   }
@@ -179,7 +179,7 @@ export class DockerEngine implements Engine {
   }
 
   async *logs(containerId: string, request: LogRequest, signal: AbortSignal): AsyncIterable<LogLine> {
-    // With the time limit of the log request itself, not the shorter one of `inspect`: a user waits for the log.
+    // Uses the log request's timeout instead of the shorter `inspect` timeout, because a user is waiting for the log.
     const answer = await unless("absent", this.#http.call({ path: `/containers/${containerId}/json`, signal }));
     if (answer === undefined) throw new EngineError("absent", `No such container: ${containerId}`);
     const { tty } = containerStatus(answer as InspectAnswer);
@@ -248,10 +248,10 @@ async function* eventsOf(response: AsyncIterable<Buffer>): AsyncIterable<Contain
     const event = containerEvent(line as EventAnswer);
     if (event !== undefined) yield event;
   }
-  throw new EngineError("away", "the engine ended its event stream");
+  throw new EngineError("away", "the engine closed its event stream");
 }
 
-/** The answer; undefined if the call failed with an EngineError of that kind. */
+/** Returns the response, or undefined if the call failed with an EngineError of that kind. */
 async function unless(kind: EngineFailure, answer: Promise<unknown>): Promise<unknown> {
   try {
     return (await answer) ?? true;

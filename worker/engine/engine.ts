@@ -6,65 +6,73 @@ import type { ContainerState, ContainerStatus, Health } from "../container.ts";
 import type { ContainerPlan } from "./plan.ts";
 import type { VolumeStore } from "./volume-store.ts";
 
-/**
- * The container engine of one machine, with only the calls that a worker needs. They throw EngineError and nothing
- * else.
- */
+/** A host's container engine, with only the methods that a worker needs. They throw only EngineError. */
 export interface Engine {
   readonly volumeStore: VolumeStore;
-  /** Resolves if the engine answers within a few seconds. */
+  /** Resolves if the engine responds within a few seconds. */
   ping(): Promise<void>;
   info(): Promise<EngineInfo>;
-  /** The id of the image that has this name on this machine; undefined if there is none. */
+  /** Returns the ID of the local image with this name, or undefined if there is none. */
   imageId(image: string): Promise<string | undefined>;
-  /** The digest with which this image was pulled or pushed; undefined if it was only built or loaded on this host. */
+  /**
+   * Returns the digest with which this image was pulled or pushed, or undefined if it was only built or loaded locally.
+   */
   registryDigest(image: string): Promise<string | undefined>;
   /** Has no time limit once the registry has responded. */
   pull(image: string, request: PullRequest): Promise<void>;
-  /** Throws "conflict" while a container uses the image, or if it has got another name. Does nothing if it is gone. */
+  /**
+   * Throws "conflict" while a container uses the image, or if the image has another tag. Does nothing if it does not
+   * exist.
+   */
   removeImage(idOrName: string): Promise<void>;
   /**
-   * Creates the container on its first network, and returns its id; `connect` adds the other networks before the start.
-   * Filling a new volume can take long: with `patience` the call waits until that signal aborts, as long as the engine
-   * answers pings.
+   * Creates the container on its first network, and returns its ID. `connect` adds the other networks before the start.
+   * Populating a new volume can be slow, so with `waitSignal` the call waits until that signal aborts, as long as the
+   * engine responds to pings.
    */
   create(plan: ContainerPlan, patience?: AbortSignal): Promise<string>;
-  /** Gives files that the container mounts its SELinux label. */
+  /** Applies the container's SELinux label to files that it mounts. */
   relabel?(containerId: string, paths: readonly string[]): Promise<void>;
   connect(containerId: string, leg: EngineAttachment): Promise<void>;
-  /** Does nothing if the container runs already. `patience` as for `create`: a volume's server may be slow, or dead. */
+  /**
+   * Does nothing if the container is already running. `waitSignal` works as in `create`, because a volume's server may
+   * be slow or down.
+   */
   start(containerId: string, patience?: AbortSignal): Promise<void>;
-  /** Sends a signal; does nothing if the container does not run or is gone. */
+  /** Sends a signal. Does nothing if the container is not running or does not exist. */
   signal(containerId: string, signal: string): Promise<void>;
-  /** Removes the container and its anonymous volumes, even if it runs. Does nothing if it is gone. */
+  /** Force-removes the container and its anonymous volumes. Does nothing if it does not exist. */
   remove(containerId: string): Promise<void>;
   /** Like `events`, for one container that has none of Skein's labels. */
   containerEvents?(containerId: string, signal: AbortSignal): Promise<AsyncIterable<ContainerEvent>>;
   inspect(containerIdOrName: string): Promise<ContainerStatus | undefined>;
-  /** All containers with that label, whatever their state. */
+  /** Lists all containers with the label, in any state. */
   list(label: string): Promise<readonly ContainerListing[]>;
-  /** Events of containers with that label from now on, until the signal aborts. Throws when the engine goes away. */
+  /**
+   * Streams the events of containers with the label until the signal aborts. Throws when the engine becomes
+   * unavailable.
+   */
   events(label: string, signal: AbortSignal): Promise<AsyncIterable<ContainerEvent>>;
   logs(containerId: string, request: LogRequest, signal: AbortSignal): AsyncIterable<LogLine>;
-  /** The volume of that name, with the containers that mount it, whatever their state. Undefined if there is none. */
+  /** Returns the volume and the containers that mount it, in any state. Returns undefined if it does not exist. */
   volume(name: string): Promise<EngineVolume | undefined>;
-  /** Throws "conflict" while a container mounts the volume, whatever its state. Does nothing if the volume is gone. */
+  /** Throws "conflict" while a container in any state mounts the volume. Does nothing if the volume does not exist. */
   removeVolume(name: string): Promise<void>;
   networks(label: string): Promise<readonly NetworkListing[]>;
   hasNetwork(name: string): Promise<boolean>;
   /**
-   * Creates the network, with `ownerLabel` beside its own labels, unless the engine has it already. Throws "conflict"
-   * if another network has its name and cannot be replaced.
+   * Creates the network with `ownerLabel` added to its labels, unless it already exists. Throws "conflict" if another
+   * network has its name and cannot be replaced.
    */
   ensureNetwork(network: EngineNetwork, ownerLabel: string): Promise<void>;
-  /** Throws "conflict" while containers use the network. Does nothing if it is gone. */
+  /** Throws "conflict" while containers use the network. Does nothing if it does not exist. */
   removeNetwork(name: string): Promise<void>;
   /** Closes the connections to the engine. */
   close(): void;
 }
 
 export interface PullRequest {
-  /** The value of the header X-Registry-Auth: JSON in base64url. */
+  /** The value of the X-Registry-Auth header: base64url-encoded JSON. */
   readonly registryAuth: string | undefined;
   readonly signal: AbortSignal;
   /** The first event follows the registry's first response. */
@@ -89,14 +97,14 @@ export interface EngineInfo {
   readonly genericResources: readonly GenericResource[];
   readonly labels: Labels;
   readonly plugins: readonly { readonly type: string; readonly name: string }[];
-  /** The folder where images and the files of containers are kept. */
+  /** The directory that stores images and container file systems. */
   readonly directory: string;
   /** See `VolumeInventory.storeId`. */
   readonly volumeStoreId?: string;
   /** The resource settings that the engine discards, because the kernel cannot enforce them. */
   readonly unsupportedLimits?: readonly LimitName[];
   readonly hasSelinux?: boolean;
-  /** Set with userns-remap: the host's IDs of root in containers. */
+  /** With userns-remap, the host UID and GID of root in containers. */
   readonly remappedRoot?: FileOwner;
 }
 
@@ -108,7 +116,7 @@ export interface FileOwner {
 export interface ContainerListing {
   readonly id: string;
   readonly state: ContainerState;
-  /** Only meaningful while the container runs. */
+  /** Only meaningful while the container is running. */
   readonly health: Health;
   readonly labels: Labels;
 }
@@ -117,7 +125,7 @@ export interface EngineVolume {
   readonly driver: string;
   /** The driver options that the volume was created with. */
   readonly options: Labels;
-  /** The volume's folder on this machine, which shows its content while a container uses it. */
+  /** The volume's mount point on this host. It shows the content while a container uses the volume. */
   readonly folder: string;
   readonly users: readonly VolumeUser[];
 }
@@ -143,7 +151,7 @@ export interface LogRequest {
   readonly stderr: boolean;
   /** "all" or a number. */
   readonly tail: string;
-  /** Unix seconds with fraction, or "". */
+  /** A Unix timestamp in fractional seconds, or an empty string. */
   readonly since: string;
 }
 
@@ -151,6 +159,6 @@ export interface LogLine {
   readonly stream: "stdout" | "stderr";
   /** RFC 3339 with nanoseconds. */
   readonly timestamp: string;
-  /** Includes the line end, if there is one. */
+  /** Includes the trailing newline, if any. */
   readonly text: Uint8Array;
 }

@@ -1,4 +1,7 @@
-/** A queue of values to iterate over while others push them. The iteration ends after `end`, `fail` or the signal. */
+/**
+ * An async queue that consumers iterate over while producers push values. The iteration stops on `end`, `fail` or the
+ * signal.
+ */
 export class Feed<Value> implements AsyncIterable<Value> {
   readonly #values: Value[] = [];
   readonly #branches = new Set<Feed<Value>>();
@@ -30,7 +33,7 @@ export class Feed<Value> implements AsyncIterable<Value> {
     this.end();
   }
 
-  /** Another feed, which also gets every value that is pushed from now on. */
+  /** Returns a new queue that also receives every value pushed from now on. */
   branch(signal: AbortSignal): Feed<Value> {
     const branch = new Feed<Value>(signal);
     if (this.#done) branch.end();

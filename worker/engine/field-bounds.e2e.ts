@@ -6,8 +6,8 @@ import { type BoundCase, refusedCases, takenCases } from "./test/field-bounds.ts
 import { parsedCase } from "./test/parsed-case.ts";
 
 /*
- * Managers must refuse the values that every engine refuses, and no others. field-bounds.test.ts checks this with the
- * managers' parser, this test with a real Docker Engine, whose socket SKEIN_ENGINE_SOCKET names.
+ * Managers must reject exactly the values that every engine rejects. field-bounds.test.ts checks the managers' parser,
+ * and this test checks the real Docker Engine at SKEIN_ENGINE_SOCKET.
  */
 
 const engine = new DockerEngine(
@@ -18,11 +18,11 @@ const name = "skein-bounds";
 afterEach(() => engine.remove(name));
 afterAll(() => engine.close());
 
-test.each(takenCases)("an engine takes $what", async (field) => {
+test.each(takenCases)("the engine accepts $what", async (field) => {
   await expect(run(field)).resolves.toBeUndefined();
 });
 
-test.each(refusedCases)("an engine refuses $what", async (field) => {
+test.each(refusedCases)("the engine rejects $what", async (field) => {
   const refusal = await run(field).then(
     () => "none",
     (error: unknown) => error,

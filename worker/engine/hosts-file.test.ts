@@ -8,7 +8,7 @@ const planOf = (container: object, on = attachments) => ({
   spec: { ContainerSpec: { Image: "x", ...container }, ForceUpdate: 0, Runtime: "container" } as const,
 });
 
-test("a container on several networks is known to itself by its address on the first", () => {
+test("maps the hostname to the first network's address when the container has several networks", () => {
   const lines = hostsFile(planOf({ Hosts: ["192.0.2.1 db"] }), "0123456789abcdef")
     .trimEnd()
     .split("\n");
@@ -21,6 +21,6 @@ test.each([
   ["one network", {}, attachments.slice(0, 1), false],
   ["a file of the user's", { Mounts: [{ Type: "bind", Source: "/x", Target: "/etc/hosts" }] }, undefined, false],
   ["a name that only the engine knows the address of", { Hosts: ["host-gateway host"] }, undefined, false],
-])("with %s", (_, container, on, expected) => {
+])("leaves /etc/hosts to the engine with %s", (_, container, on, expected) => {
   expect(needsHostsFile(planOf(container, on))).toBe(expected);
 });

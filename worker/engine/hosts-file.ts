@@ -12,12 +12,13 @@ const usual = [
 const target = "/etc/hosts";
 
 /**
- * Whether Skein writes the container's /etc/hosts. Programs announce themselves by the address that it has for the container's own name. The
- * engine lists the addresses of all networks in a random order, so with several networks it would be any of them.
+ * Whether Skein writes the container's /etc/hosts. Applications advertise the address that their own hostname resolves
+ * to. The engine lists the addresses of all networks in random order, so with several networks that address would be
+ * arbitrary.
  */
 export function needsHostsFile({ networking, spec }: Pick<ContainerPlan, "networking" | "spec">): boolean {
   const { Hosts = [], Mounts = [] } = spec.ContainerSpec;
-  // The engine alone knows the address that "host-gateway" stands for.
+  // Only the engine can resolve "host-gateway".
   const isPlain = Hosts.every((line) => isIpAddress(line.trim().split(/\s/, 1)[0] ?? ""));
   return (
     networking.attachments.length > 1 &&
@@ -27,7 +28,7 @@ export function needsHostsFile({ networking, spec }: Pick<ContainerPlan, "networ
   );
 }
 
-/** The content of /etc/hosts: the container's name has the address on the user's first network alone. */
+/** Returns the content of /etc/hosts, which maps the hostname only to the address on the user's first network. */
 export function hostsFile(
   { networking, spec }: Pick<ContainerPlan, "networking" | "spec">,
   containerId: string,
@@ -41,7 +42,7 @@ export function hostsFile(
   return [...usual, ...Hosts, ...own, ""].join("\n");
 }
 
-/** "" if the engine chooses it. */
+/** Returns an empty string if the engine assigns the address. */
 function ownAddressOf({ ownAddress, attachments }: ContainerPlan["networking"]): string {
   return ownAddress ?? attachments[0]?.address ?? "";
 }

@@ -6,7 +6,7 @@ import { imageDirectory } from "./image-directory.ts";
 
 let DockerRootDir: string;
 let settings: string;
-/** As Docker Engine 29 answers. */
+/** The response of Docker Engine 29. */
 const DriverStatus = [["driver-type", "io.containerd.snapshotter.v1"]] as const;
 
 beforeEach(() => {
@@ -16,7 +16,7 @@ beforeEach(() => {
 afterEach(() => rmSync(DockerRootDir, { recursive: true }));
 
 test.each([[null], [undefined], [[["Backing Filesystem", "extfs"]] as const]])(
-  "an engine with the driver status %j keeps images in its own folder",
+  "uses the engine's data directory when the driver status is %j",
   (status) => {
     mkdirSync(join(DockerRootDir, "containerd/daemon"), { recursive: true });
     const answer = { DockerRootDir, ...(status !== undefined && { DriverStatus: status }) };
@@ -24,7 +24,7 @@ test.each([[null], [undefined], [[["Backing Filesystem", "extfs"]] as const]])(
   },
 );
 
-test("the machine's containerd keeps images in /var/lib/containerd, unless it is set otherwise", () => {
+test("uses the system containerd's configured root, which defaults to /var/lib/containerd", () => {
   const directory = (): string => imageDirectory({ DockerRootDir, DriverStatus }, settings);
   expect(directory()).toBe("/var/lib/containerd");
   writeFileSync(settings, '#root = "/a"\nversion = 2\n[plugins]\n  root = "/b"\n');
@@ -33,7 +33,7 @@ test("the machine's containerd keeps images in /var/lib/containerd, unless it is
   expect(directory()).toBe("/disk/containerd");
 });
 
-test("a containerd that the engine has started keeps them in the engine's folder", () => {
+test("uses the engine's data directory when the engine started containerd itself", () => {
   const own = join(DockerRootDir, "containerd/daemon");
   mkdirSync(own, { recursive: true });
   expect(imageDirectory({ DockerRootDir, DriverStatus }, settings)).toBe(own);

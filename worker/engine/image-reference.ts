@@ -1,4 +1,4 @@
-/** The query for /images/create. It always has a tag, because without one the engine would pull every tag there is. */
+/** Builds the query for /images/create. It always includes a tag, because the engine would otherwise pull all tags. */
 export function pullQuery(image: string): { readonly fromImage: string; readonly tag: string } {
   const at = image.indexOf("@");
   if (at >= 0) return { fromImage: withoutTag(image.slice(0, at)), tag: image.slice(at + 1) };
@@ -6,7 +6,7 @@ export function pullQuery(image: string): { readonly fromImage: string; readonly
   return { fromImage: name, tag: name === image ? "latest" : image.slice(name.length + 1) };
 }
 
-/** A colon before the last slash is a port. */
+/** A colon before the last slash separates a registry port, not a tag. */
 function withoutTag(name: string): string {
   const colon = name.lastIndexOf(":");
   return colon > name.lastIndexOf("/") ? name.slice(0, colon) : name;

@@ -1,12 +1,12 @@
 import type { ContainerPlan } from "./plan.ts";
 
-/** From this version on, the engine refuses a container's sysctls of one network interface. */
+/** From this API version on, the engine rejects per-interface sysctls at the container level. */
 const refusingMinor = 48;
 const option = "com.docker.network.endpoint.sysctls";
 
 /**
- * The plan with the sysctls of eth0 where an engine with API 1.`minor` takes them: newer ones with the first network,
- * under a name without the interface's.
+ * Moves eth0's sysctls to where an engine with API 1.`minor` expects them. Newer engines take them as an option of the
+ * first network, with IFNAME in place of the interface name.
  */
 export function withInterfaceSysctls(plan: ContainerPlan, minor: number): ContainerPlan {
   const all = Object.entries(plan.spec.ContainerSpec.Sysctls ?? {});
@@ -14,7 +14,7 @@ export function withInterfaceSysctls(plan: ContainerPlan, minor: number): Contai
   const [first, ...others] = plan.networking.attachments;
   if (minor < refusingMinor || moved.length === 0 || first === undefined) return plan;
   const settings = moved.map(([name, value]) => `${name.replace(ofFirstInterface, "$1.IFNAME.")}=${value}`);
-  // Later ones win, and those that the user gave for the network are the more exact ones.
+  // Later values win, and the user's per-network values are more specific.
   const given = first.driverOptions?.[option] ?? "";
   const together = [...settings, given].filter((one) => one !== "").join(",");
   const leg = { ...first, driverOptions: { ...first.driverOptions, [option]: together } };

@@ -11,7 +11,7 @@ async function read(text: string, size: number): Promise<readonly unknown[]> {
   return values;
 }
 
-test("values come whole, in whatever pieces their lines do", async () => {
+test("parses each value regardless of how the lines are chunked", async () => {
   const line = fc.json().filter((text) => text.trim() !== "");
   const end = fc.constantFrom("\n", "\r\n", "\n\n");
   await fc.assert(

@@ -4,8 +4,8 @@ import { localDrivers } from "../../model/network/local.ts";
 import type { NetworkAnswer } from "./docker-shapes.ts";
 
 /**
- * The request for a network with the settings of its config-only network, if it names one. They are copied, because
- * the engine takes no labels beside `ConfigFrom`, and Skein knows its networks by labels.
+ * Adds the settings of the network's config-only network, if it has one, to the create request. They are copied,
+ * because the engine accepts no labels together with `ConfigFrom`, and Skein identifies its networks by label.
  */
 export async function withConfig(
   body: Readonly<Record<string, unknown>>,
@@ -16,14 +16,17 @@ export async function withConfig(
   const config = await inspect(configFrom);
   if (config?.ConfigOnly === true)
     return { ...body, IPAM: config.IPAM, Options: config.Options, EnableIPv6: config.EnableIPv6 };
-  const remedy = `run "docker network create --config-only … ${configFrom}" there`;
-  throw new EngineError("refused", `network ${name}: this node has no configuration network ${configFrom}; ${remedy}`);
+  const remedy = `run "docker network create --config-only … ${configFrom}" on that node`;
+  throw new EngineError(
+    "refused",
+    `network ${name}: config-only network ${configFrom} does not exist on this node; ${remedy}`,
+  );
 }
 
-/** The engine's refusal of a network of its own drivers, with the network's name, which the engine leaves out. */
+/** Adds the network's name to an error from one of the engine's built-in drivers, which omit it. */
 export function explained(error: unknown, { name, driver }: EngineNetwork): unknown {
   if (!(error instanceof EngineError) || error.kind === "away" || !localDrivers.includes(driver)) return error;
-  // The engine takes a parent that it does not find for a VLAN that it is to create.
-  const reason = error.message.replace(/invalid subinterface vlan name ([^\s,]+),.*/, "it has no interface $1");
-  return new EngineError(error.kind, `this node cannot make the ${driver} network ${name}: ${reason}`, error);
+  // The engine interprets an unknown parent interface as a VLAN to create.
+  const reason = error.message.replace(/invalid subinterface vlan name ([^\s,]+),.*/, "interface $1 does not exist");
+  return new EngineError(error.kind, `failed to create ${driver} network ${name} on this node: ${reason}`, error);
 }

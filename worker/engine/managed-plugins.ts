@@ -2,7 +2,7 @@ import { isEngineError } from "../../base/docker/error.ts";
 import type { DockerHttp } from "../../base/io/docker-client.ts";
 import type { EngineInfo } from "./engine.ts";
 
-/** An item of `GET /plugins`. A type is such as "docker.volumedriver/1.0". */
+/** An item of `GET /plugins`. A type looks like "docker.volumedriver/1.0". */
 interface PluginAnswer {
   readonly Name: string;
   readonly Enabled: boolean;
@@ -18,7 +18,9 @@ const typeNames: Readonly<Record<string, string>> = {
   logdriver: "Log",
 };
 
-/** Adds the enabled plugins of `docker plugin install`. The engine's `/info` omits them, except for network plugins. */
+/**
+ * Adds the enabled plugins from `docker plugin install`. The engine's `/info` omits them, except for network plugins.
+ */
 export async function withManagedPlugins(http: Pick<DockerHttp, "call">, listed: Plugins): Promise<Plugins> {
   const answer = await http.call({ path: "/plugins" }).catch((error: unknown) => {
     if (isEngineError(error, "away")) throw error;

@@ -3,13 +3,13 @@ import { abortable } from "../../base/io/abortable.ts";
 import type { ReportedVolume, VolumeContent } from "../../model/cluster/volume.ts";
 import type { VolumeStore } from "./volume-store.ts";
 
-/** The volumes of an engine in memory, for tests. */
+/** An in-memory volume store for tests. */
 export class MemoryVolumeStore implements VolumeStore {
   readonly #id = randomUUID();
   readonly #contents = new Map<string, VolumeContent>();
   #changed = Promise.withResolvers<void>();
 
-  /** Creates, changes or, with undefined, removes a volume. */
+  /** Creates or updates a volume, or removes it if `content` is undefined. */
   set(name: string, content: VolumeContent | undefined): void {
     if (content === undefined) this.#contents.delete(name);
     else this.#contents.set(name, content);

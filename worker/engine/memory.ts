@@ -32,38 +32,35 @@ interface Held {
 export type MemoryCall = "pull" | "create" | "start" | "signal" | "remove" | "connect" | "ensureNetwork";
 
 /**
- * An engine in memory, for tests and simulations; it passes the same contract as the real one. Containers run until a
- * test or a signal ends them (exit code 143, or 137 for SIGKILL). If the command is ["stubborn"], only SIGKILL does.
+ * An in-memory engine for tests and simulations. It passes the same contract as the real engine. Containers run until a
+ * test or a signal stops them (exit code 143, or 137 for SIGKILL). A container with the command ["stubborn"] ignores
+ * all signals but SIGKILL.
  */
 export class MemoryEngine implements Engine {
-  /**
-   * Names of the images on the machine, or the id of an image that has lost its name to another. A pull adds images
-   * from `registry`.
-   */
+  /** The names of local images, or the ID of an image whose tag has moved. A pull adds images from `registry`. */
   readonly images = new Set<string>();
   readonly registry = new Set<string>();
-  /** Ids of images by name, on the machine and in the registry, for names that have moved on from their first image. */
+  /** The current image ID of each moved tag, locally and in the registry. */
   readonly #newer = { here: new Map<string, string>(), registry: new Map<string, string>() };
-  /** Pulls do not end, as with a very slow registry. */
+  /** Makes pulls hang, as with a very slow registry. */
   pullsHang = false;
-  /** Pulls fail as if the registry had not answered in time. */
+  /** Makes pulls fail with a registry timeout. */
   isRegistrySilent = false;
   /**
-   * Starts do not end, as with a very slow volume. Meanwhile questions about those containers fail, as with a real
-   * engine.
+   * Makes starts hang, as with a very slow volume. Requests about those containers then fail, as with a real engine.
    */
   startsHang = false;
-  /** Names of containers that `list` contains, but `inspect` cannot describe. */
+  /** The names of containers that `list` returns but `inspect` fails for. */
   readonly damaged = new Set<string>();
-  /** Names of busy containers: `list` contains them, but questions about them time out. */
+  /** The names of containers that `list` returns but for which other requests time out. */
   readonly busy = new Set<string>();
-  /** Every call times out, although the event streams stay open. */
+  /** Makes every call time out, while the event streams stay open. */
   hangs = false;
-  /** The folder of every volume. */
+  /** The mount point of every volume. */
   volumeFolder = "/absent";
   /** Every volume has data. */
   readonly volumeStore = new MemoryVolumeStore();
-  /** Every call that changed something, in order: "create web.1.t1". */
+  /** A log of all mutating calls, such as "create web.1.t1". */
   readonly calls: string[] = [];
   readonly #containers = new Map<string, Held>();
   readonly #byName = new Map<string, Held>();
@@ -84,15 +81,15 @@ export class MemoryEngine implements Engine {
     this.#newer.registry.set(image, id);
   }
 
-  /** Makes the engine stop answering, or answer again. Containers go on, as with live-restore. */
+  /** Makes the engine unavailable or available. Containers keep running, as with live-restore. */
   setAway(away: boolean): void {
     this.#away = away;
     if (!away) return;
-    for (const { feed } of this.#feeds) feed.fail(new EngineError("away", "the engine is away"));
+    for (const { feed } of this.#feeds) feed.fail(new EngineError("away", "the engine is unavailable"));
     this.#feeds.clear();
   }
 
-  /** Ends the container's process, as if it ended by itself. */
+  /** Makes the container's process exit on its own. */
   exit(name: string, exitCode: number): void {
     this.#end(this.#named(name), exitCode);
   }
@@ -157,7 +154,7 @@ export class MemoryEngine implements Engine {
     this.calls.push(`remove image ${image}`);
   }
 
-  /** Images that the registry does not have count as local builds. */
+  /** Images that are not in the registry are treated as local builds. */
   async registryDigest(image: string): Promise<string | undefined> {
     return this.images.has(image) && this.registry.has(image) ? this.#idOf(image) : undefined;
   }
@@ -165,7 +162,7 @@ export class MemoryEngine implements Engine {
   async pull(image: string, { signal }: PullRequest): Promise<void> {
     this.#reach("pull");
     if (this.pullsHang) await aborted(signal);
-    if (this.isRegistrySilent) throw new EngineError("away", "the registry is silent");
+    if (this.isRegistrySilent) throw new EngineError("away", "the registry did not respond");
     if (!this.registry.has(image)) throw new EngineError("absent", `pull access denied for ${image}`);
     this.calls.push(`pull ${image}`);
     const newer = this.#newer.registry.get(image);
@@ -254,7 +251,7 @@ export class MemoryEngine implements Engine {
   async inspect(containerIdOrName: string): Promise<ContainerStatus | undefined> {
     this.#reach();
     const status = this.#find(containerIdOrName)?.status;
-    if (status !== undefined && this.busy.has(status.name)) throw new EngineError("away", "the engine does not answer");
+    if (status !== undefined && this.busy.has(status.name)) throw new EngineError("away", "the engine did not respond");
     if (status === undefined || !this.damaged.has(status.name)) return status;
     throw new EngineError("refused", `RWLayer of container ${status.id} is unexpectedly nil`);
   }
@@ -276,7 +273,7 @@ export class MemoryEngine implements Engine {
   async *logs(containerId: string, request: LogRequest, signal: AbortSignal): AsyncIterable<LogLine> {
     this.#reach();
     const held = this.#require(containerId);
-    if (this.busy.has(held.status.name)) throw new EngineError("away", "the engine does not answer");
+    if (this.busy.has(held.status.name)) throw new EngineError("away", "the engine did not respond");
     const wanted = ({ stream }: LogLine): boolean => request[stream];
     const before = held.lines.filter(wanted);
     // There is no await since `before` was read, so no line is lost in between.
@@ -347,7 +344,7 @@ export class MemoryEngine implements Engine {
     return [...this.#containers.values()].filter(({ plan }) => volumesOf(plan).some(({ Source }) => Source === volume));
   }
 
-  /** As with a real engine, an existing volume stays as it is. */
+  /** As with a real engine, an existing volume is not modified. */
   #ensureVolumes(plan: ContainerPlan): void {
     for (const { Source = "", VolumeOptions } of volumesOf(plan)) {
       const { Name = "", Options = {} } = VolumeOptions?.DriverConfig ?? {};
@@ -368,7 +365,7 @@ export class MemoryEngine implements Engine {
   }
 
   #reach(call?: MemoryCall): void {
-    if (this.#away || this.hangs) throw new EngineError("away", "the engine is away");
+    if (this.#away || this.hangs) throw new EngineError("away", "the engine is unavailable");
     const failure = call === undefined ? undefined : this.#failures.get(call);
     if (call === undefined || failure === undefined) return;
     this.#failures.delete(call);

@@ -1,6 +1,6 @@
 import type { Mount } from "../../model/service/spec.ts";
 
-/** One entry of HostConfig.Mounts. */
+/** Builds one entry of HostConfig.Mounts. */
 export function mountOf(mount: Mount): Readonly<Record<string, unknown>> {
   const { BindOptions: bind, VolumeOptions: volume, TmpfsOptions: tmpfs } = mount;
   return {
@@ -14,7 +14,7 @@ export function mountOf(mount: Mount): Readonly<Record<string, unknown>> {
         Propagation: bind.Propagation ?? "",
         NonRecursive: bind.NonRecursive ?? false,
         ...(bind.CreateMountpoint && { CreateMountpoint: true }),
-        // An engine that does not know this field never makes read-only mounts recursive.
+        // An engine that does not support this field never makes read-only mounts recursive.
         ...(bind.ReadOnlyNonRecursive && { ReadOnlyNonRecursive: true }),
         ...(bind.ReadOnlyForceRecursive && { ReadOnlyForceRecursive: true }),
       },
@@ -33,7 +33,7 @@ export function mountOf(mount: Mount): Readonly<Record<string, unknown>> {
   };
 }
 
-/** HostConfig.Tmpfs: mount options by target. */
+/** Builds HostConfig.Tmpfs, which maps each target to its mount options. */
 export function tmpfsOf(mounts: readonly Mount[]): Readonly<Record<string, string>> | undefined {
   if (mounts.length === 0) return undefined;
   return Object.fromEntries(

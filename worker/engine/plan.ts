@@ -2,20 +2,20 @@ import type { Labels } from "../../model/cluster/meta.ts";
 import type { ContainerNetworking } from "../../model/network/container-networking.ts";
 import type { TaskSpec } from "../../model/service/spec.ts";
 
-/** A container to create: the task's spec, and what only this node knows. */
+/** A container to create: the task's spec plus node-local details. */
 export interface ContainerPlan {
   readonly name: string;
   readonly labels: Labels;
-  /** With its templates expanded. */
+  /** The task's spec with its templates expanded. */
   readonly spec: TaskSpec;
   readonly networking: ContainerNetworking;
-  /** Secrets, configs and the like, as files on this machine to mount into the container. */
+  /** Host files to mount into the container, such as secrets and configs. */
   readonly files: readonly PlannedFile[];
 }
 
 interface PlannedFile {
   readonly source: string;
   readonly target: string;
-  /** Whether the container may change it. */
+  /** Whether the container may write to the file. */
   readonly isWritable?: true;
 }

@@ -4,8 +4,8 @@ import { EngineError } from "../../base/docker/error.ts";
 import { getErrorMessage } from "../../base/error.ts";
 
 /**
- * Gives files the SELinux label of one container, as Swarm does with secrets and configs. The engine relabels only the sources of `Binds`, whose
- * syntax allows no colon in a path, and which turn a missing file into an empty directory.
+ * Applies a container's SELinux label to files, as Swarm does for secrets and configs. The engine only relabels
+ * `Binds`, which allow no colon in a path and turn a missing file into an empty directory.
  */
 export async function relabel(paths: readonly string[], mountLabel: string): Promise<void> {
   if (paths.length === 0 || mountLabel === "") return;

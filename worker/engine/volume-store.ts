@@ -1,14 +1,14 @@
 import type { ReportedVolume, VolumeUsage } from "../../model/cluster/volume.ts";
 
-/** The named volumes of an engine, for the node's inventory. The calls throw EngineError. */
+/** An engine's named volumes, for the node's inventory. The methods throw EngineError. */
 export interface VolumeStore {
   /** See `VolumeInventory.storeId`. */
   id(): Promise<string>;
   /**
-   * Yields all named volumes at once, and again whenever they may have changed. Ends with the signal, and throws when the
-   * engine is unavailable.
+   * Yields the list of named volumes immediately, and again whenever it may have changed. Stops when the signal aborts,
+   * and throws when the engine is unavailable.
    */
   watch(signal: AbortSignal): AsyncIterable<readonly ReportedVolume[]>;
-  /** The size of the volume's files. Undefined if the engine keeps them elsewhere, or if the signal aborts first. */
+  /** Returns the size of the volume's files, or undefined if they are not stored locally or the signal aborts first. */
   measure(name: string, signal: AbortSignal): Promise<VolumeUsage["bytes"]>;
 }

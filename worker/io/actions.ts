@@ -29,7 +29,7 @@ export interface ActionsOptions {
   readonly clock: Pick<Clock, "now">;
   readonly dataplane: Dataplane;
   readonly folders: PayloadFolders;
-  /** Skein's own unix socket for clients on this node. */
+  /** Skein's API socket on this node. */
   readonly socket: string;
   readonly log: Log;
   describe(): Promise<NodeDescription>;
@@ -38,13 +38,13 @@ export interface ActionsOptions {
   awaitPayloads(task: TaskItem, signal: AbortSignal): Promise<void>;
 }
 
-/** The actions on containers. Each can be repeated: the second call finishes what an interrupted first one began. */
+/** Container operations. Each is idempotent: a second call finishes the work of an interrupted call. */
 export class Actions {
   readonly images: Images;
   readonly networks: Networks;
   readonly payloads: Payloads;
   readonly #volumes: Volumes;
-  /** Tasks that are known to be on the gateway network. After a restart the engine is asked again. */
+  /** Tasks that are known to be on the gateway network. After a restart, the engine is queried again. */
   readonly #onMesh = new Set<TaskId>();
   readonly #options: ActionsOptions;
 
@@ -63,14 +63,14 @@ export class Actions {
   }
 
   /**
-   * Creates the task's container and connects all its networks. Throws VolumeAwaited if the previous task must first
+   * Creates the task's container and connects all its networks. Throws VolumeInUseError if the previous task must first
    * release a volume.
    */
   async create(task: TaskItem, patience: AbortSignal): Promise<ContainerStatus> {
     const { engine, log } = this.#options;
     const { remappedRoot, hasSelinux = false, unsupportedLimits = [] } = await engine.info();
     for (const field of findIgnoredFields(task.spec, unsupportedLimits))
-      log("warn", "the task runs without a resource setting", {
+      log("warn", "running the task without an unsupported resource setting", {
         task: task.id,
         reason: `the kernel cannot enforce Resources.${field}`,
       });
@@ -88,13 +88,13 @@ export class Actions {
       for (const leg of plan.networking.attachments.slice(1)) await this.#connect(id, leg);
       return container;
     } catch (error) {
-      // Somebody may have removed a network by hand, so the next try checks all of them again.
+      // A user may have removed a network, so the next attempt checks all of them again.
       this.networks.doubt();
       throw error;
     }
   }
 
-  /** Creates the networks for a container that a user starts by hand, and returns how to connect it. */
+  /** Creates the networks for a standalone container, and returns its network settings. */
   async attach(task: TaskItem): Promise<ContainerNetworking> {
     const networking = this.#options.dataplane.networkingOf(task, this.#options.assignments());
     for (const { network } of networking.attachments) await this.networks.ensure(network);
@@ -102,8 +102,8 @@ export class Actions {
   }
 
   /**
-   * Connects running containers to the gateway network whose services have published a port since they began. Until then
-   * the engine's bridge was enough for them. `containerOf` returns the id of a task's running container.
+   * Connects running containers to the gateway network if their service has published a port since they started. Until
+   * then, they only needed the engine's bridge. `containerOf` returns the ID of a task's running container.
    */
   async openPorts(containerOf: (task: TaskItem) => string | undefined): Promise<void> {
     const { dataplane, engine, assignments } = this.#options;
@@ -119,9 +119,9 @@ export class Actions {
     }
   }
 
-  /** Connects a running container again to networks that the engine has disconnected it from. */
+  /** Reconnects a running container to networks that the engine has disconnected it from. */
   async reconnect(containerId: string, attachments: readonly EngineAttachment[]): Promise<void> {
-    this.networks.doubt(); // An engine that leaves a swarm of its own also removes the networks.
+    this.networks.doubt(); // An engine that leaves its built-in swarm also removes the networks.
     for (const attachment of attachments) {
       await this.networks.ensure(attachment.network);
       const driverOptions = { ...attachment.driverOptions, [reconnectedOption]: "true" };
@@ -138,14 +138,17 @@ export class Actions {
     await this.openPorts(({ id }) => (id === task.id ? containerId : undefined));
   }
 
-  /** The plan with a file for /etc/hosts, if the container needs one. Its content follows when the container's id is known. */
+  /**
+   * Adds an /etc/hosts file to the plan if the container needs one. The content is written once the container's ID is
+   * known.
+   */
   async #withHosts(plan: ContainerPlan, id: TaskId, remappedRoot: FileOwner | undefined): Promise<ContainerPlan> {
     if (!needsHostsFile(plan)) return plan;
     const source = await this.payloads.writeHosts(id, "", remappedRoot);
     return { ...plan, files: [...plan.files, { source, target: "/etc/hosts", isWritable: true }] };
   }
 
-  /** On an engine without a bridge of its own, containers are on the gateway network. */
+  /** If the engine has no default bridge, containers use the gateway network instead. */
   async #networkingOf(task: TaskItem, assignments: Assignments): Promise<ContainerNetworking> {
     const networking = this.#options.dataplane.networkingOf(task, assignments);
     const { gateway } = networking;
@@ -174,7 +177,7 @@ export class Actions {
       return statusOf({ id, labels: plan.labels, state: "created", health: "none" });
     } catch (error) {
       if (!isEngineError(error, "conflict")) throw error;
-      // The name contains the task's id, so an earlier call created the container although its answer got lost.
+      // The name contains the task ID, so an earlier call must have created the container and lost the response.
       const found = await engine.inspect(plan.name);
       if (found?.labels[label.taskId] !== task.id) throw error;
       return found;
@@ -186,13 +189,14 @@ export class Actions {
     try {
       await unlessConnected(engine.connect(id, leg));
     } catch (error) {
-      if (!isEngineError(error, "away")) await engine.remove(id); // Useless without this network.
+      if (!isEngineError(error, "away")) await engine.remove(id); // The container is useless without this network.
       throw error;
     }
   }
 
   /**
-   * Names of the engine networks that the assigned tasks need on this node; undefined while assignments are incomplete.
+   * Returns the names of the engine networks that the assigned tasks need, or undefined while the assignments are
+   * incomplete.
    */
   wantedNetworks(assignments: Assignments): ReadonlySet<string> | undefined {
     const tasks = [...assignments.values()].filter((item) => item.kind === "task");
@@ -206,7 +210,7 @@ export class Actions {
   }
 }
 
-/** Ignores the engine's error for a container that was connected to the network earlier. */
+/** Ignores the engine's error for a container that is already connected to the network. */
 async function unlessConnected(connection: Promise<void>): Promise<void> {
   try {
     await connection;

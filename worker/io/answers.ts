@@ -1,6 +1,6 @@
 import type { Engine } from "../engine/engine.ts";
 
-/** Whether the engine answers a ping, for callers whose other call it did not answer in time. */
+/** Whether the engine responds to a ping. Callers use this after another request has timed out. */
 export function answers(engine: Pick<Engine, "ping">): Promise<boolean> {
   return engine.ping().then(
     () => true,

@@ -22,5 +22,5 @@ function stepOf({ put, drop }: skein.v1.AssignmentGroup.$Properties): Assignment
 }
 
 function itemOf(bytes: Uint8Array): AssignmentItem {
-  return JSON.parse(Buffer.from(bytes).toString()) as AssignmentItem; // Written by the leader, from the same type.
+  return JSON.parse(Buffer.from(bytes).toString()) as AssignmentItem; // The cast is safe because the leader serialized the same type.
 }

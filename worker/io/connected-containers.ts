@@ -8,8 +8,8 @@ import type { TaskRecord } from "./task-record.ts";
 const reconnectMs = 2_000;
 
 /**
- * Watches the containers that `docker network connect` has put on networks of the swarm. They have no label of Skein's,
- * so the watcher gets none of their events.
+ * Watches containers that were attached to swarm networks with `docker network connect`. They have no Skein label, so
+ * the main watcher does not receive their events.
  */
 export class ConnectedContainers {
   readonly #engine: Engine;
@@ -23,7 +23,7 @@ export class ConnectedContainers {
     this.#signal = signal;
   }
 
-  /** Does nothing for the task of any other container. */
+  /** Does nothing unless the task represents such a container. */
   watch(record: TaskRecord): void {
     const id = getConnectedContainerId(record.item().spec);
     if (id === undefined || this.#watches.has(record)) return;
@@ -58,15 +58,15 @@ export class ConnectedContainers {
   }
 }
 
-/** Whether the task stands for that standalone container and is not being removed. */
+/** Whether the task represents this standalone container and is not being removed. */
 export function isTaskOf({ id, spec, desiredState }: TaskItem, container: StandaloneContainer): boolean {
   if (spec.Runtime !== "attachment" || desiredState !== "running") return false;
   return id === container.taskId || getConnectedContainerId(spec) === container.id;
 }
 
-/** A change of a standalone container's task that the leader has committed. */
+/** A change to a standalone container's task that the leader has committed. */
 export interface AwaitedChange {
-  /** All networks of the task, each given by its name or the start of its id. */
+  /** All of the task's networks, each as a name or an ID prefix. */
   readonly targets: readonly string[];
   /** The task has at least this many published ports. */
   readonly portCount: number;

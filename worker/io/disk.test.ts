@@ -43,7 +43,7 @@ async function openDisk(): Promise<{ readonly disk: Disk; save(state: Remembered
   return { disk, save };
 }
 
-test("a save writes only the changes, also after a crash", async () => {
+test("writes only the changes on each save, even after a crash", async () => {
   const items = [config("c1", 2_000_000), aTask("t1")];
   await (await openDisk()).save(stateOf(items));
   const before = statSync(journal);
@@ -55,7 +55,7 @@ test("a save writes only the changes, also after a crash", async () => {
   expect(await load()).toEqual(stateOf(items, "change 9"));
 });
 
-test("loads the previous save when the last save was cut at any byte, and continues from there", async () => {
+test("recovers the previous save when the last save is truncated at any byte", async () => {
   const { save } = await openDisk();
   const [first, third] = [stateOf([aTask("t1"), config("c1", 5)]), stateOf([aTask("t3")])];
   await save(first);
@@ -66,13 +66,13 @@ test("loads the previous save when the last save was cut at any byte, and contin
     writeFileSync(journal, whole.subarray(0, length));
     expect(await load()).toEqual(first);
   }
-  writeFileSync(journal, Buffer.from(whole).fill(0, size, size + 10)); // A later page has reached the disk, an earlier page has not.
+  writeFileSync(journal, Buffer.from(whole).fill(0, size, size + 10)); // A later page has reached the disk, but an earlier page has not.
   expect(await load()).toEqual(first);
   await (await openDisk()).save(third);
   expect(await load()).toEqual(third);
 });
 
-test("loads no assignments when an earlier save is damaged", async () => {
+test("loads no assignments when an earlier save is corrupt", async () => {
   const { save } = await openDisk();
   await save(stateOf([aTask("t1")]));
   const { size } = statSync(journal);
@@ -81,14 +81,14 @@ test("loads no assignments when an earlier save is damaged", async () => {
   expect(await load()).toEqual({ assignments: new Map(), reports: [], images: [], managers });
 });
 
-test("the journal stays in proportion to the state when configs come and go", async () => {
+test("keeps the journal size proportional to the state when configs are added and removed", async () => {
   const { save } = await openDisk();
   for (let at = 0; at < 20; at += 1) await save(stateOf([config(`c${at}`, 500_000)]));
   expect(statSync(journal).size).toBeLessThan(2_100_000);
   expect(await load()).toEqual(stateOf([config("c19", 500_000)]));
 });
 
-test("a save restores a journal that was deleted", async () => {
+test("recreates a deleted journal on the next save", async () => {
   const { save } = await openDisk();
   await save(stateOf([aTask("t1")]));
   rmSync(journal);
@@ -104,7 +104,7 @@ test("never writes a secret", async () => {
   expect(readFileSync(file, "utf8")).not.toContain("opensesame");
 });
 
-test("an older version finds the whole state after a stop, and only the managers after a crash", async () => {
+test("leaves the full state for an older version after a stop, and only the managers after a crash", async () => {
   const { disk, save } = await openDisk();
   const items = [aTask("t1"), config("c1", 5)];
   await save(stateOf(items));

@@ -8,18 +8,18 @@ import { withoutSecret } from "../../model/network/encryption.ts";
 import { type AssignmentItem, type Assignments, getItemKey, type TaskReport } from "../../model/task/assignment.ts";
 import { Journal, unlessMissing } from "./journal.ts";
 
-/** What a worker must know after a restart and cannot learn from its engine. */
+/** The state that a worker needs after a restart and cannot get from its engine. */
 export interface Remembered {
   readonly assignments: Assignments;
   readonly reports: readonly TaskReport[];
   readonly managers: readonly string[];
-  /** Ids of the images that were pulled for tasks, and when a task last needed each. */
+  /** The IDs of images pulled for tasks, with the time that each was last needed. */
   readonly images: readonly (readonly [string, Instant])[];
 }
 
 interface FileShape {
   readonly version: 1;
-  /** The node that wrote the file. After a leave and a new join the id is another one, and the file is ignored. */
+  /** The node that wrote the file. After leaving and rejoining, the node has a new ID and ignores the file. */
   readonly nodeId: NodeId;
   readonly assignments: readonly AssignmentItem[];
   readonly reports: readonly TaskReport[];
@@ -29,14 +29,17 @@ interface FileShape {
   readonly hasJournal?: true;
 }
 
-/** The state of a larger journal stays in the journal at a stop: worker.json is read as one string, and strings end at 512 MiB. */
+/**
+ * A larger state stays in the journal on stop, because worker.json is read as one string and strings are limited to 512
+ * MiB.
+ */
 const fileBytesMax = 256 * 1024 * 1024;
 
 /**
- * Stores the worker's state. While the worker runs, the state is in worker.journal, where a save appends only the changes. worker.json
- * then contains only the managers' addresses, so that an older version that starts after a crash waits for the leader's assignments
- * instead of acting on stale assignments. A stop moves the state back into worker.json, which every version reads. Secrets are left out:
- * they must never be on a disk.
+ * Stores the worker's state. While the worker runs, the state is in worker.journal, and a save appends only the
+ * changes. worker.json then contains only the managers' addresses, so that an older version that starts after a crash
+ * waits for the leader instead of acting on stale assignments. A stop moves the state back into worker.json, which
+ * every version reads. Secrets are never written to disk.
  */
 export class Disk {
   readonly #path: string;
@@ -45,7 +48,7 @@ export class Disk {
   readonly #journal: Journal;
   readonly #writer = new CoalescedJob(() => this.#write());
   #collect: () => Remembered = () => nothing;
-  /** The text of worker.json, once this process has made that file refer to the journal. */
+  /** The content of worker.json, once this process has pointed that file at the journal. */
   #reference: string | undefined;
   #isClosing = false;
 
@@ -56,7 +59,7 @@ export class Disk {
     this.#journal = new Journal(join(stateDir, "worker.journal"));
   }
 
-  /** Loads the saved state; empty on a new node. */
+  /** Loads the saved state, which is empty on a new node. */
   async load(): Promise<Remembered> {
     await mkdir(this.#directory, { recursive: true, mode: 0o700 });
     const text = await unlessMissing(readFile(this.#path, "utf8"));
@@ -73,7 +76,7 @@ export class Disk {
     this.#collect = collect;
   }
 
-  /** Resolves when the current state is on the disk. */
+  /** Resolves when the current state is on disk. */
   save(): Promise<void> {
     return this.#writer.request();
   }
@@ -100,7 +103,7 @@ export class Disk {
       await this.#journal.remove();
       return;
     }
-    // The journal comes first: until worker.json refers to the journal, the state in worker.json applies.
+    // The journal is written first, because the state in worker.json is valid until that file points at the journal.
     await this.#journal.save(entriesOf(state));
     const reference = JSON.stringify({ ...header, assignments: [], reports: [], hasJournal: true } satisfies FileShape);
     if (reference !== this.#reference) await replaceFile(this.#path, reference);
@@ -130,16 +133,19 @@ function entriesOf({ assignments, reports, images }: JournalState): ReadonlyMap<
 }
 
 function stateOf(entries: ReadonlyMap<string, unknown>): JournalState {
-  // The cast: entriesOf has stored values of this type under the prefix.
+  // The cast is safe because entriesOf stored values of this type under the prefix.
   const values = <Value>(prefix: string): Value[] =>
     [...entries].filter(([key]) => key.startsWith(prefix)).map(([, value]) => value as Value);
   return { assignments: values("item:"), reports: values("report:"), images: values("image:") };
 }
 
-/** Undefined for a damaged file, which is treated like a missing one: the engine and the leader know the rest. */
+/**
+ * Returns undefined for a corrupt file, which is treated as missing. The state is then recovered from the engine and
+ * the leader.
+ */
 function parsed(text: string): FileShape | undefined {
   try {
-    return JSON.parse(text) as FileShape; // This class wrote it, completely or not at all.
+    return JSON.parse(text) as FileShape; // The cast is safe because this class writes the file atomically.
   } catch {
     return undefined;
   }

@@ -3,10 +3,10 @@ import type { DoctorStep } from "../../model/network/doctor.ts";
 import type { Dataplane } from "../dataplane.ts";
 import type { Topics } from "./reply.ts";
 
-/** What the leader asks for `skein doctor`. */
+/** Handles the leader's requests for `skein doctor`. */
 export function doctorTopics({ dataplane, clock }: { readonly dataplane: Dataplane; readonly clock: Clock }): Topics {
   return {
     clock: async () => ({ now: clock.now() }),
-    doctor: async (step) => ({ results: await dataplane.diagnose?.(step as DoctorStep) }), // The leader has written it.
+    doctor: async (step) => ({ results: await dataplane.diagnose?.(step as DoctorStep) }), // The cast is safe because the leader serialized the same type.
   };
 }

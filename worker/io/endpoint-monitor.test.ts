@@ -51,7 +51,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(processes, { recursive: true }));
 
-/** A running task whose container is on the first attachment, after a check that found no fault. */
+/** Sets up a running task whose container is on its first network and has passed one check. */
 async function monitored(networking: Omit<ContainerNetworking, "dns">, task: TaskItem = aTask("t1", onOneNetwork)) {
   const engine = new ScriptedEngine();
   const { network: { name } = sampleNetwork, address = "" } = networking.attachments[0] ?? {};
@@ -82,7 +82,7 @@ async function monitored(networking: Omit<ContainerNetworking, "dns">, task: Tas
     clock: { monotonic: () => kernel.now },
   });
   await monitor.check();
-  /** Runs that many checks, and returns the error with which the task is being stopped. */
+  /** Runs `count` checks, and returns the error that the task is being stopped with. */
   const check = async (count: number): Promise<string | undefined> => {
     for (let done = 0; done < count; done += 1) await monitor.check();
     return record.facts.stop?.cause;
@@ -131,7 +131,7 @@ test("fails the task when reconnecting keeps failing, but not while the engine i
   expect(await check(3)).toMatch(/disconnected from network blue, and reconnecting it failed: address in use$/);
 });
 
-test("fails the task when the engine claims that the disconnected container is still connected", async () => {
+test("fails the task when the engine reports a disconnected container as connected", async () => {
   const { engine, check, disconnect } = await monitored({ attachments: [blue] });
   disconnect();
   engine.connectError = new EngineError("refused", "endpoint with name web.1.t1 already exists in network blue");
@@ -152,7 +152,7 @@ test.each([
   expect(await check(1)).toMatch(/^network endpoint lost: the container was disconnected from network/);
 });
 
-test("leaves a task on the default bridge alone after its service has published a port", async () => {
+test("ignores a task on the default bridge after its service has published a port", async () => {
   const networking = { attachments: [bridge] };
   const { engine, check, change } = await monitored(networking, aTask("t1"));
   networking.attachments = [gateway];
@@ -166,7 +166,7 @@ test.each<[Partial<SandboxState>, string]>([
   [{ interfaces: [{ ...eth0, addresses: [] }] }, "no interface has the address 10.0.1.5 of network blue"],
   [{ interfaces: [{ ...eth0, isUp: false }] }, "interface eth0 of network blue is down"],
   [{ hasDefaultRoute: false }, "the default route was deleted"],
-])("fails the task when two checks in a row find %j", async (state, reason) => {
+])("fails the task when two consecutive checks find %j", async (state, reason) => {
   const { record, check, change } = await monitored({ attachments: [blue] });
   change(state);
   expect(await check(1)).toBeUndefined();
@@ -178,14 +178,17 @@ test.each<[Partial<SandboxState>, string]>([
 test.each([
   ["veth", "network endpoint lost: interface eth0 of network blue has no carrier"],
   ["macvlan", undefined],
-])("finds a lost carrier at the next full check, which is a fault only for a veth: %s", async (kind, error) => {
-  const { kernel, check } = await monitored({ attachments: [blue] });
-  kernel.state = { ...kernel.state, interfaces: [{ ...eth0, kind, hasCarrier: false }] };
-  kernel.now += 30_000;
-  expect(await check(4)).toBe(error);
-});
+])(
+  "detects a lost carrier at the next full check, and treats it as a fault only for a veth: %s",
+  async (kind, error) => {
+    const { kernel, check } = await monitored({ attachments: [blue] });
+    kernel.state = { ...kernel.state, interfaces: [{ ...eth0, kind, hasCarrier: false }] };
+    kernel.now += 30_000;
+    expect(await check(4)).toBe(error);
+  },
+);
 
-test("lets a container with NET_ADMIN move its address and routes, but not lose its interface", async () => {
+test("lets a container with NET_ADMIN change its address and routes, but not remove its interface", async () => {
   const { engine, check, change } = await monitored({ attachments: [blue] });
   engine.network = { ...engine.network, isSelfManaged: true };
   const tunnel = { ...eth0, name: "wg0", kind: "wireguard", addresses: ["192.0.2.1"] };

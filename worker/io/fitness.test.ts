@@ -5,7 +5,7 @@ test("a node is back only when it lacks neither engine nor network", () => {
   const said: string[] = [];
   const fitness = new Fitness({ suspend: (reason) => said.push(reason), resume: () => said.push("back") });
   fitness.lost("network", "mesh0 is gone");
-  fitness.lost("engine", "the engine is away");
+  fitness.lost("engine", "the engine is unavailable");
   fitness.found("engine");
   expect(said).not.toContain("back");
   fitness.found("network");

@@ -58,5 +58,5 @@ test("a container that alone gets no answer is given up, and keeps no other wait
   await until("the other's line", () => told("t2").length > 0);
   expect(told("t1")).toEqual([]);
   await until("its end", () => told("t1").length > 0);
-  expect(told("t1")).toEqual(["error: the engine does not answer"]);
+  expect(told("t1")).toEqual(["error: the engine did not respond"]);
 });

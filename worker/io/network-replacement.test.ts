@@ -51,7 +51,10 @@ test("a task waits for a container on the old network for its whole stop grace p
 });
 
 test("a task is rejected for another conflict although a container is stopping", async () => {
-  const conflict = new EngineError("conflict", "network blue exists on this engine and is not Skein's");
+  const conflict = new EngineError(
+    "conflict",
+    "network blue already exists on this engine and is not managed by Skein",
+  );
   vi.spyOn(engine, "ensureNetwork").mockRejectedValue(conflict);
   await exceedTimeout();
   expect(world.leader.lastOf("t2")).toMatchObject({ state: "rejected", error: conflict.message });

@@ -33,7 +33,7 @@ test("containers are removed a few at a time", async () => {
 });
 
 test.each([
-  ["takes longer than a call may", new EngineError("away", "the engine does not answer")],
+  ["takes longer than a call may", new EngineError("away", "the engine did not respond")],
   ["is under way already", new EngineError("conflict", "removal of container web.1 is already in progress")],
 ])("a removal that %s is waited for", async (_, error) => {
   engine.failNext("remove", error);
@@ -49,7 +49,7 @@ test("an engine that is away is not waited for", async () => {
     await engine.ping();
   });
   await expect(removeContainers(engine, () => undefined)).rejects.toThrow(
-    "containers could not be removed: the engine is away",
+    "containers could not be removed: the engine is unavailable",
   );
 });
 

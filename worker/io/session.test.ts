@@ -243,7 +243,7 @@ test("a node whose engine is away for long leaves, saying why, and comes back wi
   engine.exit("web.1.t1", 137);
   world.clock.passedMs = 20_000;
   await until("the farewell", () => world.leader.farewells.length > 0);
-  expect(world.leader.farewells).toEqual(["nothing can run here: the engine is away"]);
+  expect(world.leader.farewells).toEqual(["nothing can run here: the engine is unavailable"]);
   expect([worker.leader(), world.leader.sessions]).toEqual([undefined, 1]);
   world.leader.reports.length = 0;
   engine.setAway(false);
@@ -279,7 +279,9 @@ test("a worker that stops after its engine promises nothing: it may be the machi
   const worker = await world.start();
   await until("a session", () => worker.leader() !== undefined);
   engine.setAway(true);
-  await until("the worker to notice", () => world.warnings.some((warning) => warning.startsWith("the engine is away")));
+  await until("the worker to notice", () =>
+    world.warnings.some((warning) => warning.startsWith("the engine is unavailable")),
+  );
   await worker.stop();
   expect(world.leader.farewells).toEqual([]);
 });
@@ -295,7 +297,7 @@ test("a node that starts without its engine says so to the leader, and begins it
   expect(worker.leader()).toBe(undefined);
   engine.setAway(false);
   await world.untilState("t1", "running");
-  expect(world.leader.farewells).toEqual(["nothing can run here: the engine is away"]);
+  expect(world.leader.farewells).toEqual(["nothing can run here: the engine is unavailable"]);
   expect(world.leader.sessions).toBe(2);
 });
 
@@ -377,8 +379,8 @@ test("a node whose engine does not answer has not left", async () => {
   world.leader.assign(aTask("t1"));
   const worker = await world.start();
   await world.untilState("t1", "running");
-  vi.spyOn(engine, "remove").mockRejectedValue(new Error("the engine is away"));
-  await expect(worker.leave()).rejects.toThrow("containers could not be removed: the engine is away");
+  vi.spyOn(engine, "remove").mockRejectedValue(new Error("the engine is unavailable"));
+  await expect(worker.leave()).rejects.toThrow("containers could not be removed: the engine is unavailable");
 });
 
 test("what others hold alike is not sent again to a node that has it, not even after a restart", async () => {

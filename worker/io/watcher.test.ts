@@ -60,7 +60,7 @@ test("an engine that is restarted is looked at again, and was never lost", async
 test("an engine that hangs is lost after a while, although its events stay open", async () => {
   engine.hangs = true;
   expect(await pass(19)).toEqual([]);
-  expect(await pass(3)).toEqual(["lost: the engine is away"]);
+  expect(await pass(3)).toEqual(["lost: the engine is unavailable"]);
   engine.hangs = false;
   expect(await pass(2)).toEqual(["synced"]);
 });

@@ -1,21 +1,21 @@
 import type { ContainerSpec, Mount, TaskSpec } from "../../../model/service/spec.ts";
 
 /*
- * For each field of a container spec, the part of the create request that it becomes. Two tests use this table: one
- * checks the request, the other what a real engine shows of the created container.
+ * Maps a container spec field to its part of the create request. Two tests use these cases: one checks the request, and
+ * the other inspects the container on a real engine.
  */
 
 export interface FieldCase {
   readonly what: string;
   readonly container?: Partial<ContainerSpec>;
   readonly task?: Partial<TaskSpec>;
-  /** The part of the ContainerCreate body that the case is about. */
+  /** The expected part of the ContainerCreate body. */
   readonly body: Body;
-  /** What `inspect` shows, where it differs from `body` because the engine adds or rewrites something. */
+  /** The expected `inspect` output, if the engine adds to or rewrites `body`. */
   readonly shown?: Body;
 }
 
-/** Fields of the container's Config, and its HostConfig, in Docker's names. */
+/** Fields of the container's Config and HostConfig, with Docker's names. */
 interface Body {
   readonly [name: string]: unknown;
   readonly HostConfig?: Readonly<Record<string, unknown>>;
@@ -33,7 +33,7 @@ const process: readonly FieldCase[] = [
     body: { Entrypoint: ["/bin/sh", "-c", "sleep 60"] },
   },
   { what: "arguments", container: { Command: [], Args: ["sleep", "60"] }, body: { Cmd: ["sleep", "60"] } },
-  { what: "host name", container: { Hostname: "h" }, body: { Hostname: "h" } },
+  { what: "hostname", container: { Hostname: "h" }, body: { Hostname: "h" } },
   {
     what: "environment",
     container: { Env: ["A=1"] },
@@ -45,7 +45,7 @@ const process: readonly FieldCase[] = [
   { what: "terminal", container: { TTY: true }, body: { Tty: true } },
   { what: "open standard input", container: { OpenStdin: true }, body: { OpenStdin: true } },
   { what: "stop signal", container: { StopSignal: "SIGINT" }, body: { StopSignal: "SIGINT" } },
-  { what: "grace, rounded up", container: { StopGracePeriod: 1.5 * second }, body: { StopTimeout: 2 } },
+  { what: "stop grace period, rounded up", container: { StopGracePeriod: 1.5 * second }, body: { StopTimeout: 2 } },
   {
     what: "health check",
     container: {
@@ -108,17 +108,17 @@ const host: readonly FieldCase[] = [
       ],
     },
   ),
-  onHost("the node's processes", { Labels: { "skein.pid": "host" } }, { PidMode: "host" }),
-  onHost("the node's shared memory", { Labels: { "skein.ipc": "host" } }, { IpcMode: "host" }),
-  onHost("shared memory", { Labels: { "skein.shm-size": "16m" } }, { ShmSize: 16 * mebibyte }),
-  onHost("no network asked for", {}, { NetworkMode: "none" }),
-  onHost("restarts are the managers' decision", {}, { RestartPolicy: { Name: "no" } }),
+  onHost("host PID namespace", { Labels: { "skein.pid": "host" } }, { PidMode: "host" }),
+  onHost("host IPC namespace", { Labels: { "skein.ipc": "host" } }, { IpcMode: "host" }),
+  onHost("shared memory size", { Labels: { "skein.shm-size": "16m" } }, { ShmSize: 16 * mebibyte }),
+  onHost("no network", {}, { NetworkMode: "none" }),
+  onHost("engine restart policy disabled", {}, { RestartPolicy: { Name: "no" } }),
 ];
 
 const privileges: readonly FieldCase[] = [
   security("no new privileges", { NoNewPrivileges: true }, ["no-new-privileges=true"]),
   security("no seccomp", { Seccomp: { Mode: "unconfined" } }, ["seccomp=unconfined"]),
-  security("own seccomp profile", { Seccomp: { Mode: "custom", Profile: btoa(seccompProfile) } }, [
+  security("custom seccomp profile", { Seccomp: { Mode: "custom", Profile: btoa(seccompProfile) } }, [
     `seccomp=${seccompProfile}`,
   ]),
   security("no apparmor", { AppArmor: { Mode: "disabled" } }, ["apparmor=unconfined"]),
@@ -143,7 +143,7 @@ const mounts: readonly FieldCase[] = [
   }),
   mounted("tmpfs", { Type: "tmpfs", Target: "/t", TmpfsOptions: { SizeBytes: mebibyte, Mode: 0o700 } }),
   {
-    what: "a volume without a name",
+    what: "anonymous volume",
     container: { Mounts: [{ Type: "volume", Target: "/v" }] },
     body: { HostConfig: { Mounts: [{ Type: "volume", Target: "/v" }] } },
   },
@@ -175,37 +175,37 @@ const resources: readonly FieldCase[] = [
     { LogConfig: { Type: "json-file", Config: { "max-size": "1m" } } },
   ),
   {
-    ...ofTask("options for the engine's own log driver", { LogDriver: { Options: { "max-file": "2" } } }, {}),
+    ...ofTask("options for the default log driver", { LogDriver: { Options: { "max-file": "2" } } }, {}),
     body: { HostConfig: { LogConfig: { Type: "", Config: { "max-file": "2" } } } },
     shown: { HostConfig: { LogConfig: { Type: "json-file", Config: { "max-file": "2" } } } },
   },
 ];
 
-/** Limits that only some kernels support, so that the engine may warn that it ignores them. */
+/** Limits that only some kernels support. The engine may warn that it ignores them. */
 export const kernelCases: readonly FieldCase[] = [
   ofTask(
-    "swap beside memory",
+    "swap with a memory limit",
     { Resources: { Limits: { MemoryBytes: 64 * mebibyte }, SwapBytes: 16 * mebibyte } },
     { Memory: 64 * mebibyte, MemorySwap: 80 * mebibyte },
   ),
   ofTask(
-    "swap without bound",
+    "unlimited swap",
     { Resources: { Limits: { MemoryBytes: 64 * mebibyte }, SwapBytes: -1 } },
     { Memory: 64 * mebibyte, MemorySwap: -1 },
   ),
   ofTask("swappiness", { Resources: { MemorySwappiness: 10 } }, { MemorySwappiness: 10 }),
 ];
 
-/** Containers that not every machine can start, so the test only creates them. */
+/** Containers that not every host can start, so the test only creates them. */
 export const unstartedCases: readonly FieldCase[] = [
   onHost("privileged", { Labels: { "skein.privileged": "true" } }, { Privileged: true }),
   onHost(
-    "all graphics cards",
+    "all GPUs",
     { Labels: { "skein.gpus": "all" } },
     { DeviceRequests: [{ Driver: "", Count: -1, Capabilities: [["gpu"]] }] },
   ),
   onHost(
-    "two graphics cards",
+    "two GPUs",
     { Labels: { "skein.gpus": "2" } },
     { DeviceRequests: [{ Driver: "", Count: 2, Capabilities: [["gpu"]] }] },
   ),
@@ -216,7 +216,7 @@ export const fieldCases: readonly FieldCase[] = [...process, ...host, ...privile
 /** Fields without a case here, because the worker mounts secrets and configs as files. */
 export const workerFields: readonly (keyof ContainerSpec)[] = ["Secrets", "Configs"];
 
-/** All fields of a container spec. A field that is added to the model does not compile until it is listed here. */
+/** All container spec fields. Adding a field to the model fails to compile until it is listed here. */
 export const allFields: Readonly<Record<keyof ContainerSpec, true>> = {
   Image: true,
   Labels: true,

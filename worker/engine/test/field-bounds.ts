@@ -1,9 +1,8 @@
 import type { ContainerSpec, Mount, TaskSpec } from "../../../model/service/spec.ts";
 
 /*
- * For each field, values that every engine accepts and values that every engine refuses. The managers' checks must
- * agree with the engines. Two tests use these tables: one with the managers' parser, the other with a real engine as
- * well.
+ * Boundary values that every engine accepts or every engine rejects. The managers' validation must match the engines.
+ * One test runs these cases through the managers' parser, and another through a real engine.
  */
 
 export interface BoundCase {
@@ -15,7 +14,9 @@ export interface BoundCase {
 const mebibyte = 1024 * 1024;
 const longName = "a".repeat(255);
 
-/** Every engine runs containers with these values. They include those that mean "none" or "default" in Docker Swarm. */
+/**
+ * Every engine runs containers with these values, including the values that mean "none" or "default" in Docker Swarm.
+ */
 export const takenCases: readonly BoundCase[] = [
   { what: "nothing", container: { Command: [""], Args: ["/bin/sleep", "60"], Dir: "", User: "", StopSignal: "" } },
   ...each("Env", [["A=1", "A", "a b=", "A=="]]),
@@ -59,7 +60,7 @@ export const takenCases: readonly BoundCase[] = [
   ...limited([
     { Limits: { NanoCPUs: 0, MemoryBytes: 0, Pids: -1 } },
     { Limits: { NanoCPUs: 10_000_000, MemoryBytes: 6 * mebibyte, Pids: 5 }, SwapBytes: 0 },
-    // More than any machine has.
+    // More than any host has.
     { Limits: { NanoCPUs: 1e18, MemoryBytes: 2 ** 62, Pids: 2 ** 50 } },
     { Limits: { MemoryBytes: 2 ** 61 }, SwapBytes: 2 ** 62 + 2 ** 61 },
     { Limits: { MemoryBytes: 8 * mebibyte }, Reservations: { NanoCPUs: 1_000_000, MemoryBytes: 4 * mebibyte } },
@@ -97,7 +98,7 @@ export const refusedCases: readonly BoundCase[] = [
     container: { Sysctls: { [name]: "1" } },
   })),
   {
-    what: "Sysctls of the node's own shared memory",
+    what: "IPC sysctls with the host IPC namespace",
     container: { Labels: { "skein.ipc": "host" }, Sysctls: { "kernel.msgmax": "8192" } },
   },
   ...each("Hosts", [["nowhere a"], ["010.0.0.1 a"], ["fe80::1%eth0 a"], ["10.0.0.1 a:b"]]),
@@ -153,8 +154,8 @@ export const refusedCases: readonly BoundCase[] = [
 ];
 
 /**
- * Values that some engines accept, depending on their release, machine, plugins or the image. So managers must not
- * refuse them.
+ * Values that only some engines accept, depending on their version, host, plugins or the image. Managers must not
+ * reject them.
  */
 export const nodeCases: readonly BoundCase[] = [
   ...each("CapabilityAdd", [["BPF"], ["CAP_PERFMON"], ["CHECKPOINT_RESTORE"], ["ALL"]]),
