@@ -9,7 +9,7 @@ import { DockerEngine } from "../../worker/engine/docker.ts";
 import { taskWith } from "../../worker/sample.ts";
 import { brokenCall } from "../docker/broken-call.ts";
 
-/* A fake engine on a unix socket. It offers the API version `offered`, and records the requests. */
+/* A fake engine on a Unix socket. It offers the API version `offered`, and records all requests. */
 
 let directory: string;
 let socketPath: string;
@@ -18,7 +18,7 @@ let engine: DockerEngine;
 let offered: string | undefined;
 let asked: string[];
 let body: unknown;
-/** Requests whose URL contains this get no answer, unless a test answers through `unanswered`. */
+/** Requests whose URL contains this string get no response, unless a test responds through `unanswered`. */
 let ignored: string | undefined;
 let unanswered: ServerResponse;
 /** The open event stream. */
@@ -64,7 +64,7 @@ function create(container: Partial<ContainerSpec>): Promise<string> {
   return engine.create({ name: "web.1.t1", labels: {}, spec, networking: { attachments: [], dns: [] }, files: [] });
 }
 
-test("a field that the engine knows reaches it", async () => {
+test("sends a field that the engine supports", async () => {
   offered = "1.45";
   const bind = { Type: "bind", Source: "/a", Target: "/b", BindOptions: { CreateMountpoint: true } } as const;
   const volume = { Type: "volume", Source: "v", Target: "/v", VolumeOptions: { Subpath: "p" } } as const;
@@ -76,7 +76,7 @@ test("a field that the engine knows reaches it", async () => {
   });
 });
 
-test("a field that the engine does not know is refused by name and version", async () => {
+test("rejects an unsupported field with its name and the required API version", async () => {
   offered = "1.41";
   await expect(create(started)).rejects.toThrow(
     "Healthcheck.StartInterval needs engine API 1.44 (Docker Engine 25); this node's engine supports 1.41",
@@ -84,7 +84,7 @@ test("a field that the engine does not know is refused by name and version", asy
   expect(asked).toEqual(["GET /_ping"]);
 });
 
-test("an engine from the future is spoken to in what we know", async () => {
+test("uses the newest supported API version with a newer engine", async () => {
   offered = "1.99";
   await create({});
   await create({});
@@ -95,7 +95,7 @@ test("an engine from the future is spoken to in what we know", async () => {
   ]);
 });
 
-test("after the engine was replaced its version is asked for again", async () => {
+test("negotiates the API version again after the engine was replaced", async () => {
   offered = "1.41";
   await create({});
   offered = "1.44";
@@ -114,9 +114,9 @@ test.each([
   expect(await create({})).toBe("c1");
 });
 
-describe("an engine that is silent", () => {
+describe("an unresponsive engine", () => {
   let impatient: DockerEngine;
-  const silent = { kind: "away", message: "the engine does not answer" };
+  const silent = { kind: "away", message: "the engine did not respond" };
   const events = () => impatient.events("skein.managed", AbortSignal.timeout(20_000));
 
   beforeEach(() => {
@@ -125,12 +125,12 @@ describe("an engine that is silent", () => {
   });
   afterEach(() => impatient.close());
 
-  test.each(["/_ping", "/events"])("to %s is away", async (path) => {
+  test.each(["/_ping", "/events"])("is reported as unavailable when %s times out", async (path) => {
     ignored = path;
     await expect(events()).rejects.toMatchObject(silent);
   });
 
-  test("after the beginning of its events has none to tell", async () => {
+  test("does not time out on an idle event stream", async () => {
     const told = (await events())[Symbol.asyncIterator]();
     const telling = stream;
     ignored = "/info";
@@ -140,7 +140,7 @@ describe("an engine that is silent", () => {
   });
 });
 
-test("the engine is described once, and anew after it has read its settings again", async () => {
+test("caches the engine's info until the engine reloads its configuration", async () => {
   offered = "1.41";
   const describes = (): number => asked.filter((line) => line.endsWith("/info")).length;
   await Promise.all([engine.info(), engine.info()]);
@@ -153,7 +153,7 @@ test("the engine is described once, and anew after it has read its settings agai
   });
 });
 
-test("a call that broke between engine and network driver may be tried again", async () => {
+test("treats a broken call between the engine and the network driver as retryable", async () => {
   offered = "1.41";
   ignored = "/start";
   const start = engine.start("c1");
@@ -162,7 +162,7 @@ test("a call that broke between engine and network driver may be tried again", a
   await expect(start).rejects.toMatchObject({ kind: "away", message: expect.stringContaining("try again") });
 });
 
-test("a pull may have no progress to tell of for longer than any call may take", async () => {
+test("lets a pull go without progress for longer than the request timeout", async () => {
   offered = "1.45";
   ignored = "/images/create";
   const impatient = new DockerEngine(socketPath, { callMs: 20 });
@@ -180,7 +180,7 @@ test("a pull may have no progress to tell of for longer than any call may take",
   impatient.close();
 });
 
-test("a pull is given up when the registry, and with it the engine, says nothing for too long", async () => {
+test("times out a pull when the registry does not respond", async () => {
   ignored = "/images/create";
   const request = { registryAuth: undefined, signal: new AbortController().signal };
   const impatient = new DockerEngine(socketPath, { pullMs: 1 });
@@ -188,7 +188,7 @@ test("a pull is given up when the registry, and with it the engine, says nothing
   impatient.close();
 });
 
-describe("a start that takes long", () => {
+describe("a slow container start", () => {
   let impatient: DockerEngine;
   let wanted: AbortController;
   let start: Promise<void>;
@@ -204,7 +204,7 @@ describe("a start that takes long", () => {
   });
   afterEach(() => impatient.close());
 
-  test("is waited for while the engine answers others, and its own answer is heard", async () => {
+  test("keeps waiting while the engine responds to pings, and returns the result", async () => {
     unanswered.writeHead(500).end('{"message":"failed to mount local volume: connection timed out"}');
     await expect(start).rejects.toMatchObject({
       kind: "refused",
@@ -212,12 +212,12 @@ describe("a start that takes long", () => {
     });
   });
 
-  test("is given up when nobody wants it any more", async () => {
+  test("is canceled when its signal aborts", async () => {
     wanted.abort();
     await expect(start).rejects.toMatchObject({ kind: "away" });
   });
 
-  test("is given up when the engine answers nobody", async () => {
+  test("fails when the engine stops responding to pings", async () => {
     ignored = "/";
     server.closeAllConnections();
     await expect(start).rejects.toMatchObject({ kind: "away" });
@@ -225,7 +225,7 @@ describe("a start that takes long", () => {
 });
 
 test.each(['{"errorDetail":{"message":"no space left"}}', '{"error":"no space left"}'])(
-  "a pull whose answer ends with %s has failed",
+  "fails a pull whose response ends with %s",
   async (line) => {
     offered = "1.52";
     ignored = "/images/create";
@@ -245,7 +245,7 @@ test.each([
     { "net.core.somaxconn": "99" },
     { a: "b", "com.docker.network.endpoint.sysctls": "net.ipv4.conf.IFNAME.rp_filter=2" },
   ],
-])("with API %s the container's sysctls are %j, and its network's options %j", async (version, Sysctls, DriverOpts) => {
+])("with API %s, sends the container sysctls %j and the network options %j", async (version, Sysctls, DriverOpts) => {
   offered = version;
   const network: EngineNetwork = {
     ...{ name: "app", driver: "skein", ipamDriver: "default", subnet: "", gateway: "" },

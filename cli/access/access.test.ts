@@ -76,7 +76,7 @@ describe("a folder", () => {
     expect(await onManager("access", "revoke", "alice")).toEqual({ exitCode: 0, stdout: "alice\n", stderr: "" });
     expect(await elsewhere(variables(), ...names)).toMatchObject({
       exitCode: 1,
-      stderr: expect.stringContaining("gives no access"),
+      stderr: expect.stringContaining("is invalid or has been revoked"),
     });
   });
 

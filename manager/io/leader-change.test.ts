@@ -59,7 +59,7 @@ describe("without a quorum", () => {
     await first.stop();
     const again = await world.start("m1");
     const leave = await again.ask("POST", "/swarm/leave");
-    expect(leave.body.message).toContain("leaving erases what this manager knows of it");
+    expect(leave.body.message).toContain("leaving erases this manager's copy of the swarm state");
     expect((await again.ask("GET", "/info")).body).toMatchObject(info);
   });
 });

@@ -39,7 +39,7 @@ test("two of three managers are lost for good: one command and the third goes on
   await docker("m1", "service", "create", "--quiet", ...words, ...page);
   const before = await converged("shop", 3);
   const early = await dockerTry("m1", "swarm", "init", "--force-new-cluster");
-  expect(early.stderr).toContain("the managers of this swarm have a leader, so that nothing has to be forced");
+  expect(early.stderr).toContain("cannot force a new cluster while the swarm has a leader");
 
   await Promise.all(lost.map((host) => lab.kill(host)));
   await eventually("nothing to be accepted", async () => (await dockerTry("m1", "service", "ls")).code !== 0);

@@ -54,7 +54,7 @@ test("commands wait while the only manager restarts", async () => {
 test("with a wrong setting clients and systemctl say which", async () => {
   await machine.sh("echo SKEIND_LOG_LEVEL=loud >/etc/default/skeind && systemctl restart skeind");
   const { code, stderr } = await machine.try("skein node ls");
-  const reason = 'SKEIND_LOG_LEVEL: "loud" is none of';
+  const reason = 'SKEIND_LOG_LEVEL: "loud" must be one of';
   expect([code, stderr]).toEqual([1, expect.stringContaining(reason)]);
   expect(await machine.sh("systemctl status --no-pager skeind")).toContain(reason);
   await machine.sh("rm /etc/default/skeind && systemctl restart skeind && skein node ls");

@@ -69,7 +69,10 @@ test("a revoked grant ends its open streams on every manager", async () => {
   await skein("m1", "access", "revoke", "alice");
   expect(await secondsOf(() => Promise.all(ended))).toBeLessThan(2);
   const refused = await remotely("m2", ["node", "ls"]);
-  expect(refused).toMatchObject({ code: 1, stderr: expect.stringContaining("this certificate gives no access") });
+  expect(refused).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining("the certificate is invalid or has been revoked"),
+  });
 });
 
 /** Resolves when the program has printed something, and lets it print on. */

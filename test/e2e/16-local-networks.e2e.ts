@@ -50,7 +50,7 @@ test("tasks have addresses of the local network by each node's configuration, be
   );
   const where = "--mode global --constraint node.role==manager --constraint node.hostname!=m1";
   await create(`--name both --network across --network lan -p 8064:80 --restart-delay 1s ${where}`);
-  await says("both", "this node has no configuration network lan-config");
+  await says("both", "config-only network lan-config does not exist on this node");
   await skein("m3", ...`${config} 10.99.0.204/30`.split(" "));
   for (const container of await converged("both", 2)) {
     const address = await addressOf(container);
@@ -91,7 +91,7 @@ test("a task runs on ipvlan, or says that the kernel has none", async () => {
 test("a task says which interface its node lacks", async () => {
   await on("m1", "network create -d macvlan --scope swarm -o parent=eth9 --subnet 10.67.0.0/24 astray");
   await create("--name astray --network astray");
-  await says("astray", "cannot make the macvlan network astray: it has no interface eth9");
+  await says("astray", "failed to create macvlan network astray on this node: interface eth9 does not exist");
   await on("m1", "service rm astray");
 });
 

@@ -67,7 +67,7 @@ export class VmManager {
     this.#vm = vm;
     await until({ what: "skeind in the VM", timeoutMs: 900_000, everyMs: 200 }, async () => {
       if (!vm.isRunning) throw new Error(`skeind failed to start:\n${vm.output}`);
-      return vm.output.includes("skeind is up");
+      return vm.output.includes("skeind started");
     });
   }
 

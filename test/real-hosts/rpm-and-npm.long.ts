@@ -54,7 +54,7 @@ describe("RPM scripts", () => {
     await machine.sh(install);
     await machine.sh("rpm --verify --nodeps skein");
     await createService("skein");
-    expect((await machine.try("skeind --install-systemd")).stderr).toContain("has already installed them");
+    expect((await machine.try("skeind --install-systemd")).stderr).toContain("has already installed the units");
   });
 
   test("an upgrade restarts skeind and no container", () => checkUpgrade(`${install} --replacepkgs`));

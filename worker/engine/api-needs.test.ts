@@ -7,8 +7,8 @@ const reasonOf = (container: Partial<ContainerSpec>, minor: number): string | un
   unsupportedReason(taskWith("t1", container).spec, minor);
 
 test.each<[Partial<ContainerSpec>, RegExp]>([
-  [{ Isolation: "hyperv" }, /^Isolation "hyperv" needs a Windows node$/],
-  [{ Privileges: { CredentialSpec: { File: "f" } } }, /^Privileges.CredentialSpec needs a Windows node$/],
+  [{ Isolation: "hyperv" }, /^Isolation "hyperv" requires a Windows node$/],
+  [{ Privileges: { CredentialSpec: { File: "f" } } }, /^Privileges.CredentialSpec requires a Windows node$/],
   [{ Mounts: [{ Type: "cluster", Source: "v", Target: "/v" }] }, /^mounts of type cluster are not supported$/],
 ])("rejects %j on every engine version", (spec, reason) => {
   expect(reasonOf(spec, 41)).toMatch(reason);
@@ -50,8 +50,8 @@ const warnings = [
 ];
 
 test.each([
-  [{ SwapBytes: 5 }, /^Resources.SwapBytes cannot be honoured: Your kernel .* without swap.$/],
-  [{ Limits: { NanoCPUs: 5e8 } }, /^Resources.Limits.NanoCPUs cannot be honoured: Your kernel .* discarded.$/],
+  [{ SwapBytes: 5 }, /^Resources.SwapBytes cannot be enforced: Your kernel .* without swap.$/],
+  [{ Limits: { NanoCPUs: 5e8 } }, /^Resources.Limits.NanoCPUs cannot be enforced: Your kernel .* discarded.$/],
 ])("reports an error when the engine discards %j", (Resources, reason) => {
   const { spec } = aTask("t1");
   expect(droppedReason({ ...spec, Resources }, warnings)).toMatch(reason);

@@ -39,7 +39,7 @@ test.each(kernelCases)("applies or rejects $what", async (field) => {
   );
   expect([
     expect.objectContaining(field.body.HostConfig),
-    expect.stringMatching(/Resources\.(SwapBytes|MemorySwappiness) cannot be honoured/),
+    expect.stringMatching(/Resources\.(SwapBytes|MemorySwappiness) cannot be enforced/),
   ]).toContainEqual(outcome);
 });
 

@@ -67,7 +67,8 @@ function callerOf({ manager }: FakeEndpoint, { socket, headers }: IncomingMessag
   const shown = [certificate?.publicKey.export({ type: "spki", format: "der" }), headers.authorization?.slice(7)];
   const digests = shown.map((one) => one && createHash("sha256").update(one).digest("hex"));
   const found = [...manager.tables.grant.values()].find(({ credential }) => digests.includes(credential.digest));
-  if (found === undefined) throw new SkeinError("UNAUTHENTICATED", { reason: "this certificate gives no access" });
+  if (found === undefined)
+    throw new SkeinError("UNAUTHENTICATED", { reason: "the certificate is invalid or has been revoked" });
   const { id, name, role, stacks } = found;
   return { name, role, grantId: id, ...(stacks !== undefined && { stacks }) };
 }
