@@ -12,29 +12,29 @@ import { call } from "../deploy/tools/unix-http.ts";
 import { viewSocketOf } from "../worker/docker-socket.ts";
 import { ActivatedSocket } from "./activated-socket.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "skein-socket-"));
-const socket = join(folder, "api.sock");
-afterAll(() => rmSync(folder, { recursive: true }));
+const directory = mkdtempSync(join(tmpdir(), "skein-socket-"));
+const socket = join(directory, "api.sock");
+afterAll(() => rmSync(directory, { recursive: true }));
 
 test("a socket that systemd holds outlives skeind: whoever calls meanwhile is answered by the next one", async () => {
-  const systemd = await hold(socket);
+  const systemd = await holdSocket(socket);
   const { ino } = statSync(socket);
   for (const signal of ["SIGKILL", "SIGTERM"] as const) {
     const early = ping();
     systemd.startSkeind();
-    const { pid } = await systemd.heard("API is listening");
+    const { pid } = await systemd.waitForLog("API is listening");
     expect([await early, await ping()]).toEqual(["OK", "OK"]);
     process.kill(assertPresent(pid, "the process id"), signal);
-    await systemd.heard("ended");
+    await systemd.waitForLog("ended");
   }
   await systemd.stop();
   expect(statSync(socket).ino).toBe(ino);
 });
 
 test("serves a read-only API on the second activated socket", async () => {
-  const systemd = await hold(socket);
+  const systemd = await holdSocket(socket);
   systemd.startSkeind();
-  await systemd.heard("skeind started");
+  await systemd.waitForLog("skeind started");
   const view = { socket: viewSocketOf(socket), timeoutMs: 20_000 };
   expect(await call({ ...view, path: "/_ping" })).toMatchObject({ status: 200, body: "OK" });
   expect(await call({ ...view, path: "/services" })).toMatchObject({ status: 503 }); // The node is not in a swarm.
@@ -60,22 +60,26 @@ test.each([
     /SKEIND_LOG_LEVEL: "loud" must be one of .* systemctl restart skeind/,
   ],
   ["its parts do not start", { SKEIND_PLUGIN_DIR: "/dev/null" }, /skeind failed to start: .*\/dev\/null/],
-])("returns the cause to clients when %s", explains);
+])("returns the cause to clients when %s", expectStartupError);
 
 test.runIf(process.getuid?.() === 0)("names the missing command to clients when the host lacks one", async () => {
-  const programs = mkdtempSync(join(folder, "programs-"));
+  const programs = mkdtempSync(join(directory, "programs-"));
   for (const name of ["sh", "unshare", "uname", "ip", "bridge"]) {
     symlinkSync(execFileSync("sh", ["-c", `command -v ${name}`], { encoding: "utf8" }).trim(), join(programs, name));
   }
-  await explains(
+  await expectStartupError(
     "",
     { PATH: programs },
     /skeind failed to start: this host is missing the nft command.* install or upgrade nftables/,
   );
 });
 
-async function explains(_: string, environment: Readonly<Record<string, string>>, reason: RegExp): Promise<void> {
-  const systemd = await hold(socket, environment);
+async function expectStartupError(
+  _: string,
+  environment: Readonly<Record<string, string>>,
+  reason: RegExp,
+): Promise<void> {
+  const systemd = await holdSocket(socket, environment);
   systemd.startSkeind();
   const { status, body } = await call({ socket, path: "/v1.41/nodes", timeoutMs: 20_000 });
   expect(status).toBe(503);
@@ -84,14 +88,14 @@ async function explains(_: string, environment: Readonly<Record<string, string>>
 }
 
 /** Emulates systemd: holds the listening socket and starts skeind with it on demand. */
-async function hold(path: string, environment: Readonly<Record<string, string>> = {}) {
+async function holdSocket(path: string, environment: Readonly<Record<string, string>> = {}) {
   const server = createServer().listen(`${path}.first`);
   await once(server, "listening");
   renameSync(`${path}.first`, path); // Node removes the original name when it closes the socket.
   // Node has no public API for the file descriptor.
   const { fd } = (server as unknown as { readonly _handle: { readonly fd: number } })._handle;
-  const flags = ["--state-dir", folder, "--engine-socket", join(folder, "none")];
-  const env = { ...process.env, SKEIND_PLUGIN_DIR: folder, ...environment };
+  const flags = ["--state-dir", directory, "--engine-socket", join(directory, "none")];
+  const env = { ...process.env, SKEIND_PLUGIN_DIR: directory, ...environment };
   const skeind = [process.execPath, fileURLToPath(new URL("main.ts", import.meta.url)), ...flags, "--socket", path];
   const start = `sh -c 'LISTEN_FDS=1 LISTEN_PID=$$ exec "$@"' sh "$@"`;
   const script = `while read -r _; do ${start}; echo '{"message":"ended"}'; done`;
@@ -102,7 +106,7 @@ async function hold(path: string, environment: Readonly<Record<string, string>> 
   const lines = createInterface({ input: log })[Symbol.asyncIterator]();
   return {
     startSkeind: () => orders.write("\n"),
-    async heard(message: string): Promise<{ readonly pid?: number }> {
+    async waitForLog(message: string): Promise<{ readonly pid?: number }> {
       for (;;) {
         const line = JSON.parse((await lines.next()).value ?? "") as { message: string; pid?: number }; // skeind logs JSON lines with these fields.
         if (line.message === message) return line;

@@ -8,8 +8,8 @@ export class ActivatedSocket {
 
   constructor(environment: Readonly<Record<string, string | undefined>>, pid: number) {
     // The environment variables may have been meant for a parent process.
-    const isOurs = environment["LISTEN_PID"] === `${pid}`;
-    this.#end = firstFd + (isOurs ? Number(environment["LISTEN_FDS"]) || 0 : 0);
+    const isForThisProcess = environment["LISTEN_PID"] === `${pid}`;
+    this.#end = firstFd + (isForThisProcess ? Number(environment["LISTEN_FDS"]) || 0 : 0);
   }
 
   /**

@@ -22,11 +22,11 @@ export function interfaceAddresses(): readonly InterfaceAddress[] {
  * Returns the source address for packets to `host`. A temporary address is replaced with a stable address from the same
  * subnet.
  */
-export async function sourceTowards(host: string, family: IpFamily): Promise<string> {
-  const source = await routedSource(host, family);
+export async function findSourceAddress(host: string, family: IpFamily): Promise<string> {
+  const source = await lookUpRouteSource(host, family);
   const name = expiringAddresses().get(source);
-  const lasting = interfaceAddresses().filter((one) => one.name === name);
-  return lasting.find(({ address }) => subnetOf(address) === subnetOf(source))?.address ?? source;
+  const stable = interfaceAddresses().filter((candidate) => candidate.name === name);
+  return stable.find(({ address }) => subnetOf(address) === subnetOf(source))?.address ?? source;
 }
 
 function subnetOf(address: string): string {
@@ -34,7 +34,7 @@ function subnetOf(address: string): string {
 }
 
 /** Queries the kernel's routing table. Connecting a UDP socket sends no packets, so the port is arbitrary. */
-function routedSource(host: string, family: IpFamily): Promise<string> {
+function lookUpRouteSource(host: string, family: IpFamily): Promise<string> {
   const { promise, resolve, reject } = Promise.withResolvers<string>();
   const socket = createSocket(`udp${family}`);
   socket.once("error", reject).once("connect", () => resolve(socket.address().address));

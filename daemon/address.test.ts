@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { describe, expect, test } from "vitest";
-import { type AddressRequest, chooseAddresses, withPort } from "./address.ts";
+import { type AddressRequest, chooseAddresses, withDefaultPort } from "./address.ts";
 
 const defaults = { advertise: "", dataPath: "", listen: "0.0.0.0:2377" };
 const choose = (request: Partial<AddressRequest>) =>
@@ -49,8 +49,8 @@ describe("chooseAddresses", () => {
   });
 
   test("accepts a manager address without a port", () => {
-    expect([withPort("10.0.0.1"), withPort("10.0.0.1:4000")]).toEqual(["10.0.0.1:2377", "10.0.0.1:4000"]);
-    expect(["fd00::1", "[fd00::1]", "[fd00::1]:2377"].map(withPort)).toEqual(Array(3).fill("[fd00::1]:2377"));
+    expect([withDefaultPort("10.0.0.1"), withDefaultPort("10.0.0.1:4000")]).toEqual(["10.0.0.1:2377", "10.0.0.1:4000"]);
+    expect(["fd00::1", "[fd00::1]", "[fd00::1]:2377"].map(withDefaultPort)).toEqual(Array(3).fill("[fd00::1]:2377"));
   });
 });
 
@@ -67,7 +67,7 @@ test.each(["FD00:0::11", "[fd00::11]", "[fd00::11]:2377"])(
 
 describe.runIf(process.getuid?.() === 0)("on a host with a stable and a temporary IPv6 address", () => {
   /** Runs each request in a new network namespace, and returns its data path address or error. */
-  function chosenAfter(command: string, requests: readonly Partial<AddressRequest>[]): readonly string[] {
+  function chooseInNamespace(command: string, requests: readonly Partial<AddressRequest>[]): readonly string[] {
     const setup = `ip link add eth0 type veth peer name veth0
       cd /proc/sys/net/ipv6/conf/eth0; echo 0 >accept_dad; echo 2 >use_tempaddr
       ip link set veth0 up; ip link set eth0 up; ip address add fd00::7/64 dev eth0 nodad mngtmpaddr
@@ -87,14 +87,14 @@ describe.runIf(process.getuid?.() === 0)("on a host with a stable and a temporar
   ];
 
   test("chooses the stable address, and reports an IPv4 manager as unreachable", () => {
-    expect(chosenAfter("true", [...requests, { peer: "192.0.2.1:2377" }])).toEqual([
+    expect(chooseInNamespace("true", [...requests, { peer: "192.0.2.1:2377" }])).toEqual([
       ...requests.map(() => "fd00::7"),
       expect.stringContaining("no route to 192.0.2.1:2377 over IPv4"),
     ]);
   });
 
   test("prefers an IPv4 address, unless the manager uses IPv6", () => {
-    expect(chosenAfter("ip address add 192.0.2.7/24 dev eth0", requests)).toEqual([
+    expect(chooseInNamespace("ip address add 192.0.2.7/24 dev eth0", requests)).toEqual([
       "192.0.2.7",
       "192.0.2.7",
       "fd00::7",

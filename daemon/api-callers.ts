@@ -8,11 +8,11 @@ import { limits, times } from "../base/limit.ts";
 import type { NodePort } from "../manager/api/port.ts";
 import type { Caller, Grant } from "../model/cluster/access.ts";
 import type { View } from "../model/cluster/view.ts";
-import { type Credential, certificateOf, grantFor, matches, takeToken } from "./api-credential.ts";
-import { certifiedName } from "./certified.ts";
-import { refuseWebPages, requireLocalName } from "./web-page.ts";
+import { type Credential, certificateOf, findGrant, isSameCredential, takeToken } from "./api-credential.ts";
+import { verifyClientCertificate } from "./certified.ts";
+import { rejectBrowserRequests, requireLocalName } from "./web-page.ts";
 
-export interface ApiCallersOptions {
+export interface ApiAuthenticatorOptions {
   readonly node: Pick<NodePort, "access" | "appliedRows" | "onCommit"> & {
     /** Whether this node is a manager with a known leader. */
     readonly hasLeader: boolean;
@@ -33,7 +33,7 @@ interface Session {
    */
   readonly grants: ReadonlyMap<string, Grant>;
   /** The value of `#epoch` when the managers confirmed the grant. */
-  readonly period: number;
+  readonly epoch: number;
 }
 
 const checkMs = 1_000;
@@ -44,21 +44,21 @@ const retryMs = 50;
 const leaderlessMsMax = 15_000;
 
 /** Authenticates API clients on TCP, and closes their connections when their grant is revoked or expires. */
-export class ApiCallers {
-  readonly #options: ApiCallersOptions;
+export class ApiAuthenticator {
+  readonly #options: ApiAuthenticatorOptions;
   readonly #sessions = new Map<Socket, Session>();
   /** Caches the CA-certified caller of each connection, or undefined if no CA signed the client's certificate. */
   readonly #admins = new WeakMap<Socket, Caller | undefined>();
-  #checks: NodeJS.Timeout | undefined;
+  #checkTimer: NodeJS.Timeout | undefined;
   /** Incremented whenever there is no leader, because this manager may then have missed changes. */
-  #period = 0;
+  #epoch = 0;
   #leaderlessSince: number | undefined;
 
-  constructor(options: ApiCallersOptions) {
+  constructor(options: ApiAuthenticatorOptions) {
     this.#options = options;
     options.node.onCommit((changes) => {
       // A snapshot lists no changes, but may have changed any grant.
-      if (changes.length === 0 || changes.some(({ change }) => change.table === "grant")) this.#endInvalid();
+      if (changes.length === 0 || changes.some(({ change }) => change.table === "grant")) this.#closeRevoked();
     });
   }
 
@@ -66,47 +66,51 @@ export class ApiCallers {
    * Authenticates the request. Throws SkeinError if the caller has no access, or if access cannot be verified right
    * now.
    */
-  callerOf(request: IncomingMessage): Caller | Promise<Caller> {
+  authenticate(request: IncomingMessage): Caller | Promise<Caller> {
     const { socket } = request;
     const token = takeToken(request);
-    if (token !== undefined) return this.#granted(socket, token);
-    refuseWebPages(request);
-    const shown = certificateOf(socket);
-    if (shown !== undefined) {
-      return this.#certified(socket, shown.certificate) ?? this.#granted(socket, shown.credential);
+    if (token !== undefined) return this.#authenticateByGrant(socket, token);
+    rejectBrowserRequests(request);
+    const presented = certificateOf(socket);
+    if (presented !== undefined) {
+      return (
+        this.#authenticateByCa(socket, presented.certificate) ?? this.#authenticateByGrant(socket, presented.credential)
+      );
     }
-    if ("encrypted" in socket) throw refuse("a client certificate or bearer token is required");
+    if ("encrypted" in socket) throw unauthenticated("a client certificate or bearer token is required");
     requireLocalName(request);
     return { name: "localhost", role: "admin" };
   }
 
   /** Verifies the certificate once per connection, as dockerd does, because signature checks are slow. */
-  #certified(socket: Socket, certificate: X509Certificate): Caller | undefined {
+  #authenticateByCa(socket: Socket, certificate: X509Certificate): Caller | undefined {
     const { authorities, clock } = this.#options;
     if (authorities.length === 0) return undefined;
     if (!this.#admins.has(socket)) {
-      const name = certifiedName(certificate, authorities, clock.now());
-      this.#admins.set(socket, name === undefined ? undefined : { name, role: "admin", ...placeOf(socket) });
+      const name = verifyClientCertificate(certificate, authorities, clock.now());
+      this.#admins.set(socket, name === undefined ? undefined : { name, role: "admin", ...clientAddressOf(socket) });
     }
     return this.#admins.get(socket);
   }
 
-  #granted(socket: Socket, credential: Credential): Caller | Promise<Caller> {
+  #authenticateByGrant(socket: Socket, credential: Credential): Caller | Promise<Caller> {
     const session = this.#sessions.get(socket);
-    if (!this.#options.node.hasLeader) this.#period += 1;
-    const isKnown = session !== undefined && session.period === this.#period && matches(credential, session.credential);
-    return isKnown && !this.#isExpired(session.grant) ? session.caller : this.#ask(socket, credential);
+    if (!this.#options.node.hasLeader) this.#epoch += 1;
+    const isKnown =
+      session !== undefined && session.epoch === this.#epoch && isSameCredential(credential, session.credential);
+    return isKnown && !this.#isExpired(session.grant) ? session.caller : this.#lookUpGrant(socket, credential);
   }
 
   /** Looks up the grant after this manager has applied all committed entries. */
-  async #ask(socket: Socket, credential: Credential): Promise<Caller> {
-    const period = this.#period;
+  async #lookUpGrant(socket: Socket, credential: Credential): Promise<Caller> {
+    const epoch = this.#epoch;
     const rows = await this.#currentRows();
-    const grant = grantFor(credential, rows.grants());
-    if (grant === undefined) throw refuse(`the ${nounOf(credential)} is invalid or has been revoked`);
+    const grant = findGrant(credential, rows.grants());
+    if (grant === undefined)
+      throw unauthenticated(`the ${describeCredential(credential)} is invalid or has been revoked`);
     const { id, name, role, stacks, privileged, expiresAt } = grant;
     if (this.#isExpired(grant)) {
-      throw refuse(`access for ${name} expired at ${new Date(expiresAt ?? 0).toISOString()}`);
+      throw unauthenticated(`access for ${name} expired at ${new Date(expiresAt ?? 0).toISOString()}`);
     }
     const open = [...this.#sessions.values()].filter((other) => other.grant.id === id).length;
     if (open >= limits.connectionsPerCallerMax && !this.#sessions.has(socket)) {
@@ -116,44 +120,44 @@ export class ApiCallers {
       name,
       role,
       grantId: id,
-      ...placeOf(socket),
+      ...clientAddressOf(socket),
       ...(stacks !== undefined && { stacks }),
       ...(privileged !== undefined && { privileged }),
     };
     const grants = new Map(this.#sessions.get(socket)?.grants).set(id, grant);
-    this.#remember(socket, { credential, grant, caller, grants, period });
+    this.#addSession(socket, { credential, grant, caller, grants, epoch });
     return caller;
   }
 
   async #currentRows(): Promise<View> {
     const signal = AbortSignal.timeout(times.requestMs);
     const access = await this.#options.node.access(signal).catch((error: unknown) => {
-      throw explained(error);
+      throw explainNonManager(error);
     });
     if (access.kind === "leader") return access.manager.view();
-    const patience = AbortSignal.timeout(catchUpMs);
+    const timeout = AbortSignal.timeout(catchUpMs);
     for (;;) {
       const rows = await access.rows(signal);
       if (rows !== undefined) return rows.view();
-      await wait(retryMs, patience).catch(() => {
+      await wait(retryMs, timeout).catch(() => {
         const reason = "cannot verify access, because this manager has not caught up with the leader";
         throw new SkeinError("UNAVAILABLE", { reason: `${reason}: retry in a moment, or connect to another manager` });
       });
     }
   }
 
-  #remember(socket: Socket, session: Session): void {
+  #addSession(socket: Socket, session: Session): void {
     if (socket.destroyed) return;
-    if (!this.#sessions.has(socket)) socket.once("close", () => this.#forget(socket));
+    if (!this.#sessions.has(socket)) socket.once("close", () => this.#removeSession(socket));
     this.#sessions.set(socket, session);
-    this.#checks ??= setInterval(() => this.#check(), checkMs).unref();
+    this.#checkTimer ??= setInterval(() => this.#check(), checkMs).unref();
   }
 
-  #forget(socket: Socket): void {
+  #removeSession(socket: Socket): void {
     this.#sessions.delete(socket);
     if (this.#sessions.size > 0) return;
-    clearInterval(this.#checks);
-    this.#checks = undefined;
+    clearInterval(this.#checkTimer);
+    this.#checkTimer = undefined;
     this.#leaderlessSince = undefined;
   }
 
@@ -161,20 +165,20 @@ export class ApiCallers {
     const now = this.#options.clock.monotonic();
     if (this.#options.node.hasLeader) this.#leaderlessSince = undefined;
     else {
-      this.#period += 1;
+      this.#epoch += 1;
       this.#leaderlessSince ??= now;
     }
-    const isCutOff = this.#leaderlessSince !== undefined && now - this.#leaderlessSince > leaderlessMsMax;
-    if (isCutOff) for (const socket of this.#sessions.keys()) socket.destroy();
-    else this.#endInvalid();
+    const isPartitioned = this.#leaderlessSince !== undefined && now - this.#leaderlessSince > leaderlessMsMax;
+    if (isPartitioned) for (const socket of this.#sessions.keys()) socket.destroy();
+    else this.#closeRevoked();
   }
 
-  #endInvalid(): void {
+  #closeRevoked(): void {
     if (this.#sessions.size === 0) return;
     const rows = [...(this.#options.node.appliedRows()?.grants() ?? [])];
     const versions = new Map(rows.map(({ id, meta }) => [id, meta.version]));
-    const holds = (grant: Grant): boolean => versions.get(grant.id) === grant.meta.version && !this.#isExpired(grant);
-    for (const [socket, { grants }] of this.#sessions) if (![...grants.values()].every(holds)) socket.destroy();
+    const isValid = (grant: Grant): boolean => versions.get(grant.id) === grant.meta.version && !this.#isExpired(grant);
+    for (const [socket, { grants }] of this.#sessions) if (![...grants.values()].every(isValid)) socket.destroy();
   }
 
   #isExpired({ expiresAt }: Grant): boolean {
@@ -183,24 +187,24 @@ export class ApiCallers {
 }
 
 /** Returns the client's address for the audit log. */
-function placeOf({ remoteAddress }: Socket): Pick<Caller, "from"> {
+function clientAddressOf({ remoteAddress }: Socket): Pick<Caller, "from"> {
   return remoteAddress === undefined ? {} : { from: remoteAddress.replace(/^::ffff:(?=[\d.]+$)/, "") };
 }
 
-function nounOf({ kind }: Credential): string {
+function describeCredential({ kind }: Credential): string {
   return kind === "key" ? "certificate" : "token";
 }
 
-function refuse(reason: string): SkeinError {
-  const remedy = "ask a swarm administrator to run `skein access grant`";
-  return new SkeinError("UNAUTHENTICATED", { reason: `authentication failed: ${reason}: ${remedy}` });
+function unauthenticated(reason: string): SkeinError {
+  const hint = "ask a swarm administrator to run `skein access grant`";
+  return new SkeinError("UNAUTHENTICATED", { reason: `authentication failed: ${reason}: ${hint}` });
 }
 
 /** Rewrites the error of a non-manager node, because only managers store grants. */
-function explained(error: unknown): unknown {
+function explainNonManager(error: unknown): unknown {
   if (!(error instanceof SkeinError)) return error;
-  const where = { WORKER_ONLY: "is a worker", NOT_MANAGER: "is not part of a swarm" }[String(error.code)];
-  if (where === undefined) return error;
-  const reason = `cannot verify access, because this node ${where}: connect to a swarm manager`;
+  const nodeState = { WORKER_ONLY: "is a worker", NOT_MANAGER: "is not part of a swarm" }[String(error.code)];
+  if (nodeState === undefined) return error;
+  const reason = `cannot verify access, because this node ${nodeState}: connect to a swarm manager`;
   return new SkeinError("UNAVAILABLE", { reason }, error);
 }

@@ -8,7 +8,7 @@ import { realClock, realRandom } from "../base/io/real.ts";
 import { sample } from "../manager/api/test/fake-manager.ts";
 import { createRoot, Issuer } from "../manager/ca/io/certificate.ts";
 import { dayMs } from "../manager/ca/renewal.ts";
-import { openSecurely, RemoteEndpoint, sha256 } from "./test/remote-endpoint.ts";
+import { openTlsRequest, RemoteEndpoint, sha256 } from "./test/remote-endpoint.ts";
 
 let endpoint: RemoteEndpoint;
 beforeEach(async () => {
@@ -21,7 +21,7 @@ interface Connection {
   readonly certificate: X509Certificate;
 }
 
-async function connected(port: number, more: tls.ConnectionOptions = {}): Promise<Connection> {
+async function openConnection(port: number, more: tls.ConnectionOptions = {}): Promise<Connection> {
   const socket = tls.connect({ host: "127.0.0.1", port, ca: endpoint.root.certificate, ...more });
   await once(socket, "secureConnect");
   const certificate = socket.getPeerX509Certificate();
@@ -30,7 +30,7 @@ async function connected(port: number, more: tls.ConnectionOptions = {}): Promis
 }
 
 test("issues a certificate from the swarm's CA for all of the host's names and addresses", async () => {
-  const { certificate } = await connected(await endpoint.listen({}));
+  const { certificate } = await openConnection(await endpoint.listen({}));
   for (const name of [hostname(), "localhost"]) expect(certificate.checkHost(name)).toBe(name);
   const own = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address));
   for (const address of [...own.filter((one) => !one.startsWith("fe80")), "192.168.9.11", "::1"]) {
@@ -44,21 +44,21 @@ test("serves an untrusted certificate and logs the reason until the node joins a
   endpoint.node.credentials = undefined;
   const port = await endpoint.listen({});
   for (let times = 0; times < 3; times += 1) {
-    await expect(connected(port)).rejects.toThrow();
+    await expect(openConnection(port)).rejects.toThrow();
   }
   const refusals = endpoint.logged.filter((line) => line.includes("the API has no trusted certificate"));
   expect(refusals).toEqual([expect.stringContaining("this node is not part of a swarm: create or join a swarm")]);
   endpoint.node.credentials = credentials;
-  await connected(port);
+  await openConnection(port);
 });
 
 test("reissues the certificate for new addresses without closing open connections", async () => {
   const port = await endpoint.listen({});
   endpoint.grant("ci", { kind: "token", digest: sha256("skein_1") });
-  const before = await connected(port);
+  const before = await openConnection(port);
   endpoint.node.swarm = { ...endpoint.node.swarm, nodeAddress: "203.0.113.7" };
-  endpoint.letSecondPass();
-  const after = await connected(port);
+  endpoint.advanceOneSecond();
+  const after = await openConnection(port);
   expect(before.certificate.checkIP("203.0.113.7")).toBeUndefined();
   expect(after.certificate.checkIP("203.0.113.7")).toBe("203.0.113.7");
   before.socket.write("GET /_ping HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer skein_1\r\n\r\n");
@@ -69,8 +69,8 @@ test("reuses the certificate, and renews it well before it expires", async () =>
   const port = await endpoint.listen({});
   const serial = async (days: number): Promise<string> => {
     endpoint.clock.now = () => realClock.now() + days * dayMs;
-    endpoint.letSecondPass();
-    return (await connected(port, { rejectUnauthorized: false })).certificate.serialNumber;
+    endpoint.advanceOneSecond();
+    return (await openConnection(port, { rejectUnauthorized: false })).certificate.serialNumber;
   };
   const first = await serial(0);
   expect(await serial(40)).toBe(first);
@@ -81,40 +81,43 @@ test("reuses the certificate, and renews it well before it expires", async () =>
 
 test("stays valid for clients that trust the previous root CA after a CA rotation", async () => {
   const port = await endpoint.listen({});
-  const first = await connected(port);
+  const first = await openConnection(port);
   const next = createRoot(realClock.now(), realRandom);
   const successor = new Issuer(endpoint.root).signRoot(next.certificate, realRandom);
   const formerRoots = [{ certificate: endpoint.root.certificate, successor }];
   endpoint.base.manager.put("cluster", { ...sample.cluster(), rootCa: next, formerRoots });
-  endpoint.letSecondPass();
-  const second = await connected(port);
+  endpoint.advanceOneSecond();
+  const second = await openConnection(port);
   expect(second.certificate.serialNumber).not.toBe(first.certificate.serialNumber);
-  await connected(port, { ca: next.certificate });
+  await openConnection(port, { ca: next.certificate });
 });
 
 test("keeps the previous certificate while a new certificate cannot be signed", async () => {
   const port = await endpoint.listen({});
-  const first = await connected(port);
+  const first = await openConnection(port);
   const rootCa = { certificate: endpoint.root.certificate, key: "" };
   endpoint.base.manager.put("cluster", { ...sample.cluster(), rootCa });
   endpoint.node.swarm = { ...endpoint.node.swarm, nodeAddress: "203.0.113.7" };
-  endpoint.letSecondPass();
-  expect((await connected(port)).certificate.serialNumber).toBe(first.certificate.serialNumber);
+  endpoint.advanceOneSecond();
+  expect((await openConnection(port)).certificate.serialNumber).toBe(first.certificate.serialNumber);
   expect(endpoint.logged.join("")).toContain("failed to renew the API certificate; keeping the current certificate");
 });
 
 test("serves clients that skip verification when the node has no cluster state and reaches no manager", async () => {
   endpoint.node.rows = undefined;
   const port = await endpoint.listen({});
-  await expect(connected(port)).rejects.toThrow();
-  const reply = await openSecurely({ port, rejectUnauthorized: false, path: "/services" });
+  await expect(openConnection(port)).rejects.toThrow();
+  const reply = await openTlsRequest({ port, rejectUnauthorized: false, path: "/services" });
   expect(reply.statusCode).toBe(401);
 });
 
 test("uses the certificate from --tlscert and --tlskey", async () => {
   const [own, other] = [endpoint.client("server"), endpoint.client("other")];
   const port = await endpoint.listen({ server: { certificate: own.cert, key: own.key } });
-  const { certificate } = await connected(port, { ca: readFileSync(own.cert), checkServerIdentity: () => undefined });
+  const { certificate } = await openConnection(port, {
+    ca: readFileSync(own.cert),
+    checkServerIdentity: () => undefined,
+  });
   expect(certificate.subject).toBe("CN=server");
   const wrong = [
     [{ server: { certificate: own.cert, key: other.key } }, "the key does not match the certificate in"],

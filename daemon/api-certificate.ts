@@ -39,9 +39,9 @@ type Lookup = { readonly subject: ServerNames } & (
 );
 
 /** How long a lookup is cached. Listing the addresses takes milliseconds on a host with thousands of containers. */
-const lookMs = 1_000;
+const lookupCacheMs = 1_000;
 /** The minimum interval between two identical warnings. */
-const repeatMs = 60_000;
+const warningIntervalMs = 60_000;
 
 /**
  * The API's server certificate, signed by the swarm's CA for all of the host's names and addresses. It is checked when
@@ -54,7 +54,7 @@ export class ApiCertificate {
   #last: { readonly lookup: Lookup; readonly until: number } | undefined;
   #pending: Promise<Lookup> | undefined;
   #retry = { failures: 0, at: 0 };
-  #refusal: { readonly reason: string; readonly until: number } | undefined;
+  #lastWarning: { readonly reason: string; readonly until: number } | undefined;
 
   constructor(options: ApiCertificateOptions) {
     this.#options = options;
@@ -70,7 +70,7 @@ export class ApiCertificate {
   async #issueIfAutolocked(): Promise<void> {
     const { node } = this.#options;
     // A manager that creates or joins a swarm receives the cluster state before it can sign.
-    while (node.state().local === "pending") await setTimeout(lookMs, undefined, { ref: false });
+    while (node.state().local === "pending") await setTimeout(lookupCacheMs, undefined, { ref: false });
     if (node.appliedRows()?.cluster()?.spec.EncryptionConfig.AutoLockManagers === true) await this.#refresh();
   }
 
@@ -87,13 +87,13 @@ export class ApiCertificate {
     const target = node.appliedRows()?.cluster() === undefined ? node.apiRelayTarget : undefined;
     const servesItself = hasClientCa && target?.reason === "worker";
     const relay = target === undefined || servesItself ? undefined : await openApiRelay(target, lookup.subject);
-    return relay ?? (await this.#noticeOf(lookup.reason, lookup.subject));
+    return relay ?? (await this.#getNoticeCertificate(lookup.reason, lookup.subject));
   }
 
   #refresh(): Promise<Lookup> {
     this.#pending ??= this.#lookUp().then((lookup) => {
       this.#pending = undefined;
-      this.#last = { lookup, until: this.#options.clock.monotonic() + lookMs };
+      this.#last = { lookup, until: this.#options.clock.monotonic() + lookupCacheMs };
       return lookup;
     });
     return this.#pending;
@@ -107,10 +107,10 @@ export class ApiCertificate {
     const { nodeAddress = "", clusterId } = node.state();
     let subject: ServerNames = { names: [], addresses: [] };
     try {
-      subject = namesOf([nodeAddress, ...names]);
+      subject = listServerNames([nodeAddress, ...names]);
       const cluster = node.appliedRows()?.cluster();
       if (cluster !== undefined && credentials !== undefined) {
-        return { subject, certificate: await this.#bySwarm(cluster, subject, credentials) };
+        return { subject, certificate: await this.#getSwarmCertificate(cluster, subject, credentials) };
       }
     } catch (error) {
       return { subject, reason: `failed to issue a certificate for the API: ${getErrorMessage(error)}` };
@@ -124,8 +124,8 @@ export class ApiCertificate {
     return { subject, reason: target === undefined ? notInSwarm : unavailableReasons[target.reason] };
   }
 
-  async #noticeOf(reason: string, subject: ServerNames): Promise<ServerCertificate> {
-    this.#noteRefusal(reason);
+  async #getNoticeCertificate(reason: string, subject: ServerNames): Promise<ServerCertificate> {
+    this.#warnUntrusted(reason);
     const purpose = JSON.stringify([reason, subject]);
     if (this.#notice?.purpose === purpose) return this.#notice.certificate;
     const { clock, random } = this.#options;
@@ -135,12 +135,16 @@ export class ApiCertificate {
     return certificate;
   }
 
-  async #bySwarm(cluster: Cluster, subject: ServerNames, credentials: Credentials): Promise<ServerCertificate> {
+  async #getSwarmCertificate(
+    cluster: Cluster,
+    subject: ServerNames,
+    credentials: Credentials,
+  ): Promise<ServerCertificate> {
     const { clock, log, node } = this.#options;
     const purpose = JSON.stringify([subject, getSigningRoot(cluster).certificate, apiChain(cluster)]);
-    const former = this.#issued?.clusterId === cluster.id && this.#isValid(this.#issued) ? this.#issued : undefined;
-    if (former?.purpose === purpose && clock.now() < former.renewAt) return former;
-    if (former !== undefined && clock.monotonic() < this.#retry.at) return former;
+    const previous = this.#issued?.clusterId === cluster.id && this.#isValid(this.#issued) ? this.#issued : undefined;
+    if (previous?.purpose === purpose && clock.now() < previous.renewAt) return previous;
+    if (previous !== undefined && clock.monotonic() < this.#retry.at) return previous;
     try {
       this.#issued = { ...(await this.#sign(cluster, subject, credentials)), clusterId: cluster.id, purpose };
       this.#retry = { failures: 0, at: 0 };
@@ -148,11 +152,13 @@ export class ApiCertificate {
       log.info("issued a new API certificate", { ...subject });
       return this.#issued;
     } catch (error) {
-      if (former === undefined) throw error;
+      if (previous === undefined) throw error;
       const { failures } = this.#retry;
       this.#retry = { failures: failures + 1, at: clock.monotonic() + renewalRetryMs(failures) };
-      log.warn("failed to renew the API certificate; keeping the current certificate", { error: getErrorMessage(error) });
-      return former;
+      log.warn("failed to renew the API certificate; keeping the current certificate", {
+        error: getErrorMessage(error),
+      });
+      return previous;
     }
   }
 
@@ -166,10 +172,10 @@ export class ApiCertificate {
     return this.#options.clock.now() < notAfter;
   }
 
-  #noteRefusal(reason: string): void {
+  #warnUntrusted(reason: string): void {
     const now = this.#options.clock.monotonic();
-    if (this.#refusal?.reason === reason && now < this.#refusal.until) return;
-    this.#refusal = { reason, until: now + repeatMs };
+    if (this.#lastWarning?.reason === reason && now < this.#lastWarning.until) return;
+    this.#lastWarning = { reason, until: now + warningIntervalMs };
     this.#options.log.warn("the API has no trusted certificate", { reason });
   }
 }
@@ -178,10 +184,10 @@ const notInSwarm =
   "this node is not part of a swarm: create or join a swarm, or start skeind with --tlscert and --tlskey";
 
 /** Returns the names and addresses that clients may use to connect to this host. */
-function namesOf(more: readonly string[]): ServerNames {
+function listServerNames(extraNames: readonly string[]): ServerNames {
   const own = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address));
   // Skips link-local addresses, because they change with every container and a certificate cannot specify their
   // interface.
-  const lasting = own.filter((address) => !/^fe[89ab]/i.test(address));
-  return splitNames([hostname(), "localhost", "127.0.0.1", "::1", ...lasting, ...more]);
+  const stable = own.filter((address) => !/^fe[89ab]/i.test(address));
+  return splitNames([hostname(), "localhost", "127.0.0.1", "::1", ...stable, ...extraNames]);
 }

@@ -25,16 +25,16 @@ export function takeToken(request: IncomingMessage): Credential | undefined {
   return token === undefined ? undefined : { kind: "token", digest: createHash("sha256").update(token).digest() };
 }
 
-interface Shown {
+interface PeerCertificate {
   readonly certificate: X509Certificate;
   readonly credential: Credential;
 }
 
-const shown = new WeakMap<Socket, Shown>();
+const peerCertificates = new WeakMap<Socket, PeerCertificate>();
 
 /** Returns the client certificate of this connection. TLS has only proved that the client holds the private key. */
-export function certificateOf(socket: Socket): Shown | undefined {
-  const known = shown.get(socket);
+export function certificateOf(socket: Socket): PeerCertificate | undefined {
+  const known = peerCertificates.get(socket);
   if (known !== undefined || !(socket instanceof TLSSocket)) return known;
   const certificate = socket.getPeerX509Certificate();
   if (certificate === undefined) return undefined;
@@ -43,23 +43,25 @@ export function certificateOf(socket: Socket): Shown | undefined {
     certificate,
     credential: { kind: "key", digest: createHash("sha256").update(key).digest() },
   } as const;
-  shown.set(socket, found);
+  peerCertificates.set(socket, found);
   return found;
 }
 
 /** Finds the grant for the credential. Compares every grant, so that timing reveals nothing about the digests. */
-export function grantFor(credential: Credential, grants: Iterable<Grant>): Grant | undefined {
+export function findGrant(credential: Credential, grants: Iterable<Grant>): Grant | undefined {
   let found: Grant | undefined;
   for (const grant of grants) {
-    if (matches(credential, { kind: grant.credential.kind, digest: Buffer.from(grant.credential.digest, "hex") })) {
+    if (
+      isSameCredential(credential, { kind: grant.credential.kind, digest: Buffer.from(grant.credential.digest, "hex") })
+    ) {
       found = grant;
     }
   }
   return found;
 }
 
-export function matches(one: Credential, other: Credential): boolean {
+export function isSameCredential(left: Credential, right: Credential): boolean {
   return (
-    one.digest.length === other.digest.length && timingSafeEqual(one.digest, other.digest) && one.kind === other.kind
+    left.digest.length === right.digest.length && timingSafeEqual(left.digest, right.digest) && left.kind === right.kind
   );
 }

@@ -4,24 +4,24 @@ import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { asId } from "../base/id.ts";
 import { apiRelaysMax } from "../manager/io/api-relay.ts";
 import { type ApiRelayTarget, openApiRelay } from "./api-relay-client.ts";
-import { joined, swarmOf } from "./test/rotation.ts";
-import { type Machine, until, World } from "./test/world.ts";
+import { joinSwarm, startSwarm } from "./test/rotation.ts";
+import { TestCluster, type TestNode, until } from "./test/world.ts";
 
-const world = new World();
+const cluster = new TestCluster();
 const subject = { names: ["public.example"], addresses: ["203.0.113.7"] };
 const relays: TLSSocket[] = [];
-let manager: Machine;
+let manager: TestNode;
 let target: ApiRelayTarget;
 
 beforeAll(async () => {
-  const [first, worker] = (await swarmOf(world, 1, 1)) as [Machine, Machine];
+  const [first, worker] = (await startSwarm(cluster, 1, 1)) as [TestNode, TestNode];
   manager = first;
   target = worker.node.apiRelayTarget as ApiRelayTarget;
 });
 afterEach(() => {
   for (const relay of relays.splice(0)) relay.destroy();
 });
-afterAll(() => world.close());
+afterAll(() => cluster.close());
 
 async function open(changes: Partial<ApiRelayTarget> = {}): Promise<TLSSocket | undefined> {
   const relay = await openApiRelay({ ...target, ...changes }, subject);
@@ -54,6 +54,6 @@ test("limits the open relays, and lets nodes join at the limit", async () => {
     return relays.length === apiRelaysMax;
   });
   expect(await open()).toBeUndefined();
-  const { Worker } = (await manager.ask("GET", "/swarm")).body.JoinTokens;
-  await joined(await world.start("w2"), manager, Worker);
+  const { Worker } = (await manager.request("GET", "/swarm")).body.JoinTokens;
+  await joinSwarm(await cluster.start("w2"), manager, Worker);
 });

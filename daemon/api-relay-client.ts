@@ -44,7 +44,7 @@ function connect(address: string, { root, certificate, key }: ApiRelayTarget["cr
     key,
     minVersion: tlsVersion,
     ALPNProtocols: [apiRelayProtocol],
-    checkServerIdentity: (_host, shown) => requireManager(commonServerName, shown),
+    checkServerIdentity: (_host, peer) => requireManager(commonServerName, peer),
   });
   return socket.on("error", () => socket.destroy());
 }

@@ -16,16 +16,16 @@ import {
   type LockedIdentity,
   readIdentity,
   statePaths,
-  unlocked,
+  unlockIdentity,
 } from "./identity.ts";
 import { createLogger } from "./log.ts";
-import { inNewWorlds } from "./test/new-worlds.ts";
-import { freePort, type Machine, until, type World } from "./test/world.ts";
+import { useTestCluster } from "./test/new-worlds.ts";
+import { freePort, type TestCluster, type TestNode, until } from "./test/world.ts";
 
 /* Covers docker swarm init --autolock, update --autolock, unlock and unlock-key. */
 
-let world: World;
-inNewWorlds((fresh) => {
+let world: TestCluster;
+useTestCluster((fresh) => {
   world = fresh;
 });
 
@@ -36,18 +36,18 @@ const locked =
   'Swarm is encrypted and needs to be unlocked before it can be used. Please use "docker swarm unlock" to unlock it.';
 
 /** Returns the contents of all files in a directory, without following symlinks out of it. */
-function everythingIn(folder: string): string {
-  const parts = readdirSync(folder).map((name) => {
-    const path = join(folder, name);
+function readAllFiles(directory: string): string {
+  const parts = readdirSync(directory).map((name) => {
+    const path = join(directory, name);
     const found = lstatSync(path, { throwIfNoEntry: false });
-    if (found?.isDirectory() === true) return everythingIn(path);
-    return found?.isFile() === true ? bytesOf(path) : "";
+    if (found?.isDirectory() === true) return readAllFiles(path);
+    return found?.isFile() === true ? readIfExists(path) : "";
   });
   return parts.join("\n");
 }
 
 /** Returns an empty string if the file was just deleted, which happens to old Raft log files. */
-function bytesOf(path: string): string {
+function readIfExists(path: string): string {
   try {
     return readFileSync(path, "latin1");
   } catch (error) {
@@ -57,60 +57,61 @@ function bytesOf(path: string): string {
 }
 
 async function update(
-  machine: Machine,
+  testNode: TestNode,
   { locks, rotates = false }: { readonly locks: boolean; readonly rotates?: boolean },
 ): Promise<void> {
-  const { Version, Spec } = (await machine.ask("GET", "/swarm")).body;
+  const { Version, Spec } = (await testNode.request("GET", "/swarm")).body;
   const path = `/swarm/update?version=${Version.Index}&rotateManagerUnlockKey=${rotates}`;
-  const reply = await machine.ask("POST", path, { ...Spec, EncryptionConfig: { AutoLockManagers: locks } });
+  const reply = await testNode.request("POST", path, { ...Spec, EncryptionConfig: { AutoLockManagers: locks } });
   expect(reply).toEqual({ status: 200, body: "" });
 }
 
-const keyOf = async (machine: Machine): Promise<string> =>
-  (await machine.ask("GET", "/swarm/unlockkey")).body.UnlockKey;
-const unlock = (machine: Machine, UnlockKey: string) => machine.ask("POST", "/swarm/unlock", { UnlockKey });
+const keyOf = async (testNode: TestNode): Promise<string> =>
+  (await testNode.request("GET", "/swarm/unlockkey")).body.UnlockKey;
+const unlock = (testNode: TestNode, UnlockKey: string) => testNode.request("POST", "/swarm/unlock", { UnlockKey });
 
-async function joinTwo(first: Machine): Promise<readonly [Machine, Machine]> {
-  const { Manager } = (await first.ask("GET", "/swarm")).body.JoinTokens;
+async function joinTwo(first: TestNode): Promise<readonly [TestNode, TestNode]> {
+  const { Manager } = (await first.request("GET", "/swarm")).body.JoinTokens;
   const wish = { RemoteAddrs: [first.address], JoinToken: Manager };
   const [second, third] = [await world.start("m2"), await world.start("m3")];
-  for (const machine of [second, third]) expect((await machine.ask("POST", "/swarm/join", wish)).status).toBe(200);
+  for (const testNode of [second, third])
+    expect((await testNode.request("POST", "/swarm/join", wish)).status).toBe(200);
   return [second, third];
 }
 
-async function serviceNames(machine: Machine): Promise<readonly string[]> {
-  const { body }: { body: readonly { readonly Spec: { readonly Name: string } }[] } = await machine.ask(
+async function serviceNames(testNode: TestNode): Promise<readonly string[]> {
+  const { body }: { body: readonly { readonly Spec: { readonly Name: string } }[] } = await testNode.request(
     "GET",
     "/services",
   );
   return body.map(({ Spec }) => Spec.Name).sort();
 }
 
-async function identityOf({ stateDir }: Machine): Promise<Identity | LockedIdentity> {
+async function identityOf({ stateDir }: TestNode): Promise<Identity | LockedIdentity> {
   const identity = await readIdentity(stateDir);
   if (identity === undefined) throw new Error("it is not part of a swarm");
   return identity;
 }
 
-async function openIdentityOf(machine: Machine): Promise<Identity> {
-  const identity = await identityOf(machine);
+async function openIdentityOf(testNode: TestNode): Promise<Identity> {
+  const identity = await identityOf(testNode);
   if (isLocked(identity)) throw new Error("it is locked");
   return identity;
 }
 
 /** Resolves when the disks of these managers are locked with the key. */
-async function lockedBy(key: string, machines: readonly Machine[]): Promise<void> {
-  for (const machine of machines) {
-    await until(`${machine.name} to be locked with another key`, async () => {
-      const identity = await identityOf(machine);
+async function waitUntilLocked(key: string, testNodes: readonly TestNode[]): Promise<void> {
+  for (const testNode of testNodes) {
+    await until(`${testNode.name} to be locked with another key`, async () => {
+      const identity = await identityOf(testNode);
       return isLocked(identity) && identity.locked.by === nameOfUnlockKey(key);
     });
   }
 }
 
 /** Returns the strings that occur in the node's state directory, either verbatim or Base64-encoded. */
-function found({ stateDir }: Machine, texts: readonly string[]): readonly string[] {
-  const everything = everythingIn(stateDir);
+function found({ stateDir }: TestNode, texts: readonly string[]): readonly string[] {
+  const everything = readAllFiles(stateDir);
   return texts.filter((text) => everything.includes(text) || everything.includes(Buffer.from(text).toString("base64")));
 }
 
@@ -121,20 +122,20 @@ function bodyOf(pem: string): string {
 
 test("keeps a single manager locked after a restart until it receives the unlock key", async () => {
   const first = await world.start("m1");
-  expect((await first.ask("POST", "/swarm/init", { AutoLockManagers: true })).status).toBe(200);
+  expect((await first.request("POST", "/swarm/init", { AutoLockManagers: true })).status).toBe(200);
   const key = await keyOf(first);
   expect(key).toMatch(/^SWMKEY-1-[\w+/]{43}$/);
-  expect((await first.ask("POST", "/services/create", service("kept"))).status).toBe(201);
+  expect((await first.request("POST", "/services/create", service("kept"))).status).toBe(201);
   await first.stop();
 
   const again = await world.start("m1");
   for (const path of ["/services", "/swarm", "/swarm/unlockkey", "/nodes"]) {
-    expect(await again.ask("GET", path)).toEqual({ status: 503, body: { message: locked } });
+    expect(await again.request("GET", path)).toEqual({ status: 503, body: { message: locked } });
   }
-  const { Swarm } = (await again.ask("GET", "/info")).body;
+  const { Swarm } = (await again.request("GET", "/info")).body;
   expect(Swarm).toMatchObject({ LocalNodeState: "locked", ControlAvailable: false, Error: locked });
-  expect((await again.ask("GET", "/skein/v1/status")).body.Node).toMatchObject({ State: "locked", Error: locked });
-  expect((await again.ask("POST", "/swarm/init", { ForceNewCluster: true })).body.message).toBe(locked);
+  expect((await again.request("GET", "/skein/v1/status")).body.Node).toMatchObject({ State: "locked", Error: locked });
+  expect((await again.request("POST", "/swarm/init", { ForceNewCluster: true })).body.message).toBe(locked);
 
   expect((await unlock(again, "SWMKEY-1-no")).status).toBe(400);
   expect(await unlock(again, wrongKey)).toEqual({ status: 401, body: { message: invalidKey } });
@@ -145,12 +146,12 @@ test("keeps a single manager locked after a restart until it receives the unlock
 
 test("leaves no secrets on disk when autolock is enabled on an existing swarm", async () => {
   const first = await world.start("m1");
-  await first.ask("POST", "/swarm/init", {});
+  await first.request("POST", "/swarm/init", {});
   const texts = { secret: "the launch codes", config: "the greeting of the day" };
   const ids = new Map<string, string>();
   for (const [kind, text] of Object.entries(texts)) {
     const Data = Buffer.from(text).toString("base64");
-    ids.set(kind, (await first.ask("POST", `/${kind}s/create`, { Name: kind, Data })).body.ID);
+    ids.set(kind, (await first.request("POST", `/${kind}s/create`, { Name: kind, Data })).body.ID);
   }
   const File = { Name: "file", UID: "0", GID: "0", Mode: 0o444 };
   const ContainerSpec = {
@@ -161,16 +162,16 @@ test("leaves no secrets on disk when autolock is enabled on an existing swarm", 
   const Secrets = [{ SecretID: ids.get("secret"), SecretName: "secret", File }];
   // The task receives the secret, but only runs if /run is a tmpfs.
   const sealed = { Name: "sealed", TaskTemplate: { ContainerSpec: { ...ContainerSpec, Secrets } } };
-  await first.ask("POST", "/services/create", sealed);
-  await first.ask("POST", "/services/create", { Name: "web", TaskTemplate: { ContainerSpec } });
+  await first.request("POST", "/services/create", sealed);
+  await first.request("POST", "/services/create", { Name: "web", TaskTemplate: { ContainerSpec } });
   await until("a task to run", async () =>
-    (await first.ask("GET", "/tasks")).body.some(
+    (await first.request("GET", "/tasks")).body.some(
       ({ Status }: { Status: { State: string } }) => Status.State === "running",
     ),
   );
   const identity = await openIdentityOf(first);
   const cluster = first.node.presumedLeader()?.manager.view().cluster();
-  const { Worker, Manager } = (await first.ask("GET", "/swarm")).body.JoinTokens;
+  const { Worker, Manager } = (await first.request("GET", "/swarm")).body.JoinTokens;
   const rootKey = bodyOf(cluster?.rootCa.key ?? "");
   const inClear = [texts.config, "the token in the environment", bodyOf(identity.key), identity.raft?.key ?? ""];
   const always = [texts.secret, rootKey, Worker, Manager];
@@ -182,11 +183,11 @@ test("leaves no secrets on disk when autolock is enabled on an existing swarm", 
   expect(found(first, [...inClear, ...always, key])).toEqual([]);
   // The previous Raft key was stored unencrypted, so it must not decrypt any remaining file.
   const formerKey = Buffer.from(nameOfKey(Buffer.from(identity.raft?.key ?? "", "base64")), "hex").toString("latin1");
-  await first.ask("POST", "/services/create", service("later"));
+  await first.request("POST", "/services/create", service("later"));
   await until("Raft's former key to be of no use", async () => found(first, [formerKey]).length === 0);
   await until("the node to have a new key", async () => {
     const now = await identityOf(first);
-    return isLocked(now) && unlocked(now, key)?.key !== identity.key;
+    return isLocked(now) && unlockIdentity(now, key)?.key !== identity.key;
   });
   await first.stop();
   const again = await world.start("m1");
@@ -204,13 +205,13 @@ test("leaves no secrets on disk when autolock is enabled on an existing swarm", 
 
 test("can always be unlocked with the latest key shown to a user", async () => {
   const first = await world.start("m1");
-  await first.ask("POST", "/swarm/init", {});
+  await first.request("POST", "/swarm/init", {});
   const { nodeId } = first.node.state();
   let known = "";
   /** Reads the disk in the state that a crash would leave it in. */
   const opens = async (): Promise<boolean> => {
     const identity = await identityOf(first);
-    return (isLocked(identity) ? unlocked(identity, known) : identity)?.nodeId === nodeId;
+    return (isLocked(identity) ? unlockIdentity(identity, known) : identity)?.nodeId === nodeId;
   };
   for (const rotates of [false, true, true]) {
     await update(first, { locks: true, rotates });
@@ -249,54 +250,54 @@ test("does not revert the lock when older cluster records are replayed after a r
 
 test("accepts the old or the new key on a manager that was down during key rotation", async () => {
   const first = await world.start("m1");
-  await first.ask("POST", "/swarm/init", { AutoLockManagers: true });
+  await first.request("POST", "/swarm/init", { AutoLockManagers: true });
   const [second, third] = await joinTwo(first);
   const old = await keyOf(third);
-  await lockedBy(old, [first, second, third]);
+  await waitUntilLocked(old, [first, second, third]);
   await third.stop();
   await update(second, { locks: true, rotates: true });
   const rotated = await keyOf(second);
-  await lockedBy(rotated, [first, second]);
+  await waitUntilLocked(rotated, [first, second]);
 
   const back = await world.start("m3");
   expect((await unlock(back, wrongKey)).body.message).toBe(invalidKey);
   expect(await unlock(back, rotated)).toEqual({ status: 200, body: "" });
-  await lockedBy(rotated, [back]);
-  expect((await back.ask("GET", "/nodes")).body).toHaveLength(3);
+  await waitUntilLocked(rotated, [back]);
+  expect((await back.request("GET", "/nodes")).body).toHaveLength(3);
 
   await back.stop();
   await update(first, { locks: true, rotates: true });
   const newest = await keyOf(first);
   const again = await world.start("m3");
   expect(await unlock(again, rotated)).toEqual({ status: 200, body: "" });
-  await lockedBy(newest, [again]);
+  await waitUntilLocked(newest, [again]);
 });
 
 test("locks all running managers with a new key before showing it", async () => {
   const first = await world.start("m1");
-  await first.ask("POST", "/swarm/init", { AutoLockManagers: true });
-  const machines = [first, ...(await joinTwo(first))];
+  await first.request("POST", "/swarm/init", { AutoLockManagers: true });
+  const testNodes = [first, ...(await joinTwo(first))];
   const behind: string[] = [];
   for (let round = 0; round < 3; round += 1) {
     await update(first, { locks: true, rotates: true });
     const name = nameOfUnlockKey(await keyOf(first));
     // Reads synchronously, to see the state that a power failure would leave.
-    const others = machines.filter(({ stateDir }) => !bytesOf(statePaths(stateDir).identity).includes(name));
-    behind.push(...others.map((machine) => `${machine.name} in round ${round}`));
+    const others = testNodes.filter(({ stateDir }) => !readIfExists(statePaths(stateDir).identity).includes(name));
+    behind.push(...others.map((testNode) => `${testNode.name} in round ${round}`));
   }
   expect(behind).toEqual([]);
 });
 
 test("locks a node's disk only while it is a manager", async () => {
   const first = await world.start("m1");
-  await first.ask("POST", "/swarm/init", { AutoLockManagers: true });
-  const { Worker } = (await first.ask("GET", "/swarm")).body.JoinTokens;
+  await first.request("POST", "/swarm/init", { AutoLockManagers: true });
+  const { Worker } = (await first.request("GET", "/swarm")).body.JoinTokens;
   const other = await world.start("w1");
-  await other.ask("POST", "/swarm/join", { RemoteAddrs: [first.address], JoinToken: Worker });
+  await other.request("POST", "/swarm/join", { RemoteAddrs: [first.address], JoinToken: Worker });
   const id = other.node.state().nodeId;
   for (const Role of ["manager", "worker", "manager"]) {
-    const { Version, Spec } = (await first.ask("GET", `/nodes/${id}`)).body;
-    const changed = await first.ask("POST", `/nodes/${id}/update?version=${Version.Index}`, { ...Spec, Role });
+    const { Version, Spec } = (await first.request("GET", `/nodes/${id}`)).body;
+    const changed = await first.request("POST", `/nodes/${id}/update?version=${Version.Index}`, { ...Spec, Role });
     expect(changed.status).toBe(200);
     await until(`a ${Role}`, async () => other.node.state().role === Role);
     await until("its disk to follow", async () => isLocked(await identityOf(other)) === (Role === "manager"));
@@ -309,43 +310,46 @@ test("locks a node's disk only while it is a manager", async () => {
 
 test("keeps autolock enabled when a locked manager forces a new cluster", async () => {
   const first = await world.start("m1");
-  await first.ask("POST", "/swarm/init", {});
-  const { Manager } = (await first.ask("GET", "/swarm")).body.JoinTokens;
+  await first.request("POST", "/swarm/init", {});
+  const { Manager } = (await first.request("GET", "/swarm")).body.JoinTokens;
   const second = await world.start("m2");
-  await second.ask("POST", "/swarm/join", { RemoteAddrs: [first.address], JoinToken: Manager });
+  await second.request("POST", "/swarm/join", { RemoteAddrs: [first.address], JoinToken: Manager });
   await update(first, { locks: true });
   const key = await keyOf(first);
   await second.stop();
   await first.stop();
   const survivor = await world.start("m1");
   expect((await unlock(survivor, key)).status).toBe(200);
-  expect((await survivor.ask("POST", "/swarm/init", { ForceNewCluster: true })).status).toBe(200);
+  expect((await survivor.request("POST", "/swarm/init", { ForceNewCluster: true })).status).toBe(200);
   expect(await keyOf(survivor)).toBe(key);
-  await lockedBy(key, [survivor]);
+  await waitUntilLocked(key, [survivor]);
   await survivor.stop();
   const again = await world.start("m1");
   expect(again.node.state().local).toBe("locked");
   expect((await unlock(again, key)).status).toBe(200);
-  expect((await again.ask("GET", "/nodes")).status).toBe(200);
+  expect((await again.request("GET", "/nodes")).status).toBe(200);
 });
 
 test("lets a locked manager leave with --force", async () => {
   const first = await world.start("m1");
-  await first.ask("POST", "/swarm/init", { AutoLockManagers: true });
-  await first.ask("POST", "/services/create", service("web"));
-  await until("the task to run", async () => (await first.ask("GET", "/tasks")).body[0]?.Status.State === "running");
+  await first.request("POST", "/swarm/init", { AutoLockManagers: true });
+  await first.request("POST", "/services/create", service("web"));
+  await until(
+    "the task to run",
+    async () => (await first.request("GET", "/tasks")).body[0]?.Status.State === "running",
+  );
   await first.stop();
   const again = await world.start("m1");
-  expect(await again.ask("POST", "/swarm/leave")).toMatchObject({
+  expect(await again.request("POST", "/swarm/leave")).toMatchObject({
     status: 503,
     body: { message: expect.stringContaining("Swarm is encrypted and locked") },
   });
   expect(await again.engine.list("skein.managed")).toHaveLength(1);
-  expect((await again.ask("POST", "/swarm/leave?force=1")).status).toBe(200);
+  expect((await again.request("POST", "/swarm/leave?force=1")).status).toBe(200);
   expect(again.node.state().local).toBe("inactive");
   expect(await again.engine.list("skein.managed")).toEqual([]);
   expect(readdirSync(again.stateDir)).toEqual([]);
-  expect((await again.ask("POST", "/swarm/init", {})).status).toBe(200);
+  expect((await again.request("POST", "/swarm/init", {})).status).toBe(200);
 });
 
 test("locks state written by a version without autolock", async () => {
@@ -357,10 +361,10 @@ test("locks state written by a version without autolock", async () => {
   writeFileSync(path, JSON.stringify({ ...before, listenAddress: address, advertiseAddress: address }));
   const first = await world.start("m1");
   const here = { ForceNewCluster: true, AdvertiseAddr: address, ListenAddr: address };
-  expect((await first.ask("POST", "/swarm/init", here)).status).toBe(200);
+  expect((await first.request("POST", "/swarm/init", here)).status).toBe(200);
   // The node's record shows autolock support once its upgraded worker has connected.
   await until("the node to be ready", async () => {
-    const { body }: { body: readonly { readonly Status: { readonly State: string } }[] } = await first.ask(
+    const { body }: { body: readonly { readonly Status: { readonly State: string } }[] } = await first.request(
       "GET",
       "/nodes",
     );

@@ -19,36 +19,36 @@ export interface LockedMember {
 type Rows = Pick<Store, "state" | "onCommit">;
 
 const retryMs = 1_000;
-const lookMs = 50;
+const pollMs = 50;
 
 /** Keeps a manager's disk lock in sync with the cluster's autolock settings. */
 export class Autolock {
   readonly #member: LockedMember;
   readonly #log: Logger;
-  readonly #ended: AbortSignal;
-  readonly #job = new CoalescedJob(() => this.#adjust());
+  readonly #stopSignal: AbortSignal;
+  readonly #job = new CoalescedJob(() => this.#reconcile());
   #store: Rows | undefined;
-  #stopListening: () => void = () => undefined;
+  #unsubscribe: () => void = () => undefined;
 
-  constructor(member: LockedMember, log: Logger, ended: AbortSignal) {
+  constructor(member: LockedMember, log: Logger, stopSignal: AbortSignal) {
     this.#member = member;
     this.#log = log;
-    this.#ended = ended;
+    this.#stopSignal = stopSignal;
   }
 
   /** Subscribes to the store of this node's manager. */
   follow(store: Rows): void {
-    this.#stopListening();
+    this.#unsubscribe();
     this.#store = store;
-    this.#stopListening = store.onCommit((changes) => {
-      if (changes.length === 0 || changes.some(concernsLock)) this.#ask();
+    this.#unsubscribe = store.onCommit((changes) => {
+      if (changes.length === 0 || changes.some(affectsLock)) this.#scheduleReconcile();
     });
-    this.#ask();
+    this.#scheduleReconcile();
   }
 
   /** Called when the manager stops. Resolves when pending work has finished. */
   async stop(): Promise<void> {
-    this.#stopListening();
+    this.#unsubscribe();
     this.#store = undefined;
     await this.idle();
   }
@@ -61,32 +61,32 @@ export class Autolock {
   /**
    * Resolves when the disk is locked with this key. Throws UNAVAILABLE if locking fails, or the signal's abort reason.
    */
-  async lockedWith(unlockKey: string, signal: AbortSignal): Promise<void> {
+  async waitUntilLocked(unlockKey: string, signal: AbortSignal): Promise<void> {
     for (;;) {
       await this.#job.request().catch((error: unknown) => {
         const reason = `cannot return the unlock key: failed to lock this manager's disk: ${getErrorMessage(error)}`;
         throw new SkeinError("UNAVAILABLE", { reason }, error);
       });
       if (this.#member.identity.lock?.unlockKeys[0] === unlockKey) return;
-      await wait(lookMs, signal); // The local store may lag slightly behind the leader.
+      await wait(pollMs, signal); // The local store may lag slightly behind the leader.
     }
   }
 
-  #ask(): void {
+  #scheduleReconcile(): void {
     this.#job.request().catch(async (error: unknown) => {
-      if (this.#ended.aborted) return;
+      if (this.#stopSignal.aborted) return;
       this.#log.error("failed to lock or unlock this manager's disk; retrying", { error: getErrorMessage(error) });
-      await wait(retryMs, this.#ended).then(
-        () => this.#ask(),
+      await wait(retryMs, this.#stopSignal).then(
+        () => this.#scheduleReconcile(),
         () => undefined, // The node is shutting down.
       );
     });
   }
 
-  async #adjust(): Promise<void> {
+  async #reconcile(): Promise<void> {
     const state = this.#store?.state;
     const cluster = state?.cluster();
-    if (state === undefined || cluster === undefined || this.#ended.aborted) return;
+    if (state === undefined || cluster === undefined || this.#stopSignal.aborted) return;
     const { lock = { unlockKeys: [], version: 0 }, managers } = this.#member.identity;
     const unlockKeys = getActiveUnlockKeys(cluster);
     const { version } = cluster.meta;
@@ -98,12 +98,12 @@ export class Autolock {
   }
 }
 
-function concernsLock({ change, before }: CommittedChange): boolean {
+function affectsLock({ change, before }: CommittedChange): boolean {
   if (change.table === "cluster") return true;
   if (change.table !== "node") return false;
   // The casts are safe because both rows are from the node table.
-  const [row, former] = [change.row as Node | undefined, before as Node | undefined];
-  return row?.manager?.address !== former?.manager?.address;
+  const [row, previous] = [change.row as Node | undefined, before as Node | undefined];
+  return row?.manager?.address !== previous?.manager?.address;
 }
 
 function isSame(left: readonly string[], right: readonly string[]): boolean {

@@ -9,41 +9,41 @@ import { Encrypter, generateX25519Identity, identityToRecipient } from "age-encr
 import { expect, onTestFinished, test, vi } from "vitest";
 import { realClock } from "../base/io/real.ts";
 import { skein } from "../cli/test/session.ts";
-import { inNewWorlds } from "./test/new-worlds.ts";
-import { type Machine, until, type World } from "./test/world.ts";
+import { useTestCluster } from "./test/new-worlds.ts";
+import { type TestCluster, type TestNode, until } from "./test/world.ts";
 
 /* Runs the real CLI against real managers and workers: skein swarm backup, restore, reconnect and resume. */
 
-let world: World;
-inNewWorlds((fresh) => {
-  world = fresh;
+let cluster: TestCluster;
+useTestCluster((fresh) => {
+  cluster = fresh;
 });
 
-const run = (machine: Machine, ...words: string[]) =>
-  skein(words, { host: `unix://${machine.socket}`, directory: world.directory });
-const restore = (machine: Machine, file = "swarm.age", keyFile = "key") =>
-  run(machine, "swarm", "restore", "--key-file", keyFile, file);
-const path = (name: string): string => join(world.directory, name);
-const isReady = async (manager: Machine, node: Machine): Promise<boolean> =>
-  (await manager.ask("GET", `/nodes/${node.node.state().nodeId}`)).body.Status?.State === "ready";
+const run = (testNode: TestNode, ...words: string[]) =>
+  skein(words, { host: `unix://${testNode.socket}`, directory: cluster.directory });
+const restore = (testNode: TestNode, file = "swarm.age", keyFile = "key") =>
+  run(testNode, "swarm", "restore", "--key-file", keyFile, file);
+const path = (name: string): string => join(cluster.directory, name);
+const isReady = async (manager: TestNode, node: TestNode): Promise<boolean> =>
+  (await manager.request("GET", `/nodes/${node.node.state().nodeId}`)).body.Status?.State === "ready";
 
-async function firstManager(init: object = {}): Promise<Machine> {
-  const manager = await world.start("m1");
-  expect((await manager.ask("POST", "/swarm/init", init)).status).toBe(200);
+async function firstManager(init: object = {}): Promise<TestNode> {
+  const manager = await cluster.start("m1");
+  expect((await manager.request("POST", "/swarm/init", init)).status).toBe(200);
   return manager;
 }
 
-async function joined(manager: Machine, name: string): Promise<Machine> {
-  const { Manager, Worker } = (await manager.ask("GET", "/swarm")).body.JoinTokens;
-  const machine = await world.start(name);
+async function joined(manager: TestNode, name: string): Promise<TestNode> {
+  const { Manager, Worker } = (await manager.request("GET", "/swarm")).body.JoinTokens;
+  const testNode = await cluster.start(name);
   const request = { RemoteAddrs: [manager.address], JoinToken: name.startsWith("m") ? Manager : Worker };
-  expect((await machine.ask("POST", "/swarm/join", request)).status).toBe(200);
-  await until(`${name} to be ready`, () => isReady(manager, machine));
-  return machine;
+  expect((await testNode.request("POST", "/swarm/join", request)).status).toBe(200);
+  await until(`${name} to be ready`, () => isReady(manager, testNode));
+  return testNode;
 }
 
 /** Writes the backup to swarm.age, and the command's output to the key file. */
-async function backUp(manager: Machine): Promise<void> {
+async function backUp(manager: TestNode): Promise<void> {
   const { stdout, stderr, exitCode } = await run(manager, "swarm", "backup", "swarm.age");
   expect({ stderr, exitCode }).toEqual({ stderr: "", exitCode: 0 });
   writeFileSync(path("key"), stdout);
@@ -53,33 +53,36 @@ test("restores on a new address, and reconnects a worker and a previous manager 
   const first = await firstManager();
   const [second, worker] = [await joined(first, "m2"), await joined(first, "w1")];
   const Placement = { Constraints: [`node.id==${worker.node.state().nodeId}`] };
-  await first.ask("POST", "/services/create", {
+  await first.request("POST", "/services/create", {
     Name: "web",
     TaskTemplate: { ContainerSpec: { Image: "busybox" }, Placement },
   });
-  await until("the task to run", async () => (await first.ask("GET", "/tasks")).body[0]?.Status.State === "running");
-  const services = (await first.ask("GET", "/services")).body;
+  await until(
+    "the task to run",
+    async () => (await first.request("GET", "/tasks")).body[0]?.Status.State === "running",
+  );
+  const services = (await first.request("GET", "/services")).body;
   await backUp(second);
   expect(statSync(path("swarm.age")).mode & 0o777).toBe(0o600);
   expect((await run(first, "audit")).stdout).toContain("swarm backup");
   const late = await joined(first, "w2");
 
-  const restored = await world.start("r1");
+  const restored = await cluster.start("r1");
   const { stdout, exitCode } = await restore(restored);
   expect(exitCode).toBe(0);
   expect(stdout).toContain(`skein swarm reconnect ${restored.address}`);
-  expect((await restored.ask("GET", "/services")).body).toEqual(services);
+  expect((await restored.request("GET", "/services")).body).toEqual(services);
   expect((await run(restored, "audit")).stdout).toContain("swarm restore");
-  const reconnect = (node: Machine) => run(node, "swarm", "reconnect", restored.address);
+  const reconnect = (node: TestNode) => run(node, "swarm", "reconnect", restored.address);
   expect((await reconnect(worker)).stderr).toContain("this node's swarm still has a leader");
 
   await Promise.all([first.stop(), second.stop()]);
   expect((await reconnect(late)).stderr).toContain('run "skein swarm leave --force" and join again');
   expect(await reconnect(worker)).toMatchObject({ exitCode: 0 });
-  const previous = await world.start("m2");
+  const previous = await cluster.start("m2");
   expect(await reconnect(previous)).toMatchObject({ exitCode: 0 });
   await until("the previous manager to become a worker", async () => previous.node.state().role === "worker");
-  await restored.ask("POST", "/services/create", {
+  await restored.request("POST", "/services/create", {
     Name: "new",
     TaskTemplate: { ContainerSpec: { Image: "busybox" }, Placement },
   });
@@ -95,17 +98,20 @@ test("reconnects workers automatically when a rebuilt host has the previous mana
   const worker = await joined(first, "w1");
   await backUp(first);
   await first.stop();
-  const rebuilt = await world.start("r1");
+  const rebuilt = await cluster.start("r1");
   const addresses = ["--advertise-addr", first.address, "--listen-addr", first.address];
   const { stdout } = await run(rebuilt, "swarm", "restore", "--key-file", "key", ...addresses, "swarm.age");
   expect(stdout).toContain("know this address and reconnect automatically");
   expect(stdout).not.toContain("skein node rm"); // All nodes of this test have the same hostname.
   const Placement = { Constraints: [`node.id==${worker.node.state().nodeId}`] };
-  await rebuilt.ask("POST", "/services/create", {
+  await rebuilt.request("POST", "/services/create", {
     Name: "web",
     TaskTemplate: { ContainerSpec: { Image: "busybox" }, Placement },
   });
-  await until("the task to run", async () => (await rebuilt.ask("GET", "/tasks")).body[0]?.Status.State === "running");
+  await until(
+    "the task to run",
+    async () => (await rebuilt.request("GET", "/tasks")).body[0]?.Status.State === "running",
+  );
 }, 60_000);
 
 test("creates a new node for the restored manager, with the labels of the node that had its hostname", async () => {
@@ -114,35 +120,35 @@ test("creates a new node for the restored manager, with the labels of the node t
   await run(first, "node", "update", "--label-add", "zone=a", previousId);
   await backUp(first);
   await first.stop();
-  const rebuilt = await world.start("r1");
+  const rebuilt = await cluster.start("r1");
   expect((await restore(rebuilt)).stdout).toContain(`skein node rm ${previousId}`);
   const { nodeId } = rebuilt.node.state();
   expect(nodeId).not.toBe(previousId);
-  expect((await rebuilt.ask("GET", `/nodes/${nodeId}`)).body.Spec.Labels).toEqual({ zone: "a" });
+  expect((await rebuilt.request("GET", `/nodes/${nodeId}`)).body.Spec.Labels).toEqual({ zone: "a" });
 });
 
 test("suspends scheduled jobs after a restore, also across a restart, until swarm resume", async () => {
   const first = await firstManager();
   const job = { Name: "mail", Labels: { "skein.schedule": "* * * * *" }, Mode: { ReplicatedJob: {} } };
-  const created = await first.ask("POST", "/services/create", {
+  const created = await first.request("POST", "/services/create", {
     ...job,
     TaskTemplate: { ContainerSpec: { Image: "busybox" } },
   });
   expect(created.status).toBe(201);
   await backUp(first);
   await first.stop();
-  const drill = await world.start("r1");
+  const drill = await cluster.start("r1");
   expect((await restore(drill)).stdout).toContain("Scheduled jobs are suspended (mail)");
-  const runsAt = (machine: Machine) => machine.node.appliedRows()?.serviceByName("mail")?.runs;
+  const runsAt = (testNode: TestNode) => testNode.node.appliedRows()?.serviceByName("mail")?.runs;
   const due = runsAt(drill)?.due ?? Number.NaN;
   await drill.stop();
   const later = vi.spyOn(realClock, "now").mockImplementation(() => Date.now() + 61_000);
   onTestFinished(() => later.mockRestore());
-  const restarted = await world.start("r1");
+  const restarted = await cluster.start("r1");
   // The leader plans all services before it commits this write.
-  expect((await restarted.ask("POST", "/configs/create", { Name: "c", Data: "eA==" })).status).toBe(201);
+  expect((await restarted.request("POST", "/configs/create", { Name: "c", Data: "eA==" })).status).toBe(201);
   expect(runsAt(restarted)?.due).toBe(due);
-  expect((await restarted.ask("GET", "/info")).body.Swarm.Warnings.join()).toContain("skein swarm resume");
+  expect((await restarted.request("GET", "/info")).body.Swarm.Warnings.join()).toContain("skein swarm resume");
   expect((await run(restarted, "swarm", "resume")).stdout).toBe("Scheduled jobs resumed.\n");
   await until("the schedule to continue", async () => (runsAt(restarted)?.due ?? 0) > due);
   expect((await run(restarted, "swarm", "resume")).stdout).toContain("Nothing to do");
@@ -150,17 +156,17 @@ test("suspends scheduled jobs after a restore, also across a restart, until swar
 
 test("locks the restored manager with the unlock key from the time of the backup", async () => {
   const first = await firstManager({ AutoLockManagers: true });
-  const { UnlockKey } = (await first.ask("GET", "/swarm/unlockkey")).body;
+  const { UnlockKey } = (await first.request("GET", "/swarm/unlockkey")).body;
   await backUp(first);
   await first.stop();
-  const restored = await world.start("r1");
+  const restored = await cluster.start("r1");
   expect((await restore(restored)).stdout).toContain("Autolock is on");
   expect(readFileSync(join(restored.stateDir, "identity.json"), "utf8")).not.toContain("PRIVATE KEY");
   await restored.stop();
-  const locked = await world.start("r1");
+  const locked = await cluster.start("r1");
   expect(locked.node.state().local).toBe("locked");
-  expect((await locked.ask("POST", "/swarm/unlock", { UnlockKey })).status).toBe(200);
-  expect((await locked.ask("GET", "/nodes")).body).toHaveLength(2);
+  expect((await locked.request("POST", "/swarm/unlock", { UnlockKey })).status).toBe(200);
+  expect((await locked.request("GET", "/nodes")).body).toHaveLength(2);
 }, 60_000);
 
 test("writes a backup that the stock age command can decrypt for each recipient", async () => {
@@ -182,12 +188,12 @@ test("writes a backup that the stock age command can decrypt for each recipient"
     `\ufeff${readFileSync(path("b.key"), "utf8").replaceAll("\n", "\r\n")}`,
     "utf16le",
   );
-  expect(await restore(await world.start("r1"), "swarm.age", "windows.key")).toMatchObject({ exitCode: 0 });
+  expect(await restore(await cluster.start("r1"), "swarm.age", "windows.key")).toMatchObject({ exitCode: 0 });
 });
 
 test("reads the restore key from standard input, and exits when the restore has finished", async () => {
   await backUp(await firstManager());
-  const { socket } = await world.start("r1");
+  const { socket } = await cluster.start("r1");
   const main = fileURLToPath(new URL("../cli/main.ts", import.meta.url));
   // The timeout is shorter than the daemon's keep-alive timeout.
   const options = { env: { SKEIN_HOST: `unix://${socket}` }, timeout: 60_000 };
@@ -199,19 +205,19 @@ test("reads the restore key from standard input, and exits when the restore has 
 test("rejects bad input with the cause, and changes nothing", async () => {
   const first = await firstManager();
   for (const Name of ["a", "b", "c"]) {
-    await first.ask("POST", "/configs/create", { Name, Data: randomBytes(900_000).toString("base64") });
+    await first.request("POST", "/configs/create", { Name, Data: randomBytes(900_000).toString("base64") });
   }
   await backUp(first);
   const good = readFileSync(path("swarm.age"));
   expect((await run(first, "swarm", "backup", "-r", "age1typo", "swarm.age")).stderr).toContain("invalid recipient");
   expect((await run(first, "swarm", "backup", "missing/swarm.age")).stderr).toContain("failed to write");
   expect((await run(first, "swarm", "backup", ".")).stderr).toContain("is not a regular file");
-  expect((await first.ask("GET", "/skein/v1/backup")).status).toBe(400);
+  expect((await first.request("GET", "/skein/v1/backup")).status).toBe(400);
   expect(readFileSync(path("swarm.age")).equals(good)).toBe(true);
-  expect(readdirSync(world.directory).filter((name) => name.endsWith(".tmp"))).toEqual([]);
+  expect(readdirSync(cluster.directory).filter((name) => name.endsWith(".tmp"))).toEqual([]);
   expect((await restore(first)).stderr).toContain("already part of a swarm");
 
-  const target = await world.start("r1");
+  const target = await cluster.start("r1");
   const otherKey = await generateX25519Identity();
   writeFileSync(path("other.key"), otherKey);
   const encrypter = new Encrypter();

@@ -1,23 +1,23 @@
 import { getErrorMessage, SkeinError } from "../base/error.ts";
 import { run } from "../overlay-net/io/command.ts";
-import { probeScript, type Shortfall, shortfallsIn } from "./kernel-needs.ts";
+import { parseProbeOutput, probeScript, type UnmetRequirement } from "./kernel-needs.ts";
 import type { Logger } from "./log.ts";
 
 /**
  * Logs the data plane requirements that this host does not meet. Throws SkeinError if no task could have a network
  * here. A node that is already in a swarm still starts, because its manager and running containers may work anyway.
  */
-export async function checkMachine(log: Logger, isInSwarm: boolean): Promise<void> {
-  const shortfalls = await lookForShortfalls();
-  for (const { text, isVital } of shortfalls) log.write(isVital ? "error" : "warn", text);
-  const vital = shortfalls.filter(({ isVital }) => isVital);
-  if (vital.length === 0 || isInSwarm) return;
-  throw new SkeinError("UNAVAILABLE", { reason: vital.map(({ text }) => text).join("\n") });
+export async function checkHost(log: Logger, isInSwarm: boolean): Promise<void> {
+  const unmet = await probeHost();
+  for (const { text, isVital } of unmet) log.write(isVital ? "error" : "warn", text);
+  const fatal = unmet.filter(({ isVital }) => isVital);
+  if (fatal.length === 0 || isInSwarm) return;
+  throw new SkeinError("UNAVAILABLE", { reason: fatal.map(({ text }) => text).join("\n") });
 }
 
-async function lookForShortfalls(): Promise<readonly Shortfall[]> {
+async function probeHost(): Promise<readonly UnmetRequirement[]> {
   try {
-    return shortfallsIn(await run(["unshare", "--net", "sh", "-c", probeScript]));
+    return parseProbeOutput(await run(["unshare", "--net", "sh", "-c", probeScript]));
   } catch (error) {
     // Not fatal, because a manager does not need network namespaces.
     const text = `failed to create a network namespace, which tasks require: run skeind as root, and install util-linux`;

@@ -7,7 +7,7 @@ import { removeContainers } from "../worker/io/remove-containers.ts";
 import type { Settings } from "./flags.ts";
 import { statePaths } from "./identity.ts";
 import type { Logger } from "./log.ts";
-import { memoryFolder } from "./memory-folder.ts";
+import { memoryDirectory } from "./memory-folder.ts";
 
 /** How long to wait for a starting engine to respond. */
 const engineMsMax = 30_000;
@@ -18,22 +18,22 @@ const retryMs = 500;
  * without skeind. The node's identity and assignments stay on disk. If the engine fails to remove an object, this
  * removes the rest and then throws.
  */
-export async function clearMachine({ stateDir, pluginDir, engineSocket }: Settings, log: Logger): Promise<void> {
-  const tell = (message: string, error?: unknown): void => {
+export async function clearHost({ stateDir, pluginDir, engineSocket }: Settings, log: Logger): Promise<void> {
+  const warn = (message: string, error?: unknown): void => {
     log.warn(message, error === undefined ? {} : { error: getErrorMessage(error) });
   };
   const options = {
     stateDir: statePaths(stateDir).network,
-    keyDir: memoryFolder(stateDir, "wireguard"),
+    keyDir: memoryDirectory(stateDir, "wireguard"),
     pluginDir,
-    log: tell,
+    log: warn,
   };
   const dataplane = createDataplane({ ...options, engineSocket });
   // The network driver must start first, because the engine calls it at startup and for each network that it removes.
   await dataplane.start();
   const engine = new DockerEngine(engineSocket);
   try {
-    await answering(engine);
+    await waitForEngine(engine);
     await removeContainers(engine, (level, text, details) => log.write(level, text, details));
     await dataplane.teardown();
   } catch (error) {
@@ -42,18 +42,18 @@ export async function clearMachine({ stateDir, pluginDir, engineSocket }: Settin
     throw error;
   } finally {
     engine.close();
-    rmSync(memoryFolder(stateDir, "secrets"), { recursive: true, force: true });
+    rmSync(memoryDirectory(stateDir, "secrets"), { recursive: true, force: true });
   }
 }
 
-async function answering(engine: DockerEngine): Promise<void> {
-  const patience = AbortSignal.timeout(engineMsMax);
+async function waitForEngine(engine: DockerEngine): Promise<void> {
+  const timeout = AbortSignal.timeout(engineMsMax);
   for (;;) {
     try {
       return await engine.ping();
     } catch (error) {
-      if (patience.aborted) throw error;
-      await wait(retryMs, patience).catch(() => undefined); // On timeout the last attempt throws its own error.
+      if (timeout.aborted) throw error;
+      await wait(retryMs, timeout).catch(() => undefined); // On timeout the last attempt throws its own error.
     }
   }
 }

@@ -4,7 +4,7 @@ import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { realClock, realRandom } from "../base/io/real.ts";
 import { createRoot } from "../manager/ca/io/certificate.ts";
-import { clockFault } from "./clock-fault.ts";
+import { detectClockSkew } from "./clock-fault.ts";
 
 /** The current time on the fake manager's clock. */
 let time = 0;
@@ -26,17 +26,17 @@ beforeAll(async () => {
 });
 afterAll(() => manager.close());
 
-const look = () => clockFault([address], AbortSignal.timeout(5_000));
+const checkSkew = () => detectClockSkew([address], AbortSignal.timeout(5_000));
 
 test("reports both clocks when they differ by years", async () => {
   time = Date.parse("2019-04-02T10:20:30Z");
-  expect(await look()).toMatch(
+  expect(await checkSkew()).toMatch(
     /^the clock on this host is 20\d\d-.*Z, but the manager's clock is 2019-04-02T10:20Z: correct the wrong clock$/,
   );
 });
 
 test("reports no skew when the clocks agree or no manager responds", async () => {
   time = realClock.now();
-  expect(await look()).toBeUndefined();
-  expect(await clockFault([], AbortSignal.timeout(5_000))).toBeUndefined();
+  expect(await checkSkew()).toBeUndefined();
+  expect(await detectClockSkew([], AbortSignal.timeout(5_000))).toBeUndefined();
 });

@@ -4,26 +4,26 @@ import { differenceOf } from "../manager/io/clock-difference.ts";
 import { JoinConnection } from "../manager/io/join-connection.ts";
 import { authority } from "../proto/rpc.ts";
 
-const askMs = 5_000;
+const requestTimeoutMs = 5_000;
 
 /** A single response is enough. */
-const askedMax = 5;
+const queriedManagersMax = 5;
 
 /**
  * Compares this host's clock with a manager's. Returns a description of the skew, or undefined if the clocks agree or
  * no manager responds. The manager is not authenticated, because certificates cannot be verified with a wrong clock.
  * Use the result only in messages.
  */
-export async function clockFault(addresses: readonly string[], signal: AbortSignal): Promise<string | undefined> {
-  const answers = addresses.slice(0, askedMax).map((address) => timeOf(address, signal));
-  const time = await Promise.any(answers).catch(() => signal.throwIfAborted()); // No manager responded.
+export async function detectClockSkew(addresses: readonly string[], signal: AbortSignal): Promise<string | undefined> {
+  const responses = addresses.slice(0, queriedManagersMax).map((address) => fetchTime(address, signal));
+  const time = await Promise.any(responses).catch(() => signal.throwIfAborted()); // No manager responded.
   return differenceOf(time ?? undefined, realClock.now());
 }
 
-async function timeOf(address: string, signal: AbortSignal): Promise<Instant | undefined> {
-  const connection = await JoinConnection.open(address, { signal, timeoutMs: askMs });
+async function fetchTime(address: string, signal: AbortSignal): Promise<Instant | undefined> {
+  const connection = await JoinConnection.open(address, { signal, timeoutMs: requestTimeoutMs });
   try {
-    await connection.call(authority.getRoot, {}, { signal, timeoutMs: askMs });
+    await connection.call(authority.getRoot, {}, { signal, timeoutMs: requestTimeoutMs });
     return connection.peerTime;
   } finally {
     connection.close();

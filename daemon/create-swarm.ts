@@ -9,7 +9,7 @@ import type { SeedCommand } from "../model/cluster/command.ts";
 import type { Addresses } from "./address.ts";
 import type { Identity } from "./identity.ts";
 import { Member, newRaftIdentity } from "./member.ts";
-import { ownCertificate } from "./own-certificate.ts";
+import { signOwnCertificate } from "./own-certificate.ts";
 import { addressFieldsOf, type NodeOptions, newId, startMember } from "./start-member.ts";
 
 const seedMs = 15_000;
@@ -20,13 +20,13 @@ export async function createSwarm(request: InitRequest, addresses: Addresses, op
   const { firstRoot } = await import("../manager/ca/io/prepare-root.ts");
   const { config, root } = await firstRoot(request.spec.CAConfig, { clock, random, credentials: () => ({}) });
   const spec = { ...request.spec, CAConfig: config };
-  const who = { nodeId: newId<"node">(random), clusterId: newId<"cluster">(random), role: "manager" } as const;
+  const subject = { nodeId: newId<"node">(random), clusterId: newId<"cluster">(random), role: "manager" } as const;
   const raft = newRaftIdentity();
   const isLocked = request.spec.EncryptionConfig.AutoLockManagers;
   const unlockKey = isLocked ? unlockKeyFrom(random.bytes(unlockKeyBytes)) : undefined;
   const identity: Identity = {
-    ...who,
-    ...(await ownCertificate(who, { rootCa: root, spec }, options)),
+    ...subject,
+    ...(await signOwnCertificate(subject, { rootCa: root, spec }, options)),
     ...addressFieldsOf(addresses),
     managers: [addresses.advertise],
     raft,
@@ -37,11 +37,11 @@ export async function createSwarm(request: InitRequest, addresses: Addresses, op
     const manager = await member.startManager({ bootstrap: true });
     const signal = AbortSignal.timeout(seedMs);
     const secret = { root, unlockKey };
-    await manager.seed(await seedOf({ ...request, spec }, identity, secret, options), signal);
+    await manager.seed(await buildSeedCommand({ ...request, spec }, identity, secret, options), signal);
   });
 }
 
-async function seedOf(
+async function buildSeedCommand(
   request: InitRequest,
   identity: Identity,
   secret: { readonly root: SeedCommand["rootCa"]; readonly unlockKey: string | undefined },
@@ -59,12 +59,12 @@ async function seedOf(
     defaultAddressPool,
     subnetSize,
     dataPathPort,
-    node: await firstManagerOf(identity, availability, options),
+    node: await describeFirstManager(identity, availability, options),
   };
 }
 
 /** Describes the first manager of a new or restored swarm, which has signed its own certificate. */
-export async function firstManagerOf(
+export async function describeFirstManager(
   identity: Identity,
   availability: InitRequest["availability"],
   { clock, describe }: NodeOptions,

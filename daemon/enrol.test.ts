@@ -10,7 +10,7 @@ import { ManagerListener } from "../manager/io/manager-listener.ts";
 import { Trust } from "../manager/io/trust.ts";
 import type { Role } from "../model/node/node.ts";
 import { authority } from "../proto/rpc.ts";
-import { enrol } from "./enrol.ts";
+import { enroll } from "./enrol.ts";
 import { freePort } from "./test/world.ts";
 
 const now = realClock.now();
@@ -22,7 +22,7 @@ afterEach(() => {
   for (const listener of listeners.splice(0)) listener.close();
 });
 
-interface Shown {
+interface FakeAuthorityOptions {
   /** The root certificate that the server returns. */
   readonly root: Root;
   /** The root CA that signed the server's certificate, and the role in that certificate. */
@@ -44,7 +44,7 @@ interface Authority {
 }
 
 /** A fake certificate authority. */
-async function authorityThat({
+async function startAuthority({
   root,
   by,
   role = "manager",
@@ -52,7 +52,7 @@ async function authorityThat({
   aheadMs = 0,
   chain = "",
   trusted = "",
-}: Shown): Promise<Authority> {
+}: FakeAuthorityOptions): Promise<Authority> {
   const asked: string[] = [];
   const connections = new Set<string>();
   const server = new grpc.Server();
@@ -64,7 +64,7 @@ async function authorityThat({
       connections.add(call.getPeer());
       reply(null, { certificate: root.certificate });
     },
-    issue: (call: grpc.ServerUnaryCall<IssueQuestion, object>, reply: grpc.sendUnaryData<object>) => {
+    issue: (call: grpc.ServerUnaryCall<IssueRequest, object>, reply: grpc.sendUnaryData<object>) => {
       asked.push(`issue ${call.request.token}`);
       connections.add(call.getPeer());
       const node = { nodeId: asId<"node">("new"), role: "worker", clusterId } as const;
@@ -86,13 +86,13 @@ async function authorityThat({
   return { address, asked, connections };
 }
 
-interface IssueQuestion {
+interface IssueRequest {
   readonly token: string;
   readonly request: string;
 }
 
 const join = (remote: string) =>
-  enrol({
+  enroll({
     remote,
     token,
     availability: "active",
@@ -102,7 +102,7 @@ const join = (remote: string) =>
   });
 
 test("fetches the root CA and requests the certificate on the same connection", async () => {
-  const { address, asked, connections } = await authorityThat({ root: genuine, by: genuine });
+  const { address, asked, connections } = await startAuthority({ root: genuine, by: genuine });
   const certified = await join(address);
   expect(certified).toMatchObject({ nodeId: "new", role: "worker", clusterId: "c", root: genuine.certificate });
   expect(asked).toEqual(["getRoot", `issue ${token}`]);
@@ -113,10 +113,10 @@ test("follows the cross-signed certificate from the token's root CA during a CA 
   const next = createRoot(now, realRandom);
   const chain = new Issuer(genuine).signRoot(next.certificate, realRandom);
   const trusted = next.certificate + genuine.certificate;
-  const { address } = await authorityThat({ root: genuine, by: next, chain, trusted });
+  const { address } = await startAuthority({ root: genuine, by: next, chain, trusted });
   expect(await join(address)).toMatchObject({ nodeId: "new", root: trusted });
   const other = new Issuer(forged).signRoot(next.certificate, realRandom);
-  const impostor = await authorityThat({ root: genuine, by: next, chain: other, trusted });
+  const impostor = await startAuthority({ root: genuine, by: next, chain: other, trusted });
   await expect(join(impostor.address)).rejects.toThrow("not signed by");
 });
 
@@ -128,16 +128,16 @@ const impostors = {
     { root: genuine, by: genuine, until: now - 1_000 },
     "has expired or is not yet valid",
   ],
-} as const satisfies Record<string, readonly [Shown, string]>;
+} as const satisfies Record<string, readonly [FakeAuthorityOptions, string]>;
 
 test.each(Object.entries(impostors))("rejects %s before sending the token", async (_, [shown, why]) => {
-  const { address, asked } = await authorityThat(shown);
+  const { address, asked } = await startAuthority(shown);
   await expect(join(address)).rejects.toThrow(why);
   expect(asked).toEqual(["getRoot"]);
 });
 
 test.each([1, -1])("rejects the issued certificate when the leader's clock is off by %i day", async (days) => {
-  const { address } = await authorityThat({ root: genuine, by: genuine, aheadMs: days * 24 * 3_600_000 });
+  const { address } = await startAuthority({ root: genuine, by: genuine, aheadMs: days * 24 * 3_600_000 });
   await expect(join(address)).rejects.toThrow(/is expired or not yet valid .*: correct the clock/);
 });
 

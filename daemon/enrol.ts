@@ -19,7 +19,7 @@ export type IssuedIdentity = Pick<
   "nodeId" | "clusterId" | "role" | "certificate" | "key" | "root" | "managers"
 >;
 
-export interface EnrolRequest {
+export interface EnrollRequest {
   /** "host:port" of a manager. */
   readonly remote: string;
   readonly token: string;
@@ -33,18 +33,18 @@ export interface EnrolRequest {
 const connectMs = 15_000;
 const patienceMs = 15_000;
 /** The timeout for requests that can be postponed until there is a leader. */
-const shortPatienceMs = 2_000;
+const shortTimeoutMs = 2_000;
 
 /**
  * Joins the cluster whose root CA matches the token, and returns the new node's certificate. The leader is first in the
  * list of managers. Throws SkeinError.
  */
-export async function enrol(request: EnrolRequest): Promise<IssuedIdentity> {
+export async function enroll(request: EnrollRequest): Promise<IssuedIdentity> {
   const { remote, token, signal, availability, dataPathAddress, description } = request;
   const { digest } = parseJoinToken(token);
-  const described = description === undefined ? new Uint8Array() : Buffer.from(JSON.stringify(description));
+  const encodedDescription = description === undefined ? new Uint8Array() : Buffer.from(JSON.stringify(description));
   // The manager checks the description, too. But gRPC rejects a very large message first, with an error that does not name the cause.
-  if (description !== undefined) parseDescription(described);
+  if (description !== undefined) parseDescription(encodedDescription);
   const connection = await JoinConnection.open(remote, { signal, timeoutMs: connectMs });
   try {
     const root = await fetchRoot(connection, digest, signal);
@@ -52,14 +52,14 @@ export async function enrol(request: EnrolRequest): Promise<IssuedIdentity> {
     connection.requireManagerOf(root);
     const key = newKey();
     const { createRequest } = await import("../manager/ca/io/request.ts");
-    const question = {
+    const issueRequest = {
       request: createRequest(key),
       token,
       availability,
       dataPathAddress,
-      description: described,
+      description: encodedDescription,
     };
-    return certified(await issued(connection, question, { root, remote, signal }), { key, root });
+    return validateIssued(await issued(connection, issueRequest, { root, remote, signal }), { key, root });
   } finally {
     connection.close();
   }
@@ -86,22 +86,22 @@ async function fetchRoot(connection: JoinConnection, digest: string, signal: Abo
  */
 async function issued(
   connection: JoinConnection,
-  question: Parameters<typeof authority.issue.requestSerialize>[0],
+  issueRequest: Parameters<typeof authority.issue.requestSerialize>[0],
   { root, remote, signal }: { readonly root: string; readonly remote: string; readonly signal: AbortSignal },
-): Promise<Answer> {
-  const giveUpAt = performance.now() + patienceMs;
+): Promise<IssueResponse> {
+  const deadline = performance.now() + patienceMs;
   try {
-    return await connection.call(authority.issue, question, { signal, timeoutMs: patienceMs });
+    return await connection.call(authority.issue, issueRequest, { signal, timeoutMs: patienceMs });
   } catch (error) {
     const redirect = getRedirect(error);
-    const meant = fromServiceError(error);
-    const mayBeElsewhere = redirect !== undefined || (meant instanceof SkeinError && meant.code === "UNAVAILABLE");
-    if (!mayBeElsewhere) throw meant;
+    const cause = fromServiceError(error);
+    const shouldTryLeader = redirect !== undefined || (cause instanceof SkeinError && cause.code === "UNAVAILABLE");
+    if (!shouldTryLeader) throw cause;
     const channel = anonymousChannel(root);
     const leader = redirect?.leaderAddress;
     const addresses = leader === undefined || leader === remote ? [remote] : [leader, remote];
-    const settings = { addresses, credentials: () => channel, signal, patienceMs: giveUpAt - performance.now() };
-    return await callLeader(authority.issue, question, settings);
+    const settings = { addresses, credentials: () => channel, signal, patienceMs: deadline - performance.now() };
+    return await callLeader(authority.issue, issueRequest, settings);
   }
 }
 
@@ -110,53 +110,57 @@ async function issued(
  */
 export async function renew(trust: Trust, addresses: readonly string[], signal: AbortSignal): Promise<IssuedIdentity> {
   const { certificate } = trust.credentials;
-  const where = { addresses, signal, patienceMs };
+  const callSettings = { addresses, signal, patienceMs };
   if (isCurrent(new X509Certificate(certificate))) {
     try {
-      return await renewed({ ...where, credentials: () => trust.channel() });
+      return await requestWithNewKey({ ...callSettings, credentials: () => trust.channel() });
     } catch (error) {
       // The managers no longer trust the root CA that signed the certificate.
       if (!(error instanceof SkeinError) || error.code !== "UNAUTHENTICATED") throw error;
     }
   }
-  const issued = await reissued(trust.credentials, where);
+  const issued = await reissueExpired(trust.credentials, callSettings);
   const channel = channelToManagers(issued);
   // The reissued certificate is valid. If the key cannot be rotated now, the next scheduled renewal rotates it.
-  return await renewed({ ...where, credentials: () => channel, patienceMs: shortPatienceMs }).catch(() => issued);
+  return await requestWithNewKey({ ...callSettings, credentials: () => channel, patienceMs: shortTimeoutMs }).catch(
+    () => issued,
+  );
 }
 
 /** Requests a certificate for a new key, so that a leaked key is only useful until its certificate expires. */
-async function renewed(settings: LeaderCallSettings): Promise<IssuedIdentity> {
+async function requestWithNewKey(settings: LeaderCallSettings): Promise<IssuedIdentity> {
   const key = newKey();
   const { createRequest } = await import("../manager/ca/io/request.ts");
-  return certified(await callLeader(authority.issue, { request: createRequest(key) }, settings), { key });
+  return validateIssued(await callLeader(authority.issue, { request: createRequest(key) }, settings), { key });
 }
 
 /**
  * Replaces a certificate that TLS no longer accepts. The request is signed with the old key, which proves the node's
  * identity.
  */
-async function reissued(
+async function reissueExpired(
   { certificate, key, root }: Credentials,
-  where: Omit<LeaderCallSettings, "credentials">,
+  callSettings: Omit<LeaderCallSettings, "credentials">,
 ): Promise<IssuedIdentity> {
   const { createRequest } = await import("../manager/ca/io/request.ts");
   const channel = anonymousChannel(root);
   const request = { request: createRequest(key), expiredCertificate: certificate };
-  return certified(await callLeader(authority.issue, request, { ...where, credentials: () => channel }), { key });
+  return validateIssued(await callLeader(authority.issue, request, { ...callSettings, credentials: () => channel }), {
+    key,
+  });
 }
 
-type Answer = ReturnType<typeof authority.issue.responseDeserialize>;
+type IssueResponse = ReturnType<typeof authority.issue.responseDeserialize>;
 
 /**
  * Validates the certificate before it is stored, because a certificate that does not match its key or root CA would
  * lock the node out. The leader's response lists the root CAs to trust. `root` is the fallback if it lists none.
  */
-function certified(
-  answer: Answer,
+function validateIssued(
+  response: IssueResponse,
   { key, root = "" }: { readonly key: string; readonly root?: string },
 ): IssuedIdentity {
-  const { nodeId, clusterId, role, certificate, managers, rootCertificate } = answer;
+  const { nodeId, clusterId, role, certificate, managers, rootCertificate } = response;
   const roots = rootCertificate || root;
   const leaf = new X509Certificate(certificate ?? "");
   const issuer = new X509Certificate(roots);
@@ -166,13 +170,13 @@ function certified(
   if (!isCurrent(leaf)) {
     const now = new Date(realClock.now()).toISOString();
     const reason = `the issued certificate is expired or not yet valid (valid from ${leaf.validFrom} to ${leaf.validTo})`;
-    const remedy = `correct the clock on this host (currently ${now}) or on the swarm's leader`;
-    throw new SkeinError("UNKNOWN", { reason: `${reason}: ${remedy}` });
+    const hint = `correct the clock on this host (currently ${now}) or on the swarm's leader`;
+    throw new SkeinError("UNKNOWN", { reason: `${reason}: ${hint}` });
   }
   return {
     nodeId: asId(nodeId ?? ""),
     clusterId: asId(clusterId ?? ""),
-    role: roleOf(role),
+    role: parseRole(role),
     certificate: certificate ?? "",
     key,
     root: roots,
@@ -185,7 +189,7 @@ function isCurrent({ validFromDate, validToDate }: X509Certificate): boolean {
   return validFromDate.getTime() <= now && now <= validToDate.getTime();
 }
 
-function roleOf(text: string | null | undefined): Role {
+function parseRole(text: string | null | undefined): Role {
   if (text === "manager" || text === "worker") return text;
   throw new SkeinError("UNKNOWN", { reason: `the issued certificate has an unknown role: ${text}` });
 }

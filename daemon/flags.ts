@@ -4,7 +4,7 @@ import { SkeinError } from "../base/error.ts";
 import { version } from "../base/version.ts";
 import { splitHostPort } from "../model/network/host-port.ts";
 import { type LogLevel, logLevels } from "./log.ts";
-import { type RemoteFlags, type RemoteSettings, remoteSettings } from "./remote-settings.ts";
+import { parseRemoteSettings, type RemoteFlags, type RemoteSettings } from "./remote-settings.ts";
 
 /** The daemon's settings, from flags and environment variables. */
 export interface Settings extends RemoteSettings {
@@ -21,7 +21,7 @@ export interface Settings extends RemoteSettings {
   readonly logLevel: LogLevel;
 }
 
-export type Parsed =
+export type ParsedFlags =
   | { readonly kind: "run"; readonly settings: Settings }
   | { readonly kind: "clear"; readonly settings: Settings }
   | { readonly kind: "install-systemd" }
@@ -30,7 +30,7 @@ export type Parsed =
 interface Flag {
   readonly name: string;
   readonly standard: string;
-  readonly explain: string;
+  readonly description: string;
 }
 
 /** Port 9324, because Docker Engine's own metrics usually use 9323. */
@@ -40,44 +40,44 @@ const flags = {
   stateDir: {
     name: "state-dir",
     standard: "/var/lib/skein",
-    explain: "Directory for the node's identity, certificate,\nRaft log and worker state",
+    description: "Directory for the node's identity, certificate,\nRaft log and worker state",
   },
   socket: {
     name: "socket",
     standard: "/run/skein/skein.sock",
-    explain: "Unix socket to serve the API on",
+    description: "Unix socket to serve the API on",
   },
   engineSocket: {
     name: "engine-socket",
     standard: "/var/run/docker.sock",
-    explain: "Unix socket of the local Docker Engine",
+    description: "Unix socket of the local Docker Engine",
   },
   advertiseAddress: {
     name: "advertise-addr",
     standard: "",
-    explain: "Address or interface to advertise to other nodes,\nunless `swarm init` or `swarm join` specifies one",
+    description: "Address or interface to advertise to other nodes,\nunless `swarm init` or `swarm join` specifies one",
   },
   listenAddress: {
     name: "listen-addr",
     standard: "0.0.0.0:2377",
-    explain: "Listen address for cluster traffic on managers",
+    description: "Listen address for cluster traffic on managers",
   },
   dataPathAddress: {
     name: "data-path-addr",
     standard: "",
-    explain: "Address or interface for container traffic\n(default: the advertised address)",
+    description: "Address or interface for container traffic\n(default: the advertised address)",
   },
   pluginDir: {
     name: "plugin-dir",
     standard: "/run/docker/plugins",
-    explain: "Docker Engine's plugin directory",
+    description: "Docker Engine's plugin directory",
   },
   metricsAddress: {
     name: "metrics-addr",
     standard: "",
-    explain: `Address to serve Prometheus metrics on, such as ${metricsExample}\n(default: disabled)`,
+    description: `Address to serve Prometheus metrics on, such as ${metricsExample}\n(default: disabled)`,
   },
-  logLevel: { name: "log-level", standard: "info", explain: `Log level: ${logLevels.join(", ")}` },
+  logLevel: { name: "log-level", standard: "info", description: `Log level: ${logLevels.join(", ")}` },
 } as const satisfies Record<Exclude<keyof Settings, keyof RemoteSettings>, Flag>;
 
 /** These flags have the same names and meanings as in dockerd. */
@@ -85,29 +85,29 @@ const remoteFlags = {
   host: {
     name: "host",
     standard: "",
-    explain:
+    description:
       "Additional API address, in dockerd's format: tcp://0.0.0.0:2376,\nunix:///run/x.sock or fd:// (short form: -H; repeatable)",
   },
   tlsverify: {
     name: "tlsverify",
     standard: "",
-    explain: "Use TLS on tcp:// addresses and authenticate clients;\nrequired for all but loopback addresses",
+    description: "Use TLS on tcp:// addresses and authenticate clients;\nrequired for all but loopback addresses",
   },
   tlscacert: {
     name: "tlscacert",
     standard: "",
-    explain: "CA certificate; clients with a certificate signed by this CA\nget the admin role",
+    description: "CA certificate; clients with a certificate signed by this CA\nget the admin role",
   },
   tlscert: {
     name: "tlscert",
     standard: "",
-    explain: "Path to the TLS server certificate\n(default: a certificate issued by the swarm's CA)",
+    description: "Path to the TLS server certificate\n(default: a certificate issued by the swarm's CA)",
   },
-  tlskey: { name: "tlskey", standard: "", explain: "Path to the private key for --tlscert" },
+  tlskey: { name: "tlskey", standard: "", description: "Path to the private key for --tlscert" },
   dashboard: {
     name: "dashboard",
     standard: "",
-    explain: "Also serve the dashboard on tcp:// addresses,\nfor example at https://HOST:2376",
+    description: "Also serve the dashboard on tcp:// addresses,\nfor example at https://HOST:2376",
   },
 } as const satisfies Record<keyof RemoteFlags, Flag>;
 const allFlags: readonly Flag[] = [...Object.values(flags), ...Object.values(remoteFlags)];
@@ -115,33 +115,33 @@ const allFlags: readonly Flag[] = [...Object.values(flags), ...Object.values(rem
 type Environment = Readonly<Record<string, string | undefined>>;
 
 /** Reads flags first, then SKEIND_* variables, then defaults. Throws SkeinError BAD_REQUEST with the name of the flag or variable. */
-export function parseFlags(argv: readonly string[], environment: Environment): Parsed {
+export function parseFlags(argv: readonly string[], environment: Environment): ParsedFlags {
   const values = readArguments(argv);
   if (values["help"] === true) return { kind: "say", text: helpText() };
   if (values["version"] === true) return { kind: "say", text: `Skein version ${version}\n` };
   if (values["install-systemd"] === true) {
     if (argv.length === 1) return { kind: "install-systemd" };
-    throw refuse("--install-systemd cannot be combined with other flags: put settings in /etc/default/skeind");
+    throw badRequest("--install-systemd cannot be combined with other flags: put settings in /etc/default/skeind");
   }
-  const chosen = (flag: Flag): Chosen => chosenOf(flag, values[flag.name], environment);
+  const resolve = (flag: Flag): ResolvedFlag => resolveFlag(flag, values[flag.name], environment);
   const given = ({ name }: Flag): { source: string; values: readonly string[] } => {
-    const [said, variable] = [values[name], variableOf(name)];
-    if (said === undefined) return { source: variable, values: [environment[variable] ?? ""] };
-    return { source: `--${name}`, values: [said].flat().map(String) };
+    const [fromArguments, variable] = [values[name], toEnvironmentName(name)];
+    if (fromArguments === undefined) return { source: variable, values: [environment[variable] ?? ""] };
+    return { source: `--${name}`, values: [fromArguments].flat().map(String) };
   };
   return {
     kind: values["clear"] === true ? "clear" : "run",
     settings: {
-      stateDir: pathOf(chosen(flags.stateDir)),
-      socket: pathOf(chosen(flags.socket)),
-      engineSocket: pathOf(chosen(flags.engineSocket)),
-      advertiseAddress: chosen(flags.advertiseAddress).value,
-      listenAddress: listenOf(chosen(flags.listenAddress)),
-      dataPathAddress: chosen(flags.dataPathAddress).value,
-      pluginDir: pathOf(chosen(flags.pluginDir)),
-      metricsAddress: chosen(flags.metricsAddress).value && listenOf(chosen(flags.metricsAddress)),
-      logLevel: logLevelOf(chosen(flags.logLevel)),
-      ...remoteSettings(
+      stateDir: parsePath(resolve(flags.stateDir)),
+      socket: parsePath(resolve(flags.socket)),
+      engineSocket: parsePath(resolve(flags.engineSocket)),
+      advertiseAddress: resolve(flags.advertiseAddress).value,
+      listenAddress: parseListenAddress(resolve(flags.listenAddress)),
+      dataPathAddress: resolve(flags.dataPathAddress).value,
+      pluginDir: parsePath(resolve(flags.pluginDir)),
+      metricsAddress: resolve(flags.metricsAddress).value && parseListenAddress(resolve(flags.metricsAddress)),
+      logLevel: parseLogLevel(resolve(flags.logLevel)),
+      ...parseRemoteSettings(
         {
           host: given(remoteFlags.host),
           tlsverify: given(remoteFlags.tlsverify),
@@ -158,73 +158,79 @@ export function parseFlags(argv: readonly string[], environment: Environment): P
 
 /** Returns the SKEIND_* environment variables that match no setting. They are usually typos. */
 export function unknownVariables(environment: Environment): readonly string[] {
-  const known = new Set(["SKEIND_CORE", ...allFlags.map(({ name }) => variableOf(name))]);
+  const known = new Set(["SKEIND_CORE", ...allFlags.map(({ name }) => toEnvironmentName(name))]);
   return Object.keys(environment).filter((name) => name.startsWith("SKEIND_") && !known.has(name));
 }
 
 /** A setting's value and where it comes from: `source` is for example "--log-level" or "SKEIND_LOG_LEVEL". */
-interface Chosen {
+interface ResolvedFlag {
   readonly source: string;
   readonly value: string;
   readonly example: string;
 }
 
-function chosenOf({ name, standard }: Flag, given: Value, environment: Environment): Chosen {
+function resolveFlag({ name, standard }: Flag, given: Value, environment: Environment): ResolvedFlag {
   const example = standard || metricsExample;
   if (typeof given === "string") return { source: `--${name}`, value: given, example };
-  const variable = variableOf(name);
+  const variable = toEnvironmentName(name);
   return { source: variable, value: environment[variable] ?? standard, example };
 }
 
 type Value = string | boolean | (string | boolean)[] | undefined;
 
 function readArguments(argv: readonly string[]): Readonly<Record<string, Value>> {
-  const orders = { clear: { type: "boolean" }, version: { type: "boolean" } } as const;
-  const words = { ...orders, "install-systemd": { type: "boolean" }, help: { type: "boolean", short: "h" } } as const;
+  const actionFlags = { clear: { type: "boolean" }, version: { type: "boolean" } } as const;
+  const booleanFlags = {
+    ...actionFlags,
+    "install-systemd": { type: "boolean" },
+    help: { type: "boolean", short: "h" },
+  } as const;
   const options = Object.fromEntries(allFlags.map(({ name }) => [name, { type: "string" } as const]));
   const host = { type: "string", short: "H", multiple: true } as const;
   // parseArgs treats these as string flags, because Docker users also write --tlsverify=true.
-  const args = argv.map((word) => (word === "--tlsverify" || word === "--dashboard" ? `${word}=true` : word));
+  const args = argv.map((argument) =>
+    argument === "--tlsverify" || argument === "--dashboard" ? `${argument}=true` : argument,
+  );
   try {
-    return parseArgs({ args, options: { ...options, ...words, host }, strict: true }).values;
+    return parseArgs({ args, options: { ...options, ...booleanFlags, host }, strict: true }).values;
   } catch (error) {
-    throw refuse(`${error instanceof Error ? error.message : String(error)}\nSee: skeind --help`);
+    throw badRequest(`${error instanceof Error ? error.message : String(error)}\nSee: skeind --help`);
   }
 }
 
-function pathOf({ source, value }: Chosen): string {
-  if (!value.startsWith("/")) throw refuse(`${source}: "${value}" must be an absolute path`);
+function parsePath({ source, value }: ResolvedFlag): string {
+  if (!value.startsWith("/")) throw badRequest(`${source}: "${value}" must be an absolute path`);
   return value;
 }
 
-function logLevelOf({ source, value }: Chosen): LogLevel {
+function parseLogLevel({ source, value }: ResolvedFlag): LogLevel {
   const known = logLevels.find((level) => level === value);
-  if (known === undefined) throw refuse(`${source}: "${value}" must be one of ${logLevels.join(", ")}`);
+  if (known === undefined) throw badRequest(`${source}: "${value}" must be one of ${logLevels.join(", ")}`);
   return known;
 }
 
-function listenOf({ source, value, example }: Chosen): string {
+function parseListenAddress({ source, value, example }: ResolvedFlag): string {
   const { host, port } = splitHostPort(value);
   if (isIP(host) === 0 || port === undefined || port > 65_535) {
-    throw refuse(`${source}: "${value}" must be an IP address and a port, such as ${example}`);
+    throw badRequest(`${source}: "${value}" must be an IP address and a port, such as ${example}`);
   }
   return value;
 }
 
-function variableOf(name: string): string {
+function toEnvironmentName(name: string): string {
   return `SKEIND_${name.toUpperCase().replaceAll("-", "_")}`;
 }
 
-function refuse(reason: string): SkeinError {
+function badRequest(reason: string): SkeinError {
   return new SkeinError("BAD_REQUEST", { reason });
 }
 
 function helpText(): string {
-  const rows = allFlags.flatMap(({ name, standard, explain }: Flag) => {
-    const [first = "", ...more] = explain.split("\n");
-    const shown = standard === "" ? "" : ` (default ${standard})`;
+  const rows = allFlags.flatMap(({ name, standard, description }: Flag) => {
+    const [first = "", ...more] = description.split("\n");
+    const defaultSuffix = standard === "" ? "" : ` (default ${standard})`;
     const lines = [`  --${name.padEnd(16)} ${first}`, ...more.map((line) => `${" ".repeat(21)}${line}`)];
-    return lines.map((line, at) => (at === lines.length - 1 ? line + shown : line));
+    return lines.map((line, at) => (at === lines.length - 1 ? line + defaultSuffix : line));
   });
   return `skeind runs a Skein node alongside the local Docker Engine.
 

@@ -4,14 +4,14 @@ import { fileURLToPath } from "node:url";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { assertPresent } from "../base/assert.ts";
 import { docker } from "../cli/test/cluster.ts";
-import { inNewWorlds } from "./test/new-worlds.ts";
-import { type Machine, until, type World } from "./test/world.ts";
+import { useTestCluster } from "./test/new-worlds.ts";
+import { type TestCluster, type TestNode, until } from "./test/world.ts";
 
 /* Real command-line clients follow logs on real nodes while nodes stop and start. */
 
-let world: World;
-inNewWorlds((fresh) => {
-  world = fresh;
+let cluster: TestCluster;
+useTestCluster((fresh) => {
+  cluster = fresh;
 });
 
 const clients = {
@@ -26,7 +26,7 @@ interface Follower {
   sees(text: string): Promise<unknown>;
 }
 
-function follow(client: keyof typeof clients, { socket }: Machine, ...words: string[]): Follower {
+function follow(client: keyof typeof clients, { socket }: TestNode, ...words: string[]): Follower {
   const [program, ...args] = clients[client];
   const env = { DOCKER_HOST: `unix://${socket}`, SKEIN_HOST: `unix://${socket}`, DOCKER_CONFIG: "/nonexistent" };
   const child = spawn(program, [...args, "service", "logs", "--follow", ...words], { env });
@@ -58,21 +58,23 @@ function follow(client: keyof typeof clients, { socket }: Machine, ...words: str
 
 /** Starts the managers and the worker w1, which runs the only task of the service "web". */
 async function startCluster(managerCount: number) {
-  const first = await world.start("m1");
-  await first.ask("POST", "/swarm/init", {});
-  const { JoinTokens } = (await first.ask("GET", "/swarm")).body;
-  const join = async (name: string, JoinToken: string): Promise<Machine> => {
-    const machine = await world.start(name);
-    expect((await machine.ask("POST", "/swarm/join", { RemoteAddrs: [first.address], JoinToken })).status).toBe(200);
-    return machine;
+  const first = await cluster.start("m1");
+  await first.request("POST", "/swarm/init", {});
+  const { JoinTokens } = (await first.request("GET", "/swarm")).body;
+  const join = async (name: string, JoinToken: string): Promise<TestNode> => {
+    const testNode = await cluster.start(name);
+    expect((await testNode.request("POST", "/swarm/join", { RemoteAddrs: [first.address], JoinToken })).status).toBe(
+      200,
+    );
+    return testNode;
   };
-  const others: Machine[] = [];
+  const others: TestNode[] = [];
   for (let number = 2; number <= managerCount; number += 1) others.push(await join(`m${number}`, JoinTokens.Manager));
   const worker = await join("w1", JoinTokens.Worker);
   const TaskTemplate = { ContainerSpec: { Image: "busybox" }, Placement: { Constraints: ["node.role==worker"] } };
-  await first.ask("POST", "/services/create", { Name: "web", Labels: { "skein.on-lost": "keep" }, TaskTemplate });
+  await first.request("POST", "/services/create", { Name: "web", Labels: { "skein.on-lost": "keep" }, TaskTemplate });
   const taskId: string = await until("a running task", async () => {
-    const [task] = (await first.ask("GET", "/tasks")).body;
+    const [task] = (await first.request("GET", "/tasks")).body;
     return task?.Status.State === "running" && task.ID;
   });
   /** The lines share a timestamp, so that timestamps alone cannot determine where to resume. */
@@ -83,7 +85,7 @@ async function startCluster(managerCount: number) {
   return { first, others, worker, taskId, print };
 }
 
-const seeAll = (followers: readonly Follower[], text: string): Promise<unknown> =>
+const waitForLines = (followers: readonly Follower[], text: string): Promise<unknown> =>
   Promise.all(followers.map(({ sees }) => sees(text)));
 
 describe.runIf(existsSync(docker))("following logs", () => {
@@ -92,15 +94,15 @@ describe.runIf(existsSync(docker))("following logs", () => {
     print("old", "a");
     print("b");
     const early = [follow("docker", first, "web"), follow("skein", first, taskId)];
-    await seeAll(early, "| b");
+    await waitForLines(early, "| b");
     await worker.stop();
     const late = [follow("docker", first, "--tail=1", "web"), follow("skein", first, "--raw", "--tail=0", "web")];
-    await seeAll([...early, ...late], "is not available");
+    await waitForLines([...early, ...late], "is not available");
     print("c", "c", "d");
-    await world.start("w1");
-    await seeAll([...early, ...late], "is available again");
+    await cluster.start("w1");
+    await waitForLines([...early, ...late], "is available again");
     print("end");
-    await seeAll([...early, ...late], "end\n");
+    await waitForLines([...early, ...late], "end\n");
     for (const { lines } of early) expect(lines()).toEqual(["old", "a", "b", "c", "c", "d", "end"]);
     for (const { lines } of late) expect(lines()).toEqual(["c", "c", "d", "end"]);
   });
@@ -108,7 +110,7 @@ describe.runIf(existsSync(docker))("following logs", () => {
   test("resumes after a leader change, and skein also resumes after its own manager restarts", async () => {
     const { first, others, taskId, print } = await startCluster(3);
     const second = assertPresent(others[0], "m2");
-    expect(first.node.leads).toBe(true);
+    expect(first.node.isLeader).toBe(true);
     print("old");
     print("a");
     const followers = [
@@ -117,16 +119,16 @@ describe.runIf(existsSync(docker))("following logs", () => {
       follow("skein", second, "--tail=1", "web"),
       follow("skein", first, "--tail=1", "web"),
     ];
-    await seeAll(followers, "a\n");
+    await waitForLines(followers, "a\n");
     print("a", "b");
-    await seeAll(followers, "b\n");
+    await waitForLines(followers, "b\n");
     await first.stop();
     print("c", "d");
-    await seeAll(followers, "warning: lost the connection");
-    await seeAll(followers.slice(0, 3), "d\n");
-    await world.start("m1");
+    await waitForLines(followers, "warning: lost the connection");
+    await waitForLines(followers.slice(0, 3), "d\n");
+    await cluster.start("m1");
     print("last");
-    await seeAll(followers, "last\n");
+    await waitForLines(followers, "last\n");
     for (const { lines } of followers) expect(lines()).toEqual(["a", "a", "b", "c", "d", "last"]);
   });
 });

@@ -7,21 +7,21 @@ import { bytesOf, type Call } from "../manager/api/call.ts";
 import { createMatcher } from "../manager/api/http/match-route.ts";
 import { FakeEngine } from "../manager/api/test/fake-engine.ts";
 import { Manager } from "../manager/io/manager.ts";
-import { inNewWorlds } from "./test/new-worlds.ts";
-import { type Machine, until, type World } from "./test/world.ts";
+import { useTestCluster } from "./test/new-worlds.ts";
+import { type TestCluster, type TestNode, until } from "./test/world.ts";
 
 /* A follower serves most reads from its own store. Its responses must be identical to the leader's. */
 
-let world: World;
-inNewWorlds((fresh) => {
-  world = fresh;
+let cluster: TestCluster;
+useTestCluster((fresh) => {
+  cluster = fresh;
 });
 
 const routes = clusterRoutesWith({ clock: realClock, random: realRandom }).filter(({ method }) => method === "GET");
 const matchRoute = createMatcher(routes);
 
 /** An example request path for each route, using the IDs of the test objects. */
-const examples: Readonly<Record<string, (made: Made) => readonly string[]>> = {
+const examples: Readonly<Record<string, (objects: TestObjects) => readonly string[]>> = {
   "/swarm": () => ["/swarm"],
   "/swarm/unlockkey": () => ["/swarm/unlockkey"],
   "/info": () => ["/info"],
@@ -91,47 +91,47 @@ test("has an example for every route, and only the listed routes need the leader
 });
 
 test("returns the same responses from a follower as from the leader", async () => {
-  const machines = await threeManagers();
-  const leader = await until("a leader", async () => machines.find(({ node }) => node.leads));
-  const made = await furnish(leader);
-  for (const path of Object.values(examples).flatMap((of) => of(made))) {
-    const said = await answerOf(leader, path);
+  const testNodes = await threeManagers();
+  const leader = await until("a leader", async () => testNodes.find(({ node }) => node.isLeader));
+  const objects = await createTestObjects(leader);
+  for (const path of Object.values(examples).flatMap((of) => of(objects))) {
+    const said = await getResponse(leader, path);
     expect([200, "NOT_FOUND", "BAD_REQUEST"], `${path}: ${said.text}`).toContain(said.status ?? said.code);
-    for (const follower of machines.filter((machine) => machine !== leader)) {
-      expect(await answerOf(follower, path), path).toEqual(said);
+    for (const follower of testNodes.filter((testNode) => testNode !== leader)) {
+      expect(await getResponse(follower, path), path).toEqual(said);
     }
   }
   // Repeats the check over the socket, for a service whose previous spec only the leader stores.
-  const shown = await Promise.all(machines.map(({ ask }) => ask("GET", `/services/${made.same}`)));
+  const shown = await Promise.all(testNodes.map(({ request: ask }) => ask("GET", `/services/${objects.same}`)));
   for (const { body } of shown) expect(body.PreviousSpec).toEqual(body.Spec);
 });
 
 test("shows an acknowledged write in the next read on every manager", async () => {
-  const machines = await threeManagers();
+  const testNodes = await threeManagers();
   for (let at = 0; at < 30; at += 1) {
-    const made = await machines[at % 3]?.ask("POST", "/secrets/create", { Name: `s${at}`, Data: "YQ==" });
-    const asked = await Promise.all(machines.map(({ ask }) => ask("GET", `/secrets/${made?.body.ID}`)));
+    const objects = await testNodes[at % 3]?.request("POST", "/secrets/create", { Name: `s${at}`, Data: "YQ==" });
+    const asked = await Promise.all(testNodes.map(({ request: ask }) => ask("GET", `/secrets/${objects?.body.ID}`)));
     expect(asked.map(({ body }) => body.Spec?.Name)).toEqual([`s${at}`, `s${at}`, `s${at}`]);
   }
 });
 
 test("probes an older leader once, then forwards reads to it", async () => {
-  const machines = await threeManagers();
+  const testNodes = await threeManagers();
   const unknown = new SkeinError("NOT_IMPLEMENTED", { reason: "no such method" });
   const asked = vi.spyOn(Manager.prototype, "readPoint").mockRejectedValue(unknown);
   try {
     const follower = assertPresent(
-      await until("a follower", async () => machines.find(({ node }) => !node.leads)),
+      await until("a follower", async () => testNodes.find(({ node }) => !node.isLeader)),
       "it",
     );
-    for (let at = 0; at < 3; at += 1) expect((await follower.ask("GET", "/nodes")).body).toHaveLength(3);
+    for (let at = 0; at < 3; at += 1) expect((await follower.request("GET", "/nodes")).body).toHaveLength(3);
     expect(asked).toHaveBeenCalledTimes(1);
   } finally {
     asked.mockRestore();
   }
 });
 
-interface Made {
+interface TestObjects {
   readonly [noun: string]: string;
 }
 
@@ -139,25 +139,25 @@ function filter(value: object): string {
   return encodeURIComponent(JSON.stringify(value));
 }
 
-async function threeManagers(): Promise<Machine[]> {
-  const first = await world.start("m1");
-  await first.ask("POST", "/swarm/init", {});
-  const { JoinTokens } = (await first.ask("GET", "/swarm")).body;
-  const machines = [first];
+async function threeManagers(): Promise<TestNode[]> {
+  const first = await cluster.start("m1");
+  await first.request("POST", "/swarm/init", {});
+  const { JoinTokens } = (await first.request("GET", "/swarm")).body;
+  const testNodes = [first];
   for (const name of ["m2", "m3"]) {
-    const machine = await world.start(name);
-    await machine.ask("POST", "/swarm/join", { RemoteAddrs: [first.address], JoinToken: JoinTokens.Manager });
-    machines.push(machine);
+    const testNode = await cluster.start(name);
+    await testNode.request("POST", "/swarm/join", { RemoteAddrs: [first.address], JoinToken: JoinTokens.Manager });
+    testNodes.push(testNode);
   }
   await until("all to be ready", async () => {
-    const { body } = await first.ask("GET", "/nodes");
+    const { body } = await first.request("GET", "/nodes");
     return body.length === 3 && body.every(({ Status }) => Status.State === "ready");
   });
-  return machines;
+  return testNodes;
 }
 
 /** Creates one object of each readable type, and waits until the cluster state is stable. */
-async function furnish({ ask, engineSocket }: Machine): Promise<Made> {
+async function createTestObjects({ request: ask, engineSocket }: TestNode): Promise<TestObjects> {
   const engine = new FakeEngine();
   await engine.listen(engineSocket);
   const make = async (path: string, body: object): Promise<string> => {
@@ -188,7 +188,7 @@ async function furnish({ ask, engineSocket }: Machine): Promise<Made> {
 }
 
 /** Returns the manager's response without the fields that its local node or engine adds. */
-async function answerOf({ node }: Machine, url: string): Promise<object> {
+async function getResponse({ node }: TestNode, url: string): Promise<object> {
   const { signal } = new AbortController();
   const [path = "", query = ""] = url.split("?");
   const { route, params } = assertPresent(matchRoute("GET", path), "a route");

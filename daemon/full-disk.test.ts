@@ -5,12 +5,12 @@ import { join } from "node:path";
 import { afterEach, describe, expect, test } from "vitest";
 import { assertPresent } from "../base/assert.ts";
 import { problemsOf } from "../manager/api/overview/problem.ts";
-import { inNewWorlds } from "./test/new-worlds.ts";
-import { type Machine, until, type World } from "./test/world.ts";
+import { useTestCluster } from "./test/new-worlds.ts";
+import { type TestCluster, type TestNode, until } from "./test/world.ts";
 
 /* Each node's state directory is on a small file system that the tests fill up. Mounting requires root. */
 
-let world: World;
+let cluster: TestCluster;
 const mounts: string[] = [];
 // Registered first, so that it runs after the nodes have stopped. The mounts are outside the test cluster's directory.
 afterEach(() => {
@@ -19,8 +19,8 @@ afterEach(() => {
     rmSync(mount, { recursive: true });
   }
 });
-inNewWorlds((fresh) => {
-  world = fresh;
+useTestCluster((fresh) => {
+  cluster = fresh;
 });
 
 describe("a full disk", { timeout: 120_000 }, () => {
@@ -36,25 +36,25 @@ describe("a full disk", { timeout: 120_000 }, () => {
         Status: { State: "ready", Message: expect.stringContaining(`left in ${m3.stateDir}`) },
         ManagerStatus: { Reachability: "unreachable" },
       });
-      expect((await asked.ask("GET", "/info")).body.Swarm.Warnings.join()).toContain(m3.stateDir);
-      expect((await asked.ask("GET", "/configs/late")).status).toBe(200);
+      expect((await asked.request("GET", "/info")).body.Swarm.Warnings.join()).toContain(m3.stateDir);
+      expect((await asked.request("GET", "/configs/late")).status).toBe(200);
     }
-    expect((await m3.ask("GET", "/info")).body.Swarm.Error).toContain(`${m3.stateDir}/raft`);
-    expect((await m3.ask("GET", "/skein/v1/live")).body.message).toContain("out of date");
-    expect((await m1.ask("GET", `/skein/v1/nodes/${idOf(m2)}/outage`)).body).toMatchObject({
+    expect((await m3.request("GET", "/info")).body.Swarm.Error).toContain(`${m3.stateDir}/raft`);
+    expect((await m3.request("GET", "/skein/v1/live")).body.message).toContain("out of date");
+    expect((await m1.request("GET", `/skein/v1/nodes/${idOf(m2)}/outage`)).body).toMatchObject({
       KeepsMajority: false,
       UnhealthyManagers: [expect.stringContaining(m3.stateDir)],
     });
     expect((await demote(m1, m2)).body.message).toContain("loss of quorum");
-    expect((await m2.ask("POST", "/swarm/leave")).body.message).toContain("leaves 1 managers out of 3");
+    expect((await m2.request("POST", "/swarm/leave")).body.message).toContain("leaves 1 managers out of 3");
     expect(problemIds(m2)).toEqual(expect.arrayContaining([`disk-full/${idOf(m3)}`, "quorum"]));
-    expect((await m1.ask("POST", "/skein/v1/doctor")).body.Findings).toContainEqual(
+    expect((await m1.request("POST", "/skein/v1/doctor")).body.Findings).toContainEqual(
       expect.objectContaining({ Check: "node", Severity: "error", Cause: expect.stringContaining(m3.stateDir) }),
     );
 
     free(m3);
     await untilHealthy(m1, m3);
-    expect((await m1.ask("GET", `/skein/v1/nodes/${idOf(m2)}/outage`)).body.KeepsMajority).toBe(true);
+    expect((await m1.request("GET", `/skein/v1/nodes/${idOf(m2)}/outage`)).body.KeepsMajority).toBe(true);
     expect(problemIds(m1)).not.toContain("quorum");
   });
 
@@ -63,7 +63,7 @@ describe("a full disk", { timeout: 120_000 }, () => {
     fill(m1);
     await writeUntil(m2, () => m1.node.state().isDiskFull === true);
     expect((await createConfig(m1, "forwarded")).status).toBe(201);
-    expect(m1.node.leads).toBe(false);
+    expect(m1.node.isLeader).toBe(false);
     await until("the report", async () => (await inspect(m2, m1)).Status.Message?.includes("quorum"));
     expect((await demote(m2, m1)).status).toBe(200);
     await until("the removal", async () => (await inspect(m2, m1)).ManagerStatus === undefined);
@@ -73,24 +73,24 @@ describe("a full disk", { timeout: 120_000 }, () => {
   });
 
   test("is reported by a single manager, even after a restart, and loses no write", async () => {
-    const m1 = await founder();
+    const m1 = await startFirstManager();
     fill(m1);
-    const { acknowledged, refusal } = await writeUntilRefused(m1);
+    const { acknowledged, refusal } = await writeUntilRejected(m1);
     expect(refusal).toContain(`no space left for the Raft log in ${m1.stateDir}/raft`);
-    expect((await m1.ask("GET", "/configs")).body.message).toContain(m1.stateDir);
+    expect((await m1.request("GET", "/configs")).body.message).toContain(m1.stateDir);
 
     const restarted = await restartFull(m1);
-    expect((await restarted.ask("GET", "/configs")).body.message).toContain(m1.stateDir);
-    expect((await restarted.ask("GET", "/info")).body.Warnings.join()).toContain(m1.stateDir);
+    expect((await restarted.request("GET", "/configs")).body.message).toContain(m1.stateDir);
+    expect((await restarted.request("GET", "/info")).body.Warnings.join()).toContain(m1.stateDir);
     free(m1);
-    await until("a leader", async () => restarted.node.leads);
-    for (const name of acknowledged) expect((await restarted.ask("GET", `/configs/${name}`)).status).toBe(200);
+    await until("a leader", async () => restarted.node.isLeader);
+    for (const name of acknowledged) expect((await restarted.request("GET", `/configs/${name}`)).status).toBe(200);
   });
 
   test("on two of three managers fails writes immediately and names both disks", async () => {
     const [m1, m2, m3] = await threeManagers();
-    for (const machine of [m2, m3]) fill(machine);
-    await writeUntilRefused(m1);
+    for (const testNode of [m2, m3]) fill(testNode);
+    await writeUntilRejected(m1);
     for (const asked of [m1, m2]) {
       const { status, body } = await createConfig(asked, "refused");
       expect(status).toBe(503);
@@ -99,17 +99,17 @@ describe("a full disk", { timeout: 120_000 }, () => {
     }
     free(m2);
     await until("a change", async () => (await createConfig(m1, "accepted")).status === 201);
-    expect((await m1.ask("GET", "/configs/refused")).status).toBe(404);
+    expect((await m1.request("GET", "/configs/refused")).status).toBe(404);
   });
 
   test("on the leader and a follower is reported by the third manager", async () => {
     const [m1, m2, m3] = await threeManagers();
     const full = [await restartFull(m2), await restartFull(m1)];
     await until("both disks in the error", async () => {
-      const { message = "" } = (await m3.ask("GET", "/nodes")).body;
+      const { message = "" } = (await m3.request("GET", "/nodes")).body;
       return full.every(({ stateDir }) => message.includes(stateDir));
     });
-    for (const machine of full) free(machine);
+    for (const testNode of full) free(testNode);
     await until("a change", async () => (await createConfig(m3, "accepted")).status === 201);
   });
 
@@ -117,20 +117,24 @@ describe("a full disk", { timeout: 120_000 }, () => {
     const [m1, , before] = await threeManagers();
     const m3 = await restartFull(before);
     expect((await createConfig(m1, "late")).status).toBe(201);
-    expect((await m3.ask("GET", "/configs/late")).status).toBe(200);
+    expect((await m3.request("GET", "/configs/late")).status).toBe(200);
     await until("the report", async () => (await inspect(m1, m3)).Status.Message?.includes("quorum"));
     free(m3);
     await untilHealthy(m1, m3);
   });
 
   test("on a worker leaves its tasks running, and keeps new tasks pending with the reason", async () => {
-    const m1 = await founder();
-    const w1 = await joined(m1, "w1", "Worker");
+    const m1 = await startFirstManager();
+    const w1 = await joinNode(m1, "w1", "Worker");
     const Placement = { Constraints: [`node.id==${idOf(w1)}`] };
     const create = (Name: string) =>
-      m1.ask("POST", "/services/create", { Name, TaskTemplate: { ContainerSpec: { Image: "busybox" }, Placement } });
+      m1.request("POST", "/services/create", {
+        Name,
+        TaskTemplate: { ContainerSpec: { Image: "busybox" }, Placement },
+      });
     const statusOf = async (name: string) =>
-      (await m1.ask("GET", `/tasks?filters=${encodeURIComponent(JSON.stringify({ service: [name] }))}`)).body[0].Status;
+      (await m1.request("GET", `/tasks?filters=${encodeURIComponent(JSON.stringify({ service: [name] }))}`)).body[0]
+        .Status;
     await create("old");
     await until("the old task", async () => (await statusOf("old")).State === "running");
     fill(w1);
@@ -140,109 +144,109 @@ describe("a full disk", { timeout: 120_000 }, () => {
       State: "pending",
       Err: expect.stringMatching("disk full on 1 node"),
     });
-    expect(JSON.stringify((await m1.ask("GET", "/skein/v1/services/new/explain")).body)).toContain(w1.stateDir);
+    expect(JSON.stringify((await m1.request("GET", "/skein/v1/services/new/explain")).body)).toContain(w1.stateDir);
     expect((await statusOf("old")).State).toBe("running");
     free(w1);
     await until("the new task", async () => (await statusOf("new")).State === "running");
   });
 
   test("fails swarm init and swarm join with an error that names the directory", async () => {
-    const m1 = await founder();
+    const m1 = await startFirstManager();
     const m2 = await startOnSmallDisk("m2");
     fill(m2);
-    expect((await m2.ask("POST", "/swarm/init", {})).body.message).toContain(m2.stateDir);
-    expect((await askToJoin(m1, m2, "Manager")).body.message).toContain(m2.stateDir);
+    expect((await m2.request("POST", "/swarm/init", {})).body.message).toContain(m2.stateDir);
+    expect((await requestJoin(m1, m2, "Manager")).body.message).toContain(m2.stateDir);
     expect((await createConfig(m1, "accepted")).status).toBe(201);
   });
 });
 
-async function startOnSmallDisk(name: string): Promise<Machine> {
-  const mount = `${world.directory}-${name}`;
+async function startOnSmallDisk(name: string): Promise<TestNode> {
+  const mount = `${cluster.directory}-${name}`;
   mkdirSync(mount);
   execFileSync("mount", ["-t", "tmpfs", "-o", "size=100m", "tmpfs", mount]);
   mounts.push(mount);
-  symlinkSync(mount, join(world.directory, name));
-  return await world.start(name);
+  symlinkSync(mount, join(cluster.directory, name));
+  return await cluster.start(name);
 }
 
-function fill({ stateDir }: Machine): void {
+function fill({ stateDir }: TestNode): void {
   spawnSync("dd", ["if=/dev/zero", `of=${stateDir}/filler`, "bs=1M", "oflag=append", "conv=notrunc"]);
 }
 
-function free({ stateDir }: Machine): void {
+function free({ stateDir }: TestNode): void {
   rmSync(join(stateDir, "filler"));
 }
 
 /** The disk is filled after the stop, because a stop frees the log's spare file. */
-async function restartFull(machine: Machine): Promise<Machine> {
-  await machine.stop();
-  fill(machine);
-  return await world.start(machine.name);
+async function restartFull(testNode: TestNode): Promise<TestNode> {
+  await testNode.stop();
+  fill(testNode);
+  return await cluster.start(testNode.name);
 }
 
-async function founder(): Promise<Machine> {
+async function startFirstManager(): Promise<TestNode> {
   const first = await startOnSmallDisk("m1");
-  expect((await first.ask("POST", "/swarm/init", {})).status).toBe(200);
+  expect((await first.request("POST", "/swarm/init", {})).status).toBe(200);
   return first;
 }
 
-async function threeManagers(): Promise<readonly [Machine, Machine, Machine]> {
-  const first = await founder();
-  return [first, await joined(first, "m2", "Manager"), await joined(first, "m3", "Manager")];
+async function threeManagers(): Promise<readonly [TestNode, TestNode, TestNode]> {
+  const first = await startFirstManager();
+  return [first, await joinNode(first, "m2", "Manager"), await joinNode(first, "m3", "Manager")];
 }
 
-async function joined(first: Machine, name: string, role: "Manager" | "Worker"): Promise<Machine> {
-  const machine = await startOnSmallDisk(name);
-  expect((await askToJoin(first, machine, role)).status).toBe(200);
-  await until("a ready node", async () => (await inspect(first, machine)).Status.State === "ready");
-  return machine;
+async function joinNode(first: TestNode, name: string, role: "Manager" | "Worker"): Promise<TestNode> {
+  const testNode = await startOnSmallDisk(name);
+  expect((await requestJoin(first, testNode, role)).status).toBe(200);
+  await until("a ready node", async () => (await inspect(first, testNode)).Status.State === "ready");
+  return testNode;
 }
 
-async function askToJoin(first: Machine, machine: Machine, role: "Manager" | "Worker") {
-  const { JoinTokens } = (await first.ask("GET", "/swarm")).body;
-  return await machine.ask("POST", "/swarm/join", { RemoteAddrs: [first.address], JoinToken: JoinTokens[role] });
+async function requestJoin(first: TestNode, testNode: TestNode, role: "Manager" | "Worker") {
+  const { JoinTokens } = (await first.request("GET", "/swarm")).body;
+  return await testNode.request("POST", "/swarm/join", { RemoteAddrs: [first.address], JoinToken: JoinTokens[role] });
 }
 
-function idOf(machine: Machine): string {
-  return machine.node.state().nodeId ?? "";
+function idOf(testNode: TestNode): string {
+  return testNode.node.state().nodeId ?? "";
 }
 
-async function inspect(asked: Machine, machine: Machine) {
-  return (await asked.ask("GET", `/nodes/${idOf(machine)}`)).body;
+async function inspect(asked: TestNode, testNode: TestNode) {
+  return (await asked.request("GET", `/nodes/${idOf(testNode)}`)).body;
 }
 
-async function demote(asked: Machine, machine: Machine) {
-  const { ID, Version, Spec } = await inspect(asked, machine);
-  return await asked.ask("POST", `/nodes/${ID}/update?version=${Version.Index}`, { ...Spec, Role: "worker" });
+async function demote(asked: TestNode, testNode: TestNode) {
+  const { ID, Version, Spec } = await inspect(asked, testNode);
+  return await asked.request("POST", `/nodes/${ID}/update?version=${Version.Index}`, { ...Spec, Role: "worker" });
 }
 
-function problemIds({ node }: Machine): readonly string[] {
+function problemIds({ node }: TestNode): readonly string[] {
   return problemsOf(assertPresent(node.appliedRows(), "a manager's rows"), Date.now()).map(({ id }) => id);
 }
 
-async function untilHealthy(asked: Machine, machine: Machine): Promise<void> {
+async function untilHealthy(asked: TestNode, testNode: TestNode): Promise<void> {
   await until("a healthy manager", async () => {
-    const { Status, ManagerStatus } = await inspect(asked, machine);
+    const { Status, ManagerStatus } = await inspect(asked, testNode);
     return Status.Message === undefined && ManagerStatus.Reachability === "reachable";
   });
 }
 
-function createConfig(machine: Machine, Name: string, bytes = 10) {
-  return machine.ask("POST", "/configs/create", { Name, Data: randomBytes(bytes).toString("base64") });
+function createConfig(testNode: TestNode, Name: string, bytes = 10) {
+  return testNode.request("POST", "/configs/create", { Name, Data: randomBytes(bytes).toString("base64") });
 }
 
 /** The log has preallocated up to 16 MB, which these writes use up. */
 const large = { count: 60, bytes: 400_000 } as const;
 
-async function writeUntil(machine: Machine, isDone: () => boolean): Promise<void> {
-  for (let at = 0; at < large.count && !isDone(); at += 1) await createConfig(machine, `large-${at}`, large.bytes);
+async function writeUntil(testNode: TestNode, isDone: () => boolean): Promise<void> {
+  for (let at = 0; at < large.count && !isDone(); at += 1) await createConfig(testNode, `large-${at}`, large.bytes);
   await until("a full log", async () => isDone());
 }
 
-async function writeUntilRefused(machine: Machine): Promise<{ acknowledged: readonly string[]; refusal: string }> {
+async function writeUntilRejected(testNode: TestNode): Promise<{ acknowledged: readonly string[]; refusal: string }> {
   const acknowledged: string[] = [];
   for (let at = 0; at < large.count; at += 1) {
-    const { status, body } = await createConfig(machine, `large-${at}`, large.bytes);
+    const { status, body } = await createConfig(testNode, `large-${at}`, large.bytes);
     if (status !== 201) return { acknowledged, refusal: body.message };
     acknowledged.push(`large-${at}`);
   }

@@ -37,7 +37,7 @@ export function parseHost(request: HostRequest): Host {
   if (scheme === "unix" && rest.startsWith("/")) return { kind: "unix", path: rest };
   const tcp = scheme === "tcp" ? parseTcp(rest, request) : undefined;
   if (tcp !== undefined) return tcp;
-  throw refuse(
+  throw invalidHost(
     request,
     "must have a form such as tcp://0.0.0.0:2376, tcp://[::1]:2375, unix:///run/skein/other.sock or fd://",
   );
@@ -48,16 +48,16 @@ function parseTcp(text: string, request: HostRequest): TcpHost | undefined {
   const isAddress = inBrackets === undefined ? isIPv4(name) || !/^[\d.]+$/.test(name) : isIPv6(inBrackets);
   if (!isAddress) return undefined;
   const port = digits === "" ? (request.hasTls ? tlsPort : plainPort) : Number(digits);
-  if (port < 1 || port > 65_535) throw refuse(request, "must have a port between 1 and 65535");
+  if (port < 1 || port > 65_535) throw invalidHost(request, "must have a port between 1 and 65535");
   const given = inBrackets ?? name.toLowerCase();
   // dockerd also defaults to localhost.
   const address = given === "" || given === "localhost" ? "127.0.0.1" : given;
   if (request.hasTls || isLoopback(address)) return { kind: "tcp", address, port };
-  const remedy = `add --tlsverify, or listen only on tcp://127.0.0.1:${port}`;
-  throw refuse(request, `would give root access to anyone who can reach this address: ${remedy}`);
+  const hint = `add --tlsverify, or listen only on tcp://127.0.0.1:${port}`;
+  throw invalidHost(request, `would give root access to anyone who can reach this address: ${hint}`);
 }
 
-function refuse({ source, text }: HostRequest, reason: string): SkeinError {
+function invalidHost({ source, text }: HostRequest, reason: string): SkeinError {
   return new SkeinError("BAD_REQUEST", { reason: `${source}: "${text}" ${reason}` });
 }
 
@@ -76,7 +76,7 @@ export function urlOf({ address, port }: Pick<TcpHost, "address" | "port">): str
 }
 
 /** Whether the address is the wildcard address. */
-export function isAny(address: string): boolean {
+export function isWildcard(address: string): boolean {
   return address === "0.0.0.0" || address === "::";
 }
 
@@ -84,7 +84,7 @@ export function isAny(address: string): boolean {
  * Returns the paths of the additional Unix sockets. Throws SkeinError BAD_REQUEST for the engine's socket, which skeind
  * would otherwise replace.
  */
-export function otherSockets(settings: {
+export function extraSocketPaths(settings: {
   readonly hosts: readonly Host[];
   readonly socket: string;
   readonly engineSocket: string;

@@ -7,7 +7,7 @@ import { createDurableDirectory, syncDirectory } from "../base/io/durable-direct
 import { getTemporaryPath, replaceFile } from "../base/io/replace-file.ts";
 import { nameOfUnlockKey, seal, unseal } from "../manager/ca/io/seal.ts";
 import type { Role } from "../model/node/node.ts";
-import { memoryFolder } from "./memory-folder.ts";
+import { memoryDirectory } from "./memory-folder.ts";
 
 export interface RaftIdentity {
   readonly id: number;
@@ -63,30 +63,30 @@ export interface LockedIdentity extends PublicIdentity {
 }
 
 /** The part of an identity that is readable while the manager is locked. */
-export type PublicIdentity = Omit<Identity, keyof Sealed>;
+export type PublicIdentity = Omit<Identity, keyof SealedFields>;
 
-type Sealed = Pick<Identity, "key" | "raft" | "lock">;
+type SealedFields = Pick<Identity, "key" | "raft" | "lock">;
 
 export function isLocked(identity: Identity | LockedIdentity): identity is LockedIdentity {
   return "locked" in identity;
 }
 
 /** Decrypts the identity. Returns undefined if it is locked with a different key. */
-export function unlocked({ locked, ...open }: LockedIdentity, unlockKey: string): Identity | undefined {
+export function unlockIdentity({ locked, ...publicFields }: LockedIdentity, unlockKey: string): Identity | undefined {
   const text = unseal(locked.sealed, unlockKey, "a manager's disk");
-  return text === undefined ? undefined : { ...open, ...(JSON.parse(text) as Sealed) }; // The cast is safe because toStoredIdentity() wrote this JSON.
+  return text === undefined ? undefined : { ...publicFields, ...(JSON.parse(text) as SealedFields) }; // The cast is safe because toStoredIdentity() wrote this JSON.
 }
 
-function formOnDisk(identity: Identity): Identity | LockedIdentity {
-  const { key, raft, lock, ...open } = identity;
+function toStoredIdentity(identity: Identity): Identity | LockedIdentity {
+  const { key, raft, lock, ...publicFields } = identity;
   const [unlockKey] = lock?.unlockKeys ?? [];
   if (identity.role === "worker" || unlockKey === undefined) return identity;
-  const sealed: Sealed = { key, ...(raft && { raft }), ...(lock && { lock }) };
+  const sealed: SealedFields = { key, ...(raft && { raft }), ...(lock && { lock }) };
   const locked = {
     by: nameOfUnlockKey(unlockKey),
     sealed: seal(JSON.stringify(sealed), unlockKey, "a manager's disk"),
   };
-  return { ...open, locked };
+  return { ...publicFields, locked };
 }
 
 /** Returns the paths inside a state directory. */
@@ -114,7 +114,7 @@ export async function readIdentity(stateDir: string): Promise<Identity | LockedI
   try {
     // writeIdentity has written the file. Its fields are checked below.
     const identity = JSON.parse(await readFile(path, "utf8")) as Identity | LockedIdentity;
-    const needed = [
+    const required = [
       identity.nodeId,
       identity.clusterId,
       identity.role,
@@ -122,7 +122,7 @@ export async function readIdentity(stateDir: string): Promise<Identity | LockedI
       isLocked(identity) ? identity.locked.sealed : identity.key,
       identity.root,
     ];
-    if (needed.some((value) => typeof value !== "string" || value === ""))
+    if (required.some((value) => typeof value !== "string" || value === ""))
       throw new Error("a required field is missing");
     return identity;
   } catch (error) {
@@ -139,7 +139,7 @@ export async function writeIdentity(stateDir: string, identity: Identity): Promi
   const path = statePaths(stateDir).identity;
   try {
     await createDurableDirectory(stateDir);
-    await replaceFile(path, `${JSON.stringify(formOnDisk(identity), undefined, 2)}\n`);
+    await replaceFile(path, `${JSON.stringify(toStoredIdentity(identity), undefined, 2)}\n`);
   } catch (error) {
     throw new Error(`failed to save ${path}: ${getErrorMessage(error)}`, { cause: error });
   }
@@ -157,7 +157,12 @@ export async function hasRaftLog(stateDir: string): Promise<boolean> {
 /** Durably removes all membership state. The identity is removed last, so that an interrupted leave can be repeated. */
 export async function removeState(stateDir: string): Promise<void> {
   const { identity, raft, worker, formerWorker } = statePaths(stateDir);
-  const ofWorker = [worker, formerWorker, memoryFolder(stateDir, "worker"), memoryFolder(stateDir, "credentials")];
+  const workerPaths = [
+    worker,
+    formerWorker,
+    memoryDirectory(stateDir, "worker"),
+    memoryDirectory(stateDir, "credentials"),
+  ];
   // The log is renamed first, because a manager cannot start from a log that a crash has left half removed.
   const removedRaft = `${raft}.removed`;
   await rm(removedRaft, { recursive: true, force: true });
@@ -165,7 +170,7 @@ export async function removeState(stateDir: string): Promise<void> {
     .then(() => syncDirectory(stateDir))
     .catch(() => undefined); // There is no log, or no space for the new name. The log is then removed in place.
   // A crash may have left the temporary file of the next identity, which contains its key.
-  for (const path of [removedRaft, raft, ...ofWorker, getTemporaryPath(identity), identity])
+  for (const path of [removedRaft, raft, ...workerPaths, getTemporaryPath(identity), identity])
     await rm(path, { recursive: true, force: true });
   // Otherwise a power loss could make the node a member again.
   if (existsSync(stateDir)) await syncDirectory(stateDir);

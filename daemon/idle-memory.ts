@@ -2,7 +2,7 @@ import { setFlagsFromString } from "node:v8";
 import { createLoadMeter } from "../base/io/load.ts";
 import { trimHeap } from "../overlay-net/io/kernel/foreign.ts";
 
-export interface MemoryPort {
+export interface MemoryControl {
   /** The fraction of time that the process was busy since the previous call. */
   load(): number;
   residentBytes(): number;
@@ -24,27 +24,27 @@ const growthMax = 1.05;
  * idle, so its memory reducer only runs in saver mode. That mode would slow down a busy leader, and a forced collection
  * would pause it.
  */
-export function idleMemoryCheck(port: MemoryPort): () => void {
+export function idleMemoryCheck(memory: MemoryControl): () => void {
   let reducedBytes = 0;
   let checksLeft = 0;
   let idleChecks = 0;
   return () => {
-    const isIdle = port.load() < idleLoadMax;
+    const isIdle = memory.load() < idleLoadMax;
     idleChecks = isIdle ? idleChecks + 1 : 0;
     if (checksLeft === 0) {
       // Memory left over from startup is released immediately.
       if (idleChecks < (reducedBytes === 0 ? 1 : idleChecksMin)) return;
-      if (port.residentBytes() <= reducedBytes * growthMax) return;
+      if (memory.residentBytes() <= reducedBytes * growthMax) return;
       checksLeft = saverChecks;
-      port.setSaverMode(true);
+      memory.setSaverMode(true);
       return;
     }
     checksLeft = isIdle ? checksLeft - 1 : 0;
     if (checksLeft > 0) return;
-    port.setSaverMode(false);
+    memory.setSaverMode(false);
     if (!isIdle) return;
-    port.trim();
-    reducedBytes = port.residentBytes();
+    memory.trim();
+    reducedBytes = memory.residentBytes();
   };
 }
 

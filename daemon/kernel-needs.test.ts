@@ -4,14 +4,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { run } from "../overlay-net/io/command.ts";
-import { checkMachine } from "./check-machine.ts";
-import { probeScript, shortfallsIn } from "./kernel-needs.ts";
+import { checkHost } from "./check-machine.ts";
+import { parseProbeOutput, probeScript } from "./kernel-needs.ts";
 import { createLogger } from "./log.ts";
 
 const isRoot = process.getuid?.() === 0;
 
 test("reports nothing when the host meets all requirements", () => {
-  expect(shortfallsIn("")).toEqual([]);
+  expect(parseProbeOutput("")).toEqual([]);
 });
 
 test("reports a missing kernel feature with the kernel version and config option", () => {
@@ -22,7 +22,7 @@ test("reports a missing kernel feature with the kernel version and config option
     "nft-version\tnftables v1.0.6 (Lester Gooch #5)",
   ];
   const remedy = "or install its missing modules; if the kernel was just upgraded, reboot the host";
-  expect(shortfallsIn(output.join("\n"))).toEqual([
+  expect(parseProbeOutput(output.join("\n"))).toEqual([
     {
       text: `this host is missing VXLAN in the kernel; found: Linux 5.4.0-200-generic; fix: start a kernel with CONFIG_VXLAN, ${remedy}`,
       isVital: true,
@@ -37,40 +37,40 @@ test("reports a missing kernel feature with the kernel version and config option
 });
 
 describe.runIf(isRoot)("checkHost with stub commands", () => {
-  let folder: string;
+  let directory: string;
   const lines: string[] = [];
   const log = createLogger({ level: "info", now: () => 0, print: (line) => lines.push(JSON.parse(line).message) });
   const have = (...names: readonly string[]): void => {
     for (const name of names) {
-      symlinkSync(execFileSync("sh", ["-c", `command -v ${name}`], { encoding: "utf8" }).trim(), join(folder, name));
+      symlinkSync(execFileSync("sh", ["-c", `command -v ${name}`], { encoding: "utf8" }).trim(), join(directory, name));
     }
   };
 
   beforeEach(() => {
     lines.length = 0;
-    folder = mkdtempSync(join(tmpdir(), "skein-needs-"));
+    directory = mkdtempSync(join(tmpdir(), "skein-needs-"));
     have("unshare", "sh", "uname");
   });
   afterEach(() => {
     vi.unstubAllEnvs();
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   });
 
   test("passes when all commands are installed", async () => {
     have("ip", "nft", "iptables");
-    vi.stubEnv("PATH", folder);
-    await checkMachine(log, false);
+    vi.stubEnv("PATH", directory);
+    await checkHost(log, false);
     expect(lines).toEqual([]);
   });
 
   test("reports a missing nft once, and fails unless the node is in a swarm", async () => {
     have("ip");
-    vi.stubEnv("PATH", folder);
+    vi.stubEnv("PATH", directory);
     const reason =
       "this host is missing the nft command, version 0.9.8 or newer; found: none; fix: install or upgrade nftables";
-    await expect(checkMachine(log, false)).rejects.toThrow(reason);
+    await expect(checkHost(log, false)).rejects.toThrow(reason);
     expect(lines).toEqual([reason, expect.stringContaining("is missing the iptables command")]);
-    await checkMachine(log, true);
+    await checkHost(log, true);
     expect(lines).toHaveLength(4);
   });
 
@@ -78,19 +78,19 @@ describe.runIf(isRoot)("checkHost with stub commands", () => {
     have("ip", "iptables");
     const old = `[ "$1" = --version ] && echo "nftables v0.9.0 (Fearless Fosdick)" && exit
       case $1 in */24*) echo "Error: syntax error, unexpected /" >&2; exit 1 ;; esac`;
-    writeFileSync(join(folder, "nft"), `#!/bin/sh\n${old}\n`);
-    chmodSync(join(folder, "nft"), 0o755);
-    vi.stubEnv("PATH", folder);
-    await expect(checkMachine(log, false)).rejects.toThrow(
+    writeFileSync(join(directory, "nft"), `#!/bin/sh\n${old}\n`);
+    chmodSync(join(directory, "nft"), 0o755);
+    vi.stubEnv("PATH", directory);
+    await expect(checkHost(log, false)).rejects.toThrow(
       "version 0.9.8 or newer; found: nftables v0.9.0 (Fearless Fosdick);",
     );
     expect(lines).toHaveLength(1);
   });
 
   test("explains the fix when namespaces cannot be created", async () => {
-    rmSync(join(folder, "unshare"));
-    vi.stubEnv("PATH", folder);
-    await checkMachine(log, false);
+    rmSync(join(directory, "unshare"));
+    vi.stubEnv("PATH", directory);
+    await checkHost(log, false);
     expect(lines).toEqual([expect.stringContaining("run skeind as root")]);
   });
 

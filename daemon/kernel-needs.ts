@@ -1,11 +1,11 @@
 /** A requirement that this host does not meet, with a message for the administrator. */
-export interface Shortfall {
+export interface UnmetRequirement {
   readonly text: string;
   /** Whether task networking is impossible without it. */
   readonly isVital: boolean;
 }
 
-interface Need {
+interface Requirement {
   /** A command that fails if the requirement is not met. It runs in a separate network namespace. */
   readonly probe: string;
   readonly lacks: string;
@@ -14,7 +14,7 @@ interface Need {
 }
 
 /** The commands that configure the data plane. `versionCommand` prints each command's version. */
-const programs = {
+const commands = {
   ip: {
     probe: "ip -j link show lo",
     found: "ip -V",
@@ -43,38 +43,46 @@ const programs = {
     remedy: "install libnftables1 (Debian, Ubuntu) or nftables",
     isVital: true,
   },
-} as const satisfies Record<string, Need & { readonly found: string }>;
+} as const satisfies Record<string, Requirement & { readonly found: string }>;
 
 const links = {
-  veth: link("veth pairs", "CONFIG_VETH", "lack0 type veth peer name lack1"),
-  bridges: link("bridges", "CONFIG_BRIDGE", "lack2 type bridge"),
-  vxlan: link("VXLAN", "CONFIG_VXLAN", "lack3 type vxlan id 1 dstport 4789 local 127.0.0.1"),
-  policyRouting: inKernel("policy routing", "CONFIG_IP_MULTIPLE_TABLES", "ip rule add fwmark 1 lookup 1"),
+  veth: requireLink("veth pairs", "CONFIG_VETH", "lack0 type veth peer name lack1"),
+  bridges: requireLink("bridges", "CONFIG_BRIDGE", "lack2 type bridge"),
+  vxlan: requireLink("VXLAN", "CONFIG_VXLAN", "lack3 type vxlan id 1 dstport 4789 local 127.0.0.1"),
+  policyRouting: requireKernelOption("policy routing", "CONFIG_IP_MULTIPLE_TABLES", "ip rule add fwmark 1 lookup 1"),
 } as const;
 
 const onOutput = "type filter hook output priority 0;";
 const natOnOutput = "type nat hook output priority 0;";
 const rules = {
-  tables: rule("nftables", "CONFIG_NF_TABLES and CONFIG_NF_TABLES_IPV4", onOutput),
-  nat: rule("nftables NAT", "CONFIG_NFT_NAT", `${natOnOutput} dnat to 192.0.2.1;`),
-  tracking: rule("connection tracking", "CONFIG_NF_CONNTRACK and CONFIG_NFT_CT", `${onOutput} ct mark 1 accept;`),
-  routes: rule("nftables route lookups", "CONFIG_NFT_FIB_IPV4", `${onOutput} fib daddr type local accept;`),
-  chance: rule("nftables load balancing", "CONFIG_NFT_NUMGEN", `${onOutput} numgen random mod 2 0 accept;`),
-  shares: rule("nftables sticky load balancing", "CONFIG_NFT_HASH", `${onOutput} jhash ip saddr mod 2 0 accept;`),
-  refusals: rule("the nftables reject statement", "CONFIG_NFT_REJECT_IPV4", `${onOutput} reject;`),
-  ranges: rule(
+  tables: requireRule("nftables", "CONFIG_NF_TABLES and CONFIG_NF_TABLES_IPV4", onOutput),
+  nat: requireRule("nftables NAT", "CONFIG_NFT_NAT", `${natOnOutput} dnat to 192.0.2.1;`),
+  tracking: requireRule(
+    "connection tracking",
+    "CONFIG_NF_CONNTRACK and CONFIG_NFT_CT",
+    `${onOutput} ct mark 1 accept;`,
+  ),
+  routes: requireRule("nftables route lookups", "CONFIG_NFT_FIB_IPV4", `${onOutput} fib daddr type local accept;`),
+  chance: requireRule("nftables load balancing", "CONFIG_NFT_NUMGEN", `${onOutput} numgen random mod 2 0 accept;`),
+  shares: requireRule(
+    "nftables sticky load balancing",
+    "CONFIG_NFT_HASH",
+    `${onOutput} jhash ip saddr mod 2 0 accept;`,
+  ),
+  refusals: requireRule("the nftables reject statement", "CONFIG_NFT_REJECT_IPV4", `${onOutput} reject;`),
+  ranges: requireRule(
     "nftables sets with concatenated ranges",
     "CONFIG_NF_TABLES on Linux 5.10 or newer",
     `${onOutput} ip saddr . ip daddr { 192.0.2.1 . 192.0.2.0/24, 192.0.2.2 . 198.51.100.0/24 } accept;`,
   ),
-  earlyRefusals: rule(
+  earlyRefusals: requireRule(
     "the reject statement in the prerouting hook",
     "CONFIG_NFT_REJECT on Linux 5.10 or newer",
     "type filter hook prerouting priority 0; reject;",
   ),
 } as const;
 
-const needs: Readonly<Record<string, Need>> = { ...programs, ...links, ...rules };
+const requirements: Readonly<Record<string, Requirement>> = { ...commands, ...links, ...rules };
 const tab = "\t";
 
 /**
@@ -84,7 +92,7 @@ const tab = "\t";
 export const probeScript = [
   "lacks=",
   `try() { lack=$1; shift; said=$("$@" 2>&1 >/dev/null) || { lacks=1; echo "$lack${tab}"$said; }; }`,
-  ...Object.entries({ ...programs, ...links }).map(([name, { probe }]) => `try ${name} ${probe}`),
+  ...Object.entries({ ...commands, ...links }).map(([name, { probe }]) => `try ${name} ${probe}`),
   // Tries all rules at once, and only tries them individually to find the one that fails.
   `nft '${Object.values(rules)
     .map(({ table }) => table)
@@ -93,39 +101,39 @@ export const probeScript = [
   "}",
   '[ -z "$lacks" ] || {',
   `  echo "kernel${tab}Linux $(uname -r)"`,
-  ...Object.entries(programs).map(([name, { found }]) => `  echo "${name}-version${tab}"$(${found} 2>/dev/null)`),
+  ...Object.entries(commands).map(([name, { found }]) => `  echo "${name}-version${tab}"$(${found} 2>/dev/null)`),
   "}",
 ].join("\n");
 
 /** Parses the output of `probeScript`. */
-export function shortfallsIn(output: string): readonly Shortfall[] {
+export function parseProbeOutput(output: string): readonly UnmetRequirement[] {
   const lines = output.split("\n").map((line) => line.split(tab, 2));
-  const said = new Map(lines.map(([name = "", text = ""]) => [name, text]));
+  const results = new Map(lines.map(([name = "", text = ""]) => [name, text]));
   // A syntax error means that nft is too old, regardless of what the kernel supports.
-  const isNftOld = Object.keys(rules).some((name) => said.get(name)?.includes("syntax error") === true);
-  const lacking = new Set([...said.keys(), ...(isNftOld ? ["nft"] : [])]);
-  const unseen = new Set([
-    ...(lacking.has("ip") ? Object.keys(links) : []),
-    ...(lacking.has("nft") ? Object.keys(rules) : []),
+  const isNftOld = Object.keys(rules).some((name) => results.get(name)?.includes("syntax error") === true);
+  const missing = new Set([...results.keys(), ...(isNftOld ? ["nft"] : [])]);
+  const untested = new Set([
+    ...(missing.has("ip") ? Object.keys(links) : []),
+    ...(missing.has("nft") ? Object.keys(rules) : []),
   ]);
-  return Object.entries(needs)
-    .filter(([name]) => lacking.has(name) && !unseen.has(name))
+  return Object.entries(requirements)
+    .filter(([name]) => missing.has(name) && !untested.has(name))
     .map(([name, { lacks, remedy, isVital }]) => {
-      const found = name in programs ? said.get(`${name}-version`) || "none" : said.get("kernel");
+      const found = name in commands ? results.get(`${name}-version`) || "none" : results.get("kernel");
       return { text: `this host is missing ${lacks}; found: ${found}; fix: ${remedy}`, isVital };
     });
 }
 
-function link(lacks: string, option: string, added: string): Need {
-  return inKernel(lacks, option, `ip link add ${added}`);
+function requireLink(lacks: string, option: string, linkArguments: string): Requirement {
+  return requireKernelOption(lacks, option, `ip link add ${linkArguments}`);
 }
 
-function rule(lacks: string, option: string, chain: string): Need & { table: string } {
+function requireRule(lacks: string, option: string, chain: string): Requirement & { table: string } {
   const table = `table ip lack { chain lack { ${chain} }; }; delete table ip lack`;
-  return { ...inKernel(lacks, option, `nft '${table}'`), table };
+  return { ...requireKernelOption(lacks, option, `nft '${table}'`), table };
 }
 
-function inKernel(lacks: string, option: string, probe: string): Need {
+function requireKernelOption(lacks: string, option: string, probe: string): Requirement {
   const remedy = `boot a kernel with ${option}, or install its missing modules; if the kernel was just upgraded, reboot the host`;
   return { probe, lacks: `${lacks} in the kernel`, remedy, isVital: true };
 }

@@ -23,7 +23,7 @@ import { fromServiceError } from "../proto/grpc-error.ts";
 import { authority } from "../proto/rpc.ts";
 import { jsonLines } from "../worker/engine/json-lines.ts";
 import { replyTo } from "../worker/io/reply.ts";
-import { mixedText, recut, recutProxy } from "./test/recut.ts";
+import { mixedText, rechunk, startRechunkProxy } from "./test/recut.ts";
 
 /* Like large-transfers.test.ts, for the interfaces that need no cluster. */
 
@@ -39,11 +39,11 @@ function temporaryDirectory(): string {
 /**
  * Starts an HTTP server that echoes the request body in arbitrarily sized chunks. Returns its URL if it listens on TCP.
  */
-async function echoServer(where: object, bodies: string[] = []): Promise<string> {
+async function startEchoServer(where: object, bodies: string[] = []): Promise<string> {
   const server = createServer((sent, response) => {
     void buffer(sent).then((body) => {
       bodies.push(body.toString());
-      Readable.from(recut([body])).pipe(response.setHeader("api-version", "1.41"));
+      Readable.from(rechunk([body])).pipe(response.setHeader("api-version", "1.41"));
     });
   });
   await once(server.listen(where), "listening");
@@ -53,7 +53,7 @@ async function echoServer(where: object, bodies: string[] = []): Promise<string>
 
 test("the engine client reads large documents and JSON lines", async () => {
   const path = join(temporaryDirectory(), "engine.sock");
-  await echoServer({ path });
+  await startEchoServer({ path });
   const client = new DockerHttp(path);
   onTestFinished(() => client.close());
   const sent = { method: "POST", path: "/echo", body: { note } } as const;
@@ -62,10 +62,10 @@ test("the engine client reads large documents and JSON lines", async () => {
 });
 
 test("the network driver reads a large call when the first packet ends inside the request line", async () => {
-  const folder = temporaryDirectory();
+  const directory = temporaryDirectory();
   const methods = { "/NetworkDriver.Join": (body: unknown) => body };
-  const plugin = await listenAsPlugin({ folder, name: "large", methods, log: () => undefined });
-  const proxy = await recutProxy(join(folder, "large.sock"));
+  const plugin = await listenAsPlugin({ folder: directory, name: "large", methods, log: () => undefined });
+  const proxy = await startRechunkProxy(join(directory, "large.sock"));
   const sent = request({ socketPath: proxy.path, method: "POST", path: "/NetworkDriver.Join" }).end(
     JSON.stringify({ note }),
   );
@@ -76,14 +76,14 @@ test("the network driver reads a large call when the first packet ends inside th
 });
 
 test("the external CA client reads a large response, and rejects a response above 1 MB", async () => {
-  const url = await echoServer({ host: "127.0.0.1", port: 0 });
+  const url = await startEchoServer({ host: "127.0.0.1", port: 0 });
   expect(await postJson(url, { note }, { timeoutMs: 20_000 })).toEqual({ note });
   await expect(postJson(url, [note, note, note], { timeoutMs: 20_000 })).rejects.toThrow("too long");
 });
 
 test("a webhook receives a large message intact", async () => {
   const bodies: string[] = [];
-  const url = await echoServer({ host: "127.0.0.1", port: 0 }, bodies);
+  const url = await startEchoServer({ host: "127.0.0.1", port: 0 }, bodies);
   const sending = new AbortController();
   await post({ url, headers: {}, body: note }, sending.signal);
   sending.abort();

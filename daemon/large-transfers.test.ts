@@ -14,8 +14,8 @@ import { dial } from "../manager/api/engine/dial.ts";
 import { FakeEngine } from "../manager/api/test/fake-engine.ts";
 import type { LiveLine } from "../model/api/live.ts";
 import { DockerEngine } from "../worker/engine/docker.ts";
-import { mixedText, recut, recutProxy } from "./test/recut.ts";
-import { type Machine, until, World } from "./test/world.ts";
+import { mixedText, rechunk, startRechunkProxy } from "./test/recut.ts";
+import { TestCluster, type TestNode, until } from "./test/world.ts";
 
 /*
  * Tests both real ends of each interface with large inputs split at arbitrary points. The tests share one cluster: m1
@@ -23,29 +23,29 @@ import { type Machine, until, World } from "./test/world.ts";
  * service "web".
  */
 
-const world = new World();
+const cluster = new TestCluster();
 const engines = { follower: new FakeEngine(), worker: new FakeEngine() };
-let leader: Machine;
-let follower: Machine;
-let worker: Machine;
-let proxy: Awaited<ReturnType<typeof recutProxy>>;
+let leader: TestNode;
+let follower: TestNode;
+let worker: TestNode;
+let proxy: Awaited<ReturnType<typeof startRechunkProxy>>;
 let container: string;
 
 beforeAll(async () => {
-  [leader, follower, worker] = [await world.start("m1"), await world.start("m2"), await world.start("w1")];
-  const started = await leader.ask("POST", "/swarm/init", {});
+  [leader, follower, worker] = [await cluster.start("m1"), await cluster.start("m2"), await cluster.start("w1")];
+  const started = await leader.request("POST", "/swarm/init", {});
   expect(started.status, JSON.stringify(started.body)).toBe(200);
-  const { JoinTokens } = (await leader.ask("GET", "/swarm")).body;
-  await follower.ask("POST", "/swarm/join", { RemoteAddrs: [leader.address], JoinToken: JoinTokens.Manager });
-  await worker.ask("POST", "/swarm/join", { RemoteAddrs: [leader.address], JoinToken: JoinTokens.Worker });
+  const { JoinTokens } = (await leader.request("GET", "/swarm")).body;
+  await follower.request("POST", "/swarm/join", { RemoteAddrs: [leader.address], JoinToken: JoinTokens.Manager });
+  await worker.request("POST", "/swarm/join", { RemoteAddrs: [leader.address], JoinToken: JoinTokens.Worker });
   engines.follower.replyTo = () => ({ status: 404, value: { message: "No such container" } });
   await engines.follower.listen(follower.engineSocket);
   await engines.worker.listen(worker.engineSocket);
-  proxy = await recutProxy(follower.socket);
+  proxy = await startRechunkProxy(follower.socket);
   const TaskTemplate = { ContainerSpec: { Image: "busybox" }, Placement: { Constraints: ["node.role==worker"] } };
-  await leader.ask("POST", "/services/create", { Name: "web", TaskTemplate });
+  await leader.request("POST", "/services/create", { Name: "web", TaskTemplate });
   const task = await until("a running task", async () => {
-    const [found] = (await leader.ask("GET", "/tasks")).body;
+    const [found] = (await leader.request("GET", "/tasks")).body;
     return found?.Status.State === "running" && found;
   });
   container = `web.1.${task.ID}`;
@@ -54,16 +54,17 @@ beforeAll(async () => {
 afterEach(({ task }) => {
   vi.restoreAllMocks();
   vi.unstubAllGlobals();
-  if (task.result?.state === "fail") process.stderr.write(world.logs.slice(-5_000));
+  if (task.result?.state === "fail") process.stderr.write(cluster.logs.slice(-5_000));
 });
 
 afterAll(async () => {
   proxy.close();
   await Promise.all([engines.follower.close(), engines.worker.close()]);
-  await world.close();
+  await cluster.close();
 });
 
-const cli = (...words: readonly string[]) => skein(words, { host: `unix://${proxy.path}`, directory: world.directory });
+const cli = (...words: readonly string[]) =>
+  skein(words, { host: `unix://${proxy.path}`, directory: cluster.directory });
 
 /** Large values are compared by digest, so that a failure does not print megabytes. */
 const digest = (value: string | Uint8Array): string => createHash("sha256").update(value).digest("hex");
@@ -128,7 +129,7 @@ test("the CLI creates, updates and inspects a service near the size limit throug
 });
 
 test("the CLI prints the limit when a request is too large", async () => {
-  const path = join(world.directory, "huge.env");
+  const path = join(cluster.directory, "huge.env");
   const variables = (count: number) =>
     Array.from({ length: count }, (_, at) => `V${at}=${"x".repeat(100_000)}\n`).join("");
   const create = () =>
@@ -148,19 +149,19 @@ test("a follower forwards a maximum-size request to the leader", async () => {
   const body = Buffer.alloc(limits.requestBytesMax, " ");
   body.write(spec, body.length - Buffer.byteLength(spec));
   expect((await open(follower.socket, "/secrets/create", { method: "POST", body })).statusCode).toBe(201);
-  expect((await leader.ask("GET", "/secrets/padded")).body.Spec.Labels.text).toBe(mixedText(1_000));
+  expect((await leader.request("GET", "/secrets/padded")).body.Spec.Labels.text).toBe(mixedText(1_000));
 });
 
 test("large lists are serialized over many event loop iterations, on the leader and on a follower", async () => {
   const Data = randomBytes(400_000).toString("base64");
   const note = mixedText(400_000);
   for (let at = 0; at < 10; at += 1) {
-    await leader.ask("POST", "/configs/create", { Name: `c${at}`, Data });
+    await leader.request("POST", "/configs/create", { Name: `c${at}`, Data });
     const TaskTemplate = {
       ContainerSpec: { Image: "busybox", Labels: { note } },
       Placement: { Constraints: ["node.id==none"] },
     };
-    await leader.ask("POST", "/services/create", {
+    await leader.request("POST", "/services/create", {
       Name: `s${at}`,
       TaskTemplate,
       Mode: { Replicated: { Replicas: 2 } },
@@ -195,7 +196,7 @@ test("large lists are serialized over many event loop iterations, on the leader 
 });
 
 /** Routes the dashboard's `fetch` calls to the follower through the dashboard proxy, and splits the responses again. */
-async function openPages(): Promise<void> {
+async function openDashboard(): Promise<void> {
   const server = createServer((sent, response) =>
     passOn(sent, response, { connect: () => connect(proxy.path), headers: {} }),
   );
@@ -206,27 +207,27 @@ async function openPages(): Promise<void> {
   vi.stubGlobal("localStorage", { getItem: () => null });
   vi.stubGlobal("fetch", async (path: string, options: RequestInit) => {
     const response = await fetch(`http://127.0.0.1:${port}${path}`, options);
-    return new Response(ReadableStream.from(recut(response.body ?? [])), response);
+    return new Response(ReadableStream.from(rechunk(response.body ?? [])), response);
   });
 }
 
 /** The dashboard UI is a separate TypeScript project with browser types. */
-const importFromPages = (name: string) => import(join(import.meta.dirname, "../web/src/data", name));
+const importFromDashboard = (name: string) => import(join(import.meta.dirname, "../web/src/data", name));
 
 test("the dashboard reads a live stream whose rows exceed one line", async () => {
-  await leader.ask("POST", "/services/create", {
+  await leader.request("POST", "/services/create", {
     Name: "many",
     TaskTemplate: { ContainerSpec: { Image: "busybox" }, Placement: { Constraints: ["node.id==none"] } },
     Mode: { Replicated: { Replicas: 1_200 } },
   });
-  const { ID, Version, Spec } = (await leader.ask("GET", `/nodes/${worker.node.state().nodeId}`)).body;
-  await follower.ask("POST", `/nodes/${ID}/update?version=${Version.Index}`, {
+  const { ID, Version, Spec } = (await leader.request("GET", `/nodes/${worker.node.state().nodeId}`)).body;
+  await follower.request("POST", `/nodes/${ID}/update?version=${Version.Index}`, {
     ...Spec,
     Labels: { note: mixedText(60_000) },
   });
-  await follower.ask("GET", "/nodes"); // Returns when the follower has applied the update.
-  await openPages();
-  const { jsonLines } = await importFromPages("api.ts");
+  await follower.request("GET", "/nodes"); // Returns when the follower has applied the update.
+  await openDashboard();
+  const { jsonLines } = await importFromDashboard("api.ts");
   const lines: LiveLine[] = [];
   for await (const more of jsonLines(await fetch("/api/skein/v1/live"))) {
     lines.push(...more);
@@ -241,7 +242,7 @@ test("the dashboard reads a live stream whose rows exceed one line", async () =>
       .flat()
       .some((node) => "labels" in node && node.labels["note"] === mixedText(60_000)),
   ).toBe(true);
-  await leader.ask("DELETE", "/services/many");
+  await leader.request("DELETE", "/services/many");
 });
 
 /** Makes the worker read its task's log with the real engine client, from a server that sends these payloads as frames. */
@@ -265,10 +266,10 @@ async function serveLog(payloads: readonly Uint8Array[]): Promise<void> {
   };
   const server = createServer(({ url = "" }, response) => {
     response.setHeader("api-version", "1.41");
-    if (url.includes("/logs")) Readable.from(recut([Buffer.concat(frames)])).pipe(response);
+    if (url.includes("/logs")) Readable.from(rechunk([Buffer.concat(frames)])).pipe(response);
     else response.end(JSON.stringify(inspected));
   });
-  const path = join(world.directory, `${randomBytes(4).toString("hex")}.sock`);
+  const path = join(cluster.directory, `${randomBytes(4).toString("hex")}.sock`);
   await once(server.listen(path), "listening");
   onTestFinished(() => server.close().closeAllConnections());
   const engine = new DockerEngine(path);
@@ -287,8 +288,8 @@ test("the CLI and the dashboard keep multi-byte characters intact when the engin
   const bytes = Buffer.from(`${line}\n`);
   await serveLog(Array.from({ length: 10 }, (_, at) => bytes.subarray(at * 16_384, (at + 1) * 16_384)));
   expect(digest((await cli("service", "logs", "--raw", "web")).stdout)).toBe(digest(bytes));
-  await openPages();
-  const { followLogs } = await importFromPages("log-stream.ts");
+  await openDashboard();
+  const { followLogs } = await importFromDashboard("log-stream.ts");
   let shown = "";
   for await (const lines of followLogs("/services/web", AbortSignal.timeout(20_000))) {
     for (const part of lines) shown += part.text;
@@ -323,7 +324,7 @@ test("event lines do not interleave when a swarm event arrives in the middle of 
   const response = await open(proxy.path, "/v1.41/events");
   const engine = await promise;
   engine.write(event.subarray(0, 500_001));
-  await leader.ask("POST", "/secrets/create", { Name: "between", Data: "eA==" });
+  await leader.request("POST", "/secrets/create", { Name: "between", Data: "eA==" });
   await once(response, "readable");
   engine.end(event.subarray(500_001));
   const events = (await text(response))
@@ -335,16 +336,16 @@ test("event lines do not interleave when a swarm event arrives in the middle of 
 });
 
 test("a node joins with a description near the size limit, and gets an error with the limit when the description exceeds a gRPC message", async () => {
-  const { JoinTokens } = (await leader.ask("GET", "/swarm")).body;
-  const joiner = await world.start("w2");
+  const { JoinTokens } = (await leader.request("GET", "/swarm")).body;
+  const joiner = await cluster.start("w2");
   const info = await joiner.engine.info();
   const joinWith = (count: number) => {
     const labels = Object.fromEntries(Array.from({ length: count }, (_, at) => [`l${at}`, mixedText(1_000)]));
     vi.spyOn(joiner.engine, "info").mockResolvedValue({ ...info, labels });
-    return joiner.ask("POST", "/swarm/join", { RemoteAddrs: [follower.address], JoinToken: JoinTokens.Worker });
+    return joiner.request("POST", "/swarm/join", { RemoteAddrs: [follower.address], JoinToken: JoinTokens.Worker });
   };
   expect((await joinWith(200)).body.message).toContain(`at most ${limits.descriptionBytesMax} are allowed`);
   expect((await joinWith(55)).status).toBe(200);
-  const { Description } = (await leader.ask("GET", `/nodes/${joiner.node.state().nodeId}`)).body;
+  const { Description } = (await leader.request("GET", `/nodes/${joiner.node.state().nodeId}`)).body;
   expect(Description.Engine.Labels.l54).toBe(mixedText(1_000));
 });

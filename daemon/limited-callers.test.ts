@@ -8,22 +8,22 @@ import { type Api, createApi } from "../manager/api/api.ts";
 import { dockerRoutes } from "../manager/api/test/docker-routes.ts";
 import { FakeEngine } from "../manager/api/test/fake-engine.ts";
 import type { Caller } from "../model/cluster/access.ts";
-import { engineAnswers, engineEvents, membersOf } from "./test/stack-containers.ts";
-import { type Machine, until, World } from "./test/world.ts";
+import { engineEvents, engineResponses, membersOf } from "./test/stack-containers.ts";
+import { TestCluster, type TestNode, until } from "./test/world.ts";
 
 /*
  * Callers with limited permissions call every route with valid and invalid input, and make changes that conflict with
  * other stacks. The names and values that they must not see consist of words that occur nowhere else.
  */
 
-const ofWalnut: Caller = { name: "ci", role: "deploy", stacks: ["walnut"] };
-const ofAll: Caller = { name: "dashboard", role: "view" };
+const walnutDeployer: Caller = { name: "ci", role: "deploy", stacks: ["walnut"] };
+const globalViewer: Caller = { name: "dashboard", role: "view" };
 const hiddenSubnet = "10.77.0.0/24";
 const hidden = /[\w.-]*(?:granite|basalt)[\w.-]*|10\.77\.\d+\.\d+/gi;
 const secretValue = new RegExp(`opal|${Buffer.from("opal").toString("base64")}`, "i");
 
-let world: World;
-let machine: Machine;
+let cluster: TestCluster;
+let testNode: TestNode;
 let engine: FakeEngine;
 const apis: Api[] = [];
 /** The leader's API, and a follower's API, which forwards writes. */
@@ -32,20 +32,20 @@ let caller: Caller;
 let ids: { readonly hidden: readonly string[]; readonly own: readonly string[] };
 
 beforeAll(async () => {
-  world = new World();
-  machine = await world.start("m1");
+  cluster = new TestCluster();
+  testNode = await cluster.start("m1");
   engine = new FakeEngine();
-  await engine.listen(machine.engineSocket);
-  await machine.ask("POST", "/swarm/init", {});
+  await engine.listen(testNode.engineSocket);
+  await testNode.request("POST", "/swarm/init", {});
   const objects = [...(await deploy("granite", 8443, hiddenSubnet)), ...(await deploy("walnut", 8080, "10.78.0.0/24"))];
   const tasks = await until("running tasks", async () => {
-    const { body } = await machine.ask("GET", "/tasks");
+    const { body } = await testNode.request("GET", "/tasks");
     return body.length === 2 && body.every((task) => task.Status.State === "running") && body;
   });
-  const services = (await machine.ask("GET", "/services")).body;
-  engine.replyTo = engineAnswers(services, tasks);
+  const services = (await testNode.request("GET", "/services")).body;
+  engine.replyTo = engineResponses(services, tasks);
   engine.onEvents = (response) => response.end(engineEvents(services, tasks));
-  const proxy = await machine.ask("POST", "/networks/create", { Name: "proxy", Driver: "overlay" });
+  const proxy = await testNode.request("POST", "/networks/create", { Name: "proxy", Driver: "overlay" });
   const proxyLabels = { "skein.network": proxy.body.Id };
   const Containers = membersOf(services, tasks);
   engine.networks.push({ Name: "proxy", Id: "8".repeat(64), Labels: proxyLabels, Containers });
@@ -59,22 +59,22 @@ beforeAll(async () => {
   const all = [...objects, ...taskIds];
   const idsOf = (wanted: boolean) => all.filter(({ name }) => isHidden(name) === wanted).map(({ id }) => id);
   ids = { hidden: idsOf(true), own: idsOf(false) };
-  const follower = await world.start("m2");
-  const { JoinTokens } = (await machine.ask("GET", "/swarm")).body;
-  const joined = { RemoteAddrs: [machine.address], JoinToken: JoinTokens.Manager };
-  expect((await follower.ask("POST", "/swarm/join", joined)).status).toBe(200);
-  await until("a second manager", async () => (await follower.ask("GET", "/services")).status === 200);
-  for (const [name, { node }] of [["leader", machine] as const, ["follower", follower] as const]) {
+  const follower = await cluster.start("m2");
+  const { JoinTokens } = (await testNode.request("GET", "/swarm")).body;
+  const joined = { RemoteAddrs: [testNode.address], JoinToken: JoinTokens.Manager };
+  expect((await follower.request("POST", "/swarm/join", joined)).status).toBe(200);
+  await until("a second manager", async () => (await follower.request("GET", "/services")).status === 200);
+  for (const [name, { node }] of [["leader", testNode] as const, ["follower", follower] as const]) {
     const log = { warn: () => undefined, error: () => undefined };
-    const api = createApi({ node, engineSocket: machine.engineSocket, version: "test", log, clock: realClock });
-    await api.listen(join(world.directory, name), () => caller);
+    const api = createApi({ node, engineSocket: testNode.engineSocket, version: "test", log, clock: realClock });
+    await api.listen(join(cluster.directory, name), () => caller);
     apis.push(api);
   }
 }, 30_000);
 afterAll(async () => {
   for (const api of apis) await api.close();
   await engine?.close();
-  await world?.close();
+  await cluster?.close();
 });
 
 /** Creates a stack with one object of each kind, as an admin. */
@@ -82,7 +82,7 @@ async function deploy(stack: string, port: number, subnet: string) {
   const Labels = { "com.docker.stack.namespace": stack, team: `${stack}-team` };
   const made: { id: string; name: string }[] = [];
   const create = async (noun: string, body: { readonly Name: string }): Promise<string> => {
-    const reply = await machine.ask("POST", `/${noun}/create`, body);
+    const reply = await testNode.request("POST", `/${noun}/create`, body);
     expect(reply.status, JSON.stringify(reply.body)).toBe(201);
     const id = reply.body.ID ?? reply.body.Id;
     made.push({ id, name: body.Name });
@@ -102,7 +102,7 @@ async function deploy(stack: string, port: number, subnet: string) {
   };
   const TaskTemplate = { ContainerSpec, LogDriver: { Name: "splunk", Options: { "splunk-token": "opal" } } };
   const EndpointSpec = { Ports: [{ TargetPort: 80, PublishedPort: port, Protocol: "tcp" }] };
-  machine.engine.images.add(`${stack}/api:1`);
+  testNode.engine.images.add(`${stack}/api:1`);
   await create("services", { Name: `${stack}_api`, Labels, TaskTemplate, EndpointSpec } as { Name: string });
   return made;
 }
@@ -180,7 +180,7 @@ describe("a caller limited to one stack", () => {
     ["/services/create", { EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort: 8443, Protocol: "tcp" }] } }],
     ["/networks/create", { Driver: "overlay", IPAM: { Config: [{ Subnet: "10.77.0.0/16" }] } }],
   ])("gets a conflict error from %s that does not name the other object", async (path, more) => {
-    caller = ofWalnut;
+    caller = walnutDeployer;
     const TaskTemplate = { ContainerSpec: { Image: "busybox" } };
     const Labels = { "com.docker.stack.namespace": "walnut" };
     const { status, said } = await ask("POST", path, { Name: "walnut_more", Labels, TaskTemplate, ...more });
@@ -206,7 +206,7 @@ describe("a caller limited to one stack", () => {
     ["/info", '"ContainersRunning":1'],
     ["/events?since=1&until=2", "c-walnut"],
   ])("sees only its own objects in %s", async (path, wanted) => {
-    caller = { ...ofWalnut, role: "view" };
+    caller = { ...walnutDeployer, role: "view" };
     for (const manager of managers) {
       const reply = await ask("GET", path, undefined, manager);
       expect(reply).toEqual({ status: 200, said: expect.stringContaining(wanted) });
@@ -216,12 +216,12 @@ describe("a caller limited to one stack", () => {
 });
 
 test("hides a conflicting IPv6 subnet from a caller limited to one stack", async () => {
-  caller = ofWalnut;
+  caller = walnutDeployer;
   const network = (stack: string, Subnet: string) => {
     const Labels = { "com.docker.stack.namespace": stack };
     return { Name: `${stack}_six`, Driver: "overlay", Labels, EnableIPv6: true, IPAM: { Config: [{ Subnet }] } };
   };
-  expect(await machine.ask("POST", "/networks/create", network("granite", "fd77:0:0:7::/64"))).toMatchObject({
+  expect(await testNode.request("POST", "/networks/create", network("granite", "fd77:0:0:7::/64"))).toMatchObject({
     status: 201,
   });
   const { status, said } = await ask("POST", "/networks/create", network("walnut", "fd77::/32"));
@@ -230,13 +230,13 @@ test("hides a conflicting IPv6 subnet from a caller limited to one stack", async
 });
 
 test("hides other stacks' tags in an image's history from a caller limited to one stack", async () => {
-  caller = ofWalnut;
+  caller = walnutDeployer;
   const { said } = await ask("GET", "/images/walnut/api:1/history");
   expect(JSON.parse(said)).toEqual([{ Id: "sha256:walnut", Tags: ["walnut/api:1"] }]);
 });
 
 test("hides the values of all stacks from a read-only caller", async () => {
-  caller = ofAll;
+  caller = globalViewer;
   const keys = [...names, ...ownNames, "c-granite", "c-walnut"];
   for (const route of routes.filter((one) => one.startsWith("GET "))) {
     for (const key of route.includes("{") ? keys : [""]) {
@@ -249,7 +249,7 @@ test("hides the values of all stacks from a read-only caller", async () => {
 
 /* This test runs last, because the caller also removes its own objects. */
 test("never lets a caller limited to one stack see or change another stack", async () => {
-  caller = ofWalnut;
+  caller = walnutDeployer;
   const before = await specsOf("granite");
   await fc.assert(
     fc.asyncProperty(anyRequest(), async ({ manager, route, key, query, affinity, ...rest }) => {
@@ -274,7 +274,7 @@ test("never lets a caller limited to one stack see or change another stack", asy
 async function specsOf(stack: string): Promise<unknown> {
   const found = ["services", "secrets", "configs", "networks"].map(async (noun) => {
     const filters = encodeURIComponent(JSON.stringify({ label: [`com.docker.stack.namespace=${stack}`] }));
-    const { body } = await machine.ask("GET", `/${noun}?filters=${filters}`);
+    const { body } = await testNode.request("GET", `/${noun}?filters=${filters}`);
     return body.map((row) => row.Spec ?? row.Name);
   });
   return await Promise.all(found);
@@ -286,7 +286,7 @@ async function ask(
   body?: unknown,
   manager: (typeof managers)[number] = "leader",
 ): Promise<{ status: number; said: string }> {
-  const socket = join(world.directory, manager);
+  const socket = join(cluster.directory, manager);
   const headers = { "content-type": "application/json" };
   const { promise, resolve, reject } = Promise.withResolvers<{ status: number; said: string }>();
   const sent = request({ socketPath: socket, method, path, headers, agent: false }, (reply) => {

@@ -6,26 +6,26 @@ import { limits } from "../base/limit.ts";
 import { FakeEngine } from "../manager/api/test/fake-engine.ts";
 import { dynamicPorts } from "../overlay-net/published-port.ts";
 import { allocateSlice, freeGatewayHost } from "../overlay-net/slice.ts";
-import { type Machine, World } from "./test/world.ts";
+import { TestCluster, type TestNode } from "./test/world.ts";
 
 /* Sends input beyond each limit of docs/reference/limits.md to a real manager. */
 
 const page = readFileSync(new URL("../docs/reference/limits.md", import.meta.url), "utf8");
-const world = new World();
+const cluster = new TestCluster();
 const engine = new FakeEngine();
-let manager: Machine;
+let manager: TestNode;
 
 beforeAll(async () => {
-  manager = await world.start("m1");
+  manager = await cluster.start("m1");
   await engine.listen(manager.engineSocket);
-  expect((await manager.ask("POST", "/swarm/init", {})).status).toBe(200);
+  expect((await manager.request("POST", "/swarm/init", {})).status).toBe(200);
 }, 60_000);
 afterAll(async () => {
   await engine.close();
-  await world.close();
+  await cluster.close();
 });
 
-type Send = () => ReturnType<Machine["ask"]>;
+type Send = () => ReturnType<TestNode["request"]>;
 /** The limit, and a function that creates what the request needs and returns the request. */
 type Case = readonly [limit: number, prepare: (beyond: number) => Send | Promise<Send>];
 
@@ -33,7 +33,7 @@ const many = <Item>(length: number, item: (at: number) => Item): Item[] => Array
 const post =
   (path: string, body: unknown): Send =>
   () =>
-    manager.ask("POST", path, body);
+    manager.request("POST", path, body);
 /** Returns labels with a total size of at least `bytes`. */
 const labelsOf = (bytes: number) =>
   Object.fromEntries(many(Math.ceil(bytes / 20_000), (at) => [`l${at}`, "x".repeat(20_000)]));
@@ -47,13 +47,13 @@ function service(spec: object, task: object = {}, container: object = {}): Send 
 }
 
 async function create(path: string, body: object): Promise<string> {
-  const reply = await manager.ask("POST", path, body);
+  const reply = await manager.request("POST", path, body);
   expect(reply.status, reply.body.message).toBe(201);
   return reply.body.ID ?? reply.body.Id;
 }
 
 async function relabel(path: string, bytes: number): Promise<Send> {
-  const { Version, Spec } = (await manager.ask("GET", path)).body;
+  const { Version, Spec } = (await manager.request("GET", path)).body;
   return post(`${path}/update?version=${Version.Index}`, { ...Spec, Labels: labelsOf(bytes) });
 }
 
@@ -88,7 +88,7 @@ const cases: Readonly<Record<string, Case>> = {
   "Values of a filter": [
     limits.filterValuesMax,
     (count) => () =>
-      manager.ask("GET", `/tasks?filters=${encodeURIComponent(JSON.stringify({ id: many(count, String) }))}`),
+      manager.request("GET", `/tasks?filters=${encodeURIComponent(JSON.stringify({ id: many(count, String) }))}`),
   ],
   "Raft entry of one change": [
     limits.proposalBytesMax,
@@ -216,7 +216,7 @@ async function objects(): Promise<unknown> {
     "/skein/v1/alerts",
     `/networks?filters={"scope":["swarm"]}`,
   ];
-  const bodies = await Promise.all(paths.map(async (path) => (await manager.ask("GET", encodeURI(path))).body));
+  const bodies = await Promise.all(paths.map(async (path) => (await manager.request("GET", encodeURI(path))).body));
   return bodies.flat().map(({ ID, Id, Spec }) => ({ id: ID ?? Id, Spec }));
 }
 
@@ -264,11 +264,11 @@ test("updates, rolls back and removes a service that has as many ports as fit in
   });
   const id = await create("/services/create", spec([]));
   for (const query of ["", "&rollback=previous"]) {
-    const { Version } = (await manager.ask("GET", `/services/${id}`)).body;
+    const { Version } = (await manager.request("GET", `/services/${id}`)).body;
     expect(
-      await manager.ask("POST", `/services/${id}/update?version=${Version.Index}${query}`, spec(["A=1"])),
+      await manager.request("POST", `/services/${id}/update?version=${Version.Index}${query}`, spec(["A=1"])),
     ).toMatchObject({ status: 200 });
   }
-  expect((await manager.ask("DELETE", `/services/${id}`)).status).toBe(200);
-  expect(world.logs).not.toMatch(/set aside|FATAL/);
+  expect((await manager.request("DELETE", `/services/${id}`)).status).toBe(200);
+  expect(cluster.logs).not.toMatch(/set aside|FATAL/);
 }, 120_000);

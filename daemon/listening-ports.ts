@@ -9,21 +9,21 @@ import { tcpListeners } from "../overlay-net/io/kernel/listeners.ts";
 export async function listeningPorts(listeners: typeof tcpListeners = tcpListeners): Promise<readonly number[]> {
   const found =
     listeners()?.flatMap(({ port, on }) => (on === "all" ? [port] : [])) ??
-    (await Promise.all(["/proc/net/tcp", "/proc/net/tcp6"].map(portsIn))).flat();
+    (await Promise.all(["/proc/net/tcp", "/proc/net/tcp6"].map(readSocketTable))).flat();
   return [...new Set(found)].filter((port) => port < 30_000).sort((left, right) => left - right);
 }
 
-const listening = "0A";
+const listenState = "0A";
 
 /** Reads one of the kernel's socket tables; see proc_pid_net(5). */
-async function portsIn(path: string): Promise<readonly number[]> {
+async function readSocketTable(path: string): Promise<readonly number[]> {
   const ports: number[] = [];
   try {
     for await (const line of createInterface({ input: createReadStream(path) })) {
       const [slot = "", address = "", , state] = line.trim().split(/\s+/);
       if (!slot.endsWith(":")) continue; // Skips the header line.
       // Listening sockets come first. On a busy host, 100,000 connections may follow them.
-      if (state !== listening) break;
+      if (state !== listenState) break;
       const port = /^0+:([0-9A-F]{4})$/.exec(address)?.[1];
       if (port !== undefined) ports.push(Number.parseInt(port, 16));
     }

@@ -7,36 +7,36 @@ import { asId } from "../base/id.ts";
 import { FakeManager, sample } from "../manager/api/test/fake-manager.ts";
 import { FakeNode } from "../manager/api/test/fake-node.ts";
 import type { Caller } from "../model/cluster/access.ts";
-import { localCallers, peerName } from "./local-callers.ts";
+import { createLocalAuthenticator, peerName } from "./local-callers.ts";
 
 describe("over a real socket", () => {
   const isRoot = process.getuid?.() === 0;
-  const callerOf = localCallers(new FakeNode());
+  const callerOf = createLocalAuthenticator(new FakeNode());
   const agent = new Agent({ keepAlive: true });
   const callers: Caller[] = [];
   const server = createServer((asked, answer) => {
     callers.push(callerOf(asked));
     answer.end(JSON.stringify(callerOf(asked)));
   });
-  let folder = "";
+  let directory = "";
 
   beforeEach(async () => {
-    folder = mkdtempSync(join(tmpdir(), "skein-callers-"));
-    await new Promise<void>((resolve) => server.listen(join(folder, "skein.sock"), resolve));
-    chmodSync(folder, 0o755);
-    chmodSync(join(folder, "skein.sock"), 0o666);
+    directory = mkdtempSync(join(tmpdir(), "skein-callers-"));
+    await new Promise<void>((resolve) => server.listen(join(directory, "skein.sock"), resolve));
+    chmodSync(directory, 0o755);
+    chmodSync(join(directory, "skein.sock"), 0o666);
   });
   afterEach(async () => {
     agent.destroy();
     server.closeAllConnections();
     await new Promise((resolve) => server.close(resolve));
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   });
 
   /** Returns the caller as identified by the server. Starts connecting synchronously. */
-  function ask(): Promise<unknown> {
+  function fetchCaller(): Promise<unknown> {
     return new Promise((resolve, reject) => {
-      const sent = request({ socketPath: join(folder, "skein.sock"), agent }, async (answer) => {
+      const sent = request({ socketPath: join(directory, "skein.sock"), agent }, async (answer) => {
         resolve(JSON.parse((await answer.toArray()).join("")));
       });
       sent.once("error", reject).end();
@@ -46,15 +46,15 @@ describe("over a real socket", () => {
   test("identifies the Unix user once per connection", async () => {
     const name: unknown = expect.stringMatching(new RegExp(`^${userInfo().username}( \\(.*\\))?$`));
     const caller = { name, role: "admin", from: expect.stringMatching(/^socket on ./) as unknown };
-    expect(await ask()).toEqual(caller);
-    expect(await ask()).toEqual(caller);
+    expect(await fetchCaller()).toEqual(caller);
+    expect(await fetchCaller()).toEqual(caller);
     expect(callers[1]).toBe(callers[0]);
   });
 
   test.runIf(isRoot)("identifies a different Unix user by that user's name", async () => {
     const nobody = 65_534;
     process.seteuid?.(nobody);
-    const answer = ask();
+    const answer = fetchCaller();
     process.seteuid?.(0);
     expect(await answer).toMatchObject({ name: "nobody" });
   });

@@ -6,13 +6,13 @@ import type { NodePort } from "../manager/api/port.ts";
 import type { Caller } from "../model/cluster/access.ts";
 import { peerOf } from "../overlay-net/io/kernel/foreign.ts";
 
-type Here = Pick<NodePort, "state" | "appliedRows">;
+type LocalNode = Pick<NodePort, "state" | "appliedRows">;
 
 /**
  * Identifies callers on the local socket. Anyone who can open the socket is an admin. The caller is named after the
  * Unix user, or after the service whose container mounts the socket.
  */
-export function localCallers(node: Here): CallerOf {
+export function createLocalAuthenticator(node: LocalNode): CallerOf {
   const callers = new WeakMap<Socket, Caller>();
   const from = `socket on ${hostname()}`;
   return ({ socket }) => {
@@ -33,10 +33,10 @@ export function localCallers(node: Here): CallerOf {
   };
 }
 
-function nameOf(socket: Socket, node: Here): string {
+function nameOf(socket: Socket, node: LocalNode): string {
   const descriptor = descriptorOf(socket);
   // A socket without a descriptor is closed, so its request has been aborted.
-  return descriptor === undefined ? "root" : peerName(peerOf(descriptor), { node, read: readOrNothing });
+  return descriptor === undefined ? "root" : peerName(peerOf(descriptor), { node, read: readOrEmpty });
 }
 
 /** Node.js has no public API for a socket's file descriptor. */
@@ -45,7 +45,7 @@ export function descriptorOf(socket: Socket | Server): number | undefined {
   return handle?.fd === undefined || handle.fd < 0 ? undefined : handle.fd;
 }
 
-function readOrNothing(path: string): string {
+function readOrEmpty(path: string): string {
   try {
     return readFileSync(path, "utf8");
   } catch {
@@ -54,7 +54,7 @@ function readOrNothing(path: string): string {
 }
 
 interface Sources {
-  readonly node: Here;
+  readonly node: LocalNode;
   readonly read: (path: string) => string;
 }
 
@@ -63,30 +63,30 @@ export function peerName(
   { pid, uid }: { readonly pid: number; readonly uid: number },
   { node, read }: Sources,
 ): string {
-  const ofPeer = (file: string): string => (pid === 0 ? "" : read(`/proc/${pid}/${file}`));
-  const container = containerIn(ofPeer("cgroup"));
+  const readPeerFile = (file: string): string => (pid === 0 ? "" : read(`/proc/${pid}/${file}`));
+  const container = parseContainerId(readPeerFile("cgroup"));
   // If skeind itself runs in a container, processes in the same container are treated as ordinary users.
-  if (container !== undefined && container !== containerIn(read("/proc/self/cgroup"))) {
+  if (container !== undefined && container !== parseContainerId(read("/proc/self/cgroup"))) {
     return containerName(container, node);
   }
   const users = read("/etc/passwd")
     .split("\n")
     .map((line) => line.split(":"));
-  const userName = (id: string): string => users.find(([, , one]) => one === id)?.[0] ?? `uid ${id}`;
+  const userName = (id: string): string => users.find(([, , entryId]) => entryId === id)?.[0] ?? `uid ${id}`;
   // With sudo, the login user differs from root.
-  const login = uid === 0 ? ofPeer("loginuid").trim() : "";
-  const isSomebodyElse = login !== "" && login !== "0" && login !== nobodyLoggedIn;
-  return isSomebodyElse ? `${userName("0")} (${userName(login)})` : userName(String(uid));
+  const login = uid === 0 ? readPeerFile("loginuid").trim() : "";
+  const isSudo = login !== "" && login !== "0" && login !== unsetLoginUid;
+  return isSudo ? `${userName("0")} (${userName(login)})` : userName(String(uid));
 }
 
-const nobodyLoggedIn = "4294967295";
+const unsetLoginUid = "4294967295";
 
 /** Returns the ID of the innermost container in a process's cgroup list; see cgroups(7). */
-function containerIn(groups: string): string | undefined {
+function parseContainerId(groups: string): string | undefined {
   return groups.match(/(?<![0-9a-f])[0-9a-f]{64}(?![0-9a-f])/g)?.at(-1);
 }
 
-function containerName(container: string, node: Here): string {
+function containerName(container: string, node: LocalNode): string {
   const { nodeId } = node.state();
   const rows = node.appliedRows();
   const tasks = nodeId === undefined ? [] : (rows?.tasksOfNode(nodeId) ?? []);

@@ -20,10 +20,12 @@ export interface LoggerOptions {
 }
 
 export function createLogger({ level, now, print }: LoggerOptions): Logger {
-  const least = logLevels.indexOf(level);
-  const write = (at: LogLevel, message: string, fields: Fields = {}): void => {
-    if (logLevels.indexOf(at) < least) return;
-    print(`${JSON.stringify({ time: new Date(now()).toISOString(), level: at, message, ...fields }, replaceErrors)}\n`);
+  const minimumLevel = logLevels.indexOf(level);
+  const write = (messageLevel: LogLevel, message: string, fields: Fields = {}): void => {
+    if (logLevels.indexOf(messageLevel) < minimumLevel) return;
+    print(
+      `${JSON.stringify({ time: new Date(now()).toISOString(), level: messageLevel, message, ...fields }, replaceErrors)}\n`,
+    );
   };
   return {
     write,

@@ -3,12 +3,12 @@ import { bareAddress, formatSubnet, parseInterface } from "../base/ip/ipv4.ts";
 import { linkNames } from "../overlay-net/link-name.ts";
 
 /** Interfaces created by container engines and by Skein. Tasks need no access to their networks. */
-const ofContainers = new RegExp(`^(docker|br-[0-9a-f]{12}$|veth|${linkNames.mesh}$|${linkNames.gateway("")})`);
+const containerInterfaces = new RegExp(`^(docker|br-[0-9a-f]{12}$|veth|${linkNames.mesh}$|${linkNames.gateway("")})`);
 
 /** Returns the sorted IPv4 networks that this host is attached to, such as "10.0.5.0/24". See NodeDescription. */
-export function machineNetworks(interfaces = networkInterfaces()): readonly string[] {
+export function hostNetworks(interfaces = networkInterfaces()): readonly string[] {
   const addresses = Object.entries(interfaces)
-    .filter(([name]) => !ofContainers.test(name))
+    .filter(([name]) => !containerInterfaces.test(name))
     .flatMap(([, found = []]) => found)
     .filter(({ family, internal }) => family === "IPv4" && !internal)
     .flatMap(({ cidr }) => cidr ?? []);

@@ -8,7 +8,7 @@ import { parseFlags, unknownVariables } from "./flags.ts";
 import { configureGarbageCollector } from "./garbage-collector.ts";
 import { checkPlatform } from "./install/platform.ts";
 import { createLogger, type Logger } from "./log.ts";
-import { refuseAll } from "./refusal-server.ts";
+import { serveError } from "./refusal-server.ts";
 import type { Daemon } from "./start.ts";
 
 const activatedSocket = new ActivatedSocket(process.env, process.pid);
@@ -30,23 +30,24 @@ async function main(): Promise<void> {
   const { settings } = parsed;
   const log = createLogger({ level: settings.logLevel, now: Date.now, print: (line) => process.stdout.write(line) });
   for (const variable of unknownVariables(process.env)) log.warn("ignoring unknown environment variable", { variable });
-  const die = (error: unknown): void => end(log, error);
-  process.on("uncaughtException", die);
-  process.on("unhandledRejection", die);
+  const onFatalError = (error: unknown): void => exitWithError(log, error);
+  process.on("uncaughtException", onFatalError);
+  process.on("unhandledRejection", onFatalError);
   configureGarbageCollector();
   await createDurableDirectory(settings.stateDir);
   // Caches compiled code on disk, which halves the restart time.
   enableCompileCache(join(settings.stateDir, "cache"));
   // Imported dynamically, because static imports are compiled before the cache is enabled.
   if (parsed.kind === "clear") {
-    const { clearMachine } = await import("./clear.ts");
+    const { clearHost: clearMachine } = await import("./clear.ts");
     await clearMachine(settings, log);
     return;
   }
   const starting = import("./start.ts").then(({ startDaemon }) =>
-    startDaemon({ settings, activatedSocket, log, onFatal: die }),
+    startDaemon({ settings, activatedSocket, log, onFatal: onFatalError }),
   );
-  for (const signal of ["SIGTERM", "SIGINT"] as const) process.once(signal, () => stop(starting, log, signal, die));
+  for (const signal of ["SIGTERM", "SIGINT"] as const)
+    process.once(signal, () => stop(starting, log, signal, onFatalError));
   await starting;
   (await import("./idle-memory.ts")).reduceMemoryWhenIdle();
   // Flushes now instead of at exit, because a killed process runs no exit handlers.
@@ -55,18 +56,23 @@ async function main(): Promise<void> {
 
 const stopMs = 15_000;
 
-function stop(starting: Promise<Daemon>, log: Logger, signal: NodeJS.Signals, die: (error: unknown) => void): void {
+function stop(
+  starting: Promise<Daemon>,
+  log: Logger,
+  signal: NodeJS.Signals,
+  onFatalError: (error: unknown) => void,
+): void {
   log.info("stopping", { signal });
   // A component that hangs must not delay the host's shutdown.
-  setTimeout(() => end(log, new Error("timed out waiting for components to stop")), stopMs).unref();
-  starting.then((daemon) => daemon.stop()).then(() => process.exit(0), die);
+  setTimeout(() => exitWithError(log, new Error("timed out waiting for components to stop")), stopMs).unref();
+  starting.then((daemon) => daemon.stop()).then(() => process.exit(0), onFatalError);
 }
 
 /**
  * Exits after a fatal error, so that systemd starts a new process. A process with a failed component would look healthy
  * but only partly work.
  */
-function end(log: Logger, error: unknown): never {
+function exitWithError(log: Logger, error: unknown): never {
   log.error("skeind is exiting after a fatal error", {
     error: getErrorMessage(error),
     stack: error instanceof Error ? error.stack : undefined,
@@ -75,25 +81,27 @@ function end(log: Logger, error: unknown): never {
 }
 
 /** How long skeind serves its startup error to clients before it exits to be restarted. */
-const refusalMs = 5_000;
+const startupErrorMs = 5_000;
 
 /**
  * Serves the startup error to clients. systemd's socket accepts connections even if skeind is not running, so clients
  * would otherwise hang.
  */
-async function explain(error: unknown): Promise<void> {
+async function reportStartupError(error: unknown): Promise<void> {
   const socket = activatedSocket.take();
   if (socket === undefined) return;
-  const isSetting = error instanceof SkeinError && error.code === "BAD_REQUEST";
-  const remedy = isSetting ? " - correct the setting in /etc/default/skeind, then run: systemctl restart skeind" : "";
-  await refuseAll(socket, `skeind failed to start: ${getErrorMessage(error)}${remedy}`);
+  const isConfigurationError = error instanceof SkeinError && error.code === "BAD_REQUEST";
+  const hint = isConfigurationError
+    ? " - correct the setting in /etc/default/skeind, then run: systemctl restart skeind"
+    : "";
+  await serveError(socket, `skeind failed to start: ${getErrorMessage(error)}${hint}`);
   // Stays up after a configuration error, because a restart with the same settings would fail again.
-  await (isSetting ? new Promise(() => undefined) : wait(refusalMs, new AbortController().signal));
+  await (isConfigurationError ? new Promise(() => undefined) : wait(startupErrorMs, new AbortController().signal));
 }
 
 main().catch(async (error: unknown) => {
   const text = error instanceof SkeinError ? error.message : error instanceof Error ? error.stack : String(error);
   process.stderr.write(`skeind: ${text}\n`);
-  await explain(error);
+  await reportStartupError(error);
   process.exit(1);
 });

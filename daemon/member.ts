@@ -27,15 +27,15 @@ import type { PortConfig } from "../model/service/spec.ts";
 import type { AttachedTask, StandaloneContainer } from "../model/task/attached-task.ts";
 import { dispatcher, managers as managersRpc } from "../proto/rpc.ts";
 import { Autolock } from "./autolock.ts";
-import { clockFault } from "./clock-fault.ts";
+import { detectClockSkew } from "./clock-fault.ts";
 import { clampControlSegments } from "./control-segments.ts";
 import { type IssuedIdentity, renew } from "./enrol.ts";
 import { type DiskLock, hasRaftLog, type Identity, type RaftIdentity, statePaths, writeIdentity } from "./identity.ts";
 import type { MemoryCredentials } from "./locked/memory-credentials.ts";
 import { maintainSessionCertificate } from "./locked/session-certificate.ts";
 import type { Logger } from "./log.ts";
-import { Renewal } from "./renewal.ts";
-import { placeWorkerFolder, type WorkerPlace } from "./worker-folder.ts";
+import { RenewalScheduler } from "./renewal.ts";
+import { moveWorkerDirectory, type WorkerStorage } from "./worker-folder.ts";
 import type { StartWorker, WorkerPart } from "./worker-part.ts";
 
 export interface MemberOptions {
@@ -66,7 +66,7 @@ export class Member {
   readonly #leader: string | undefined;
   /** Serialises writes, because a renewal and a change of role may both write the file. */
   readonly #writer = new CoalescedJob(() => writeIdentity(this.#options.stateDir, this.#identity));
-  readonly #renewal: Renewal;
+  readonly #renewal: RenewalScheduler;
   #identity: Identity;
   /** The unlock keys on disk. Those of the identity are newer while it is written. */
   #savedUnlockKeys: readonly string[];
@@ -75,7 +75,7 @@ export class Member {
   /** Aborted when the manager part stops. */
   #managerEnded = new AbortController();
   #worker: WorkerPart | undefined;
-  #workerPlace: WorkerPlace | undefined;
+  #workerPlace: WorkerStorage | undefined;
   readonly #autolock: Autolock;
   #wanted: Role;
   /** The role that the leader has named since this node last asked for a certificate. */
@@ -102,10 +102,10 @@ export class Member {
     const { clock, random, log } = options;
     const { signal } = this.#ended;
     this.#autolock = new Autolock(this, log, signal);
-    this.#renewal = new Renewal({
+    this.#renewal = new RenewalScheduler({
       identity: () => this.#identity,
       renew: () => this.#certify(() => this.#renew()),
-      clockFault: () => clockFault(this.#others(), signal),
+      detectClockSkew: () => detectClockSkew(this.#others(), signal),
       clock,
       random,
       log,
@@ -123,10 +123,10 @@ export class Member {
   }
 
   /** For people: what a certificate that is not valid means, and what to do. */
-  get expiredText(): string {
+  get expiryMessage(): string {
     const { notBefore, notAfter } = validityOf(this.#identity.certificate);
     const [from, to] = [notBefore, notAfter].map((time) => new Date(time).toISOString().slice(0, 10));
-    const why = this.#renewal.fault;
+    const why = this.#renewal.lastError;
     const asks = "This node is requesting a new certificate from the managers";
     const text = `The node's certificate is expired or not yet valid (valid from ${from} to ${to}). ${asks}`;
     return why === undefined ? text : `${text}; the last attempt failed: ${why}`;
@@ -249,8 +249,8 @@ export class Member {
   }
 
   /** Resolves when this manager's disk is locked with that key. Throws UNAVAILABLE. */
-  async lockedWith(unlockKey: string, signal: AbortSignal): Promise<void> {
-    await this.#autolock.lockedWith(unlockKey, signal);
+  async waitUntilLocked(unlockKey: string, signal: AbortSignal): Promise<void> {
+    await this.#autolock.waitUntilLocked(unlockKey, signal);
   }
 
   /** Starts all parts with the identity on disk. They run until `stop`. */
@@ -354,7 +354,7 @@ export class Member {
   }
 
   /** Stops and removes this node's containers, for good. From now on the node's role no longer changes. */
-  async removeWork(): Promise<void> {
+  async removeContainers(): Promise<void> {
     this.#ended.abort(new Error("the node is leaving the swarm"));
     await this.#roleWork;
     await this.#autolock.stop();
@@ -392,7 +392,7 @@ export class Member {
   async #startWorker(): Promise<void> {
     const { stateDir, log, startWorker } = this.#options;
     const place = this.#wantedPlace();
-    await placeWorkerFolder(stateDir, place, log);
+    await moveWorkerDirectory(stateDir, place, log);
     this.#workerPlace = place;
     this.#worker = await startWorker({
       identity: () => this.#identity,
@@ -400,12 +400,12 @@ export class Member {
       leader: this.#manager?.raft.status().leaderAddress ?? this.#leader,
       credentials: () => this.trust.channel(),
       onWantedRole: (role) => this.#wantRole(role),
-      onRoots: (trust) => this.#renewal.follow(trust),
-      onStranger: () => this.#renewal.refused(),
+      onRoots: (trust) => this.#renewal.setTrustedRoots(trust),
+      onCertificateRejected: () => this.#renewal.onCertificateRejected(),
     });
   }
 
-  #wantedPlace(): WorkerPlace {
+  #wantedPlace(): WorkerStorage {
     const { role, lock } = this.#identity;
     return role === "manager" && lock !== undefined && lock.unlockKeys.length > 0 ? "memory" : "disk";
   }
@@ -454,7 +454,7 @@ export class Member {
           continue;
         } catch (error) {
           this.#ended.signal.throwIfAborted();
-          if (error instanceof SkeinError && error.code === "UNAUTHENTICATED") this.#renewal.refused();
+          if (error instanceof SkeinError && error.code === "UNAUTHENTICATED") this.#renewal.onCertificateRejected();
           const what = isJoining ? "failed to join the managers; retrying" : "failed to change role; retrying";
           this.#options.log.warn(what, { wanted: this.#wanted, error: getErrorMessage(error) });
         }
@@ -549,9 +549,9 @@ export class Member {
     const { nodeId, clusterId, role, key, certificate } = this.#identity;
     if (cluster === undefined || role !== "manager" || getSigningRoot(cluster).key === "") return;
     // A certificate by a wrong clock would hide what is wrong.
-    const clocks = await clockFault(this.#others(), this.#ended.signal);
+    const clocks = await detectClockSkew(this.#others(), this.#ended.signal);
     if (clocks !== undefined) throw new Error(clocks);
-    const { ownCertificate } = await import("./own-certificate.ts");
+    const { signOwnCertificate: ownCertificate } = await import("./own-certificate.ts");
     const former = { key, validity: validityOf(certificate) };
     const own = await ownCertificate({ nodeId, clusterId, role }, cluster, this.#options, former);
     await this.#take({ ...own, nodeId, clusterId, role, managers: [] });
@@ -573,7 +573,7 @@ export class Member {
       const cluster = manager.store.state.cluster();
       if (cluster === known || cluster?.rootMoveMs === undefined) return;
       known = cluster;
-      this.#renewal.follow({ roots: getTrustedRoots(cluster), spreadMs: cluster.rootMoveMs });
+      this.#renewal.setTrustedRoots({ roots: getTrustedRoots(cluster), spreadMs: cluster.rootMoveMs });
     };
     manager.store.onCommit(look);
     look();

@@ -4,35 +4,38 @@ import { createServer, type IncomingMessage, type Server } from "node:http";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { type Outcome, skein } from "../cli/test/session.ts";
-import { inNewWorlds } from "./test/new-worlds.ts";
-import { type Machine, until, type World } from "./test/world.ts";
+import { useTestCluster } from "./test/new-worlds.ts";
+import { type TestCluster, type TestNode, until } from "./test/world.ts";
 
 /* Runs the skein CLI, a manager and its worker, with an engine that resolves the tags of one private registry. */
 
 const host = "registry.example";
 const tag = `${host}/app:1`;
 const pinned = (release: number): string => `${tag}@sha256:${String(release).repeat(64)}`;
-let world: World;
-let manager: Machine;
+let cluster: TestCluster;
+let manager: TestNode;
 let engine: Server;
 let registry: { release: number; outage?: string; credentialsSentFor: string[] };
 
-inNewWorlds((made) => {
-  world = made;
+useTestCluster((made) => {
+  cluster = made;
 });
 beforeEach(async () => {
   registry = { release: 1, credentialsSentFor: [] };
-  manager = await world.start("m1");
+  manager = await cluster.start("m1");
   for (const image of [tag, pinned(1), pinned(2)]) manager.engine.registry.add(image);
   engine = createServer((request, response) => {
     const [status, body] = respond(request);
     response.writeHead(status, { "content-type": "application/json" }).end(JSON.stringify(body));
   });
   await once(engine.listen(manager.engineSocket), "listening");
-  await manager.ask("POST", "/swarm/init", { ListenAddr: manager.address });
-  writeFileSync(join(world.directory, "config.json"), JSON.stringify({ auths: { [host]: { auth: btoa("joe:pw") } } }));
+  await manager.request("POST", "/swarm/init", { ListenAddr: manager.address });
+  writeFileSync(
+    join(cluster.directory, "config.json"),
+    JSON.stringify({ auths: { [host]: { auth: btoa("joe:pw") } } }),
+  );
   const deploy = { update_config: { monitor: "1ms" } };
-  writeFileSync(join(world.directory, "compose.yaml"), JSON.stringify({ services: { app: { image: tag, deploy } } }));
+  writeFileSync(join(cluster.directory, "compose.yaml"), JSON.stringify({ services: { app: { image: tag, deploy } } }));
 });
 afterEach(() => void engine.close());
 
@@ -50,7 +53,7 @@ function respond({ url = "", headers }: IncomingMessage): readonly [number, obje
 }
 
 function run(line: string): Promise<Outcome> {
-  const { directory } = world;
+  const { directory } = cluster;
   return skein(line.split(" "), {
     host: `unix://${manager.socket}`,
     directory,
@@ -59,14 +62,14 @@ function run(line: string): Promise<Outcome> {
 }
 
 async function storedImage(): Promise<string> {
-  return (await manager.ask("GET", "/services/s_app")).body.Spec.TaskTemplate.ContainerSpec.Image;
+  return (await manager.request("GET", "/services/s_app")).body.Spec.TaskTemplate.ContainerSpec.Image;
 }
 
 /** Sends the request of docker 29's `service update --image`, which never resolves the tag itself. */
-async function updateLikeDocker29(Image: string, more: object = {}): ReturnType<Machine["ask"]> {
-  const { Spec, Version } = (await manager.ask("GET", "/services/s_app")).body;
+async function updateLikeDocker29(Image: string, more: object = {}): ReturnType<TestNode["request"]> {
+  const { Spec, Version } = (await manager.request("GET", "/services/s_app")).body;
   Object.assign(Spec.TaskTemplate.ContainerSpec, { Image, ...more });
-  return manager.ask("POST", `/services/s_app/update?version=${Version.Index}&registryAuthFrom=spec`, Spec);
+  return manager.request("POST", `/services/s_app/update?version=${Version.Index}&registryAuthFrom=spec`, Spec);
 }
 
 test.each([
@@ -120,7 +123,7 @@ test("shows a warning on a task that uses the cached image, even after a restart
   const warning = `pull failed, using cached image ${tag}@sha256:${tag}: the registry did not respond`;
   expect((await run("service update -q --force s_app")).stderr).toBe(`warning: s_app.1: ${warning}\n`);
   await manager.stop();
-  manager = await world.start("m1");
+  manager = await cluster.start("m1");
   await until("the node", async () => (await run("node ls")).stdout.includes("Ready"));
   expect((await run("service ps --no-trunc -f desired-state=running s_app")).stdout).toContain(warning);
   manager.engine.isRegistrySilent = false;
@@ -131,7 +134,7 @@ test("shows the progress of a slow pull in the task's status", async () => {
   manager.engine.pullsHang = true;
   await run("stack deploy -d --resolve-image never s");
   await until("the progress message", async () => {
-    const [task] = (await manager.ask("GET", "/tasks")).body;
+    const [task] = (await manager.request("GET", "/tasks")).body;
     return task?.Status.Message === "pulling image: waiting for the registry";
   });
   expect((await run("stack deploy --resolve-image never --timeout 1s s")).stdout).toContain("s_app.1: pulling image");

@@ -18,12 +18,12 @@ beforeEach(() => {
 afterEach(() => rmSync(stateDir, { recursive: true, force: true }));
 
 test("delays a leave until startup has finished, so that no component keeps running", async () => {
-  await beWorker();
+  await writeWorkerIdentity();
   const worker = Promise.withResolvers<WorkerPart>();
-  const node = nodeWith(() => worker.promise);
+  const node = createNode(() => worker.promise);
   const resumed = node.resume();
   const left = node.leave(true, new AbortController().signal);
-  const { part, calls } = workerPart();
+  const { part, calls } = fakeWorker();
   worker.resolve(part);
   await Promise.all([resumed, left]);
   expect(calls).toEqual(["leave"]);
@@ -32,8 +32,8 @@ test("delays a leave until startup has finished, so that no component keeps runn
 });
 
 test("delays init and join until the stored identity has been read", async () => {
-  await beWorker();
-  const node = nodeWith(() => Promise.resolve(workerPart().part));
+  await writeWorkerIdentity();
+  const node = createNode(() => Promise.resolve(fakeWorker().part));
   const resumed = node.resume();
   const { signal } = new AbortController();
   const addresses = { listenAddress: "", advertiseAddress: "", dataPathAddress: "" };
@@ -45,8 +45,8 @@ test("delays init and join until the stored identity has been read", async () =>
 });
 
 test("delays API requests until the stored identity has been read", async () => {
-  await beWorker();
-  const node = nodeWith(() => Promise.resolve(workerPart().part));
+  await writeWorkerIdentity();
+  const node = createNode(() => Promise.resolve(fakeWorker().part));
   const answer = expect(node.access(new AbortController().signal)).rejects.toThrow("Worker nodes can't be used");
   await node.resume();
   await answer;
@@ -55,7 +55,7 @@ test("delays API requests until the stored identity has been read", async () => 
   await node.stop({ handOver: false });
 });
 
-function nodeWith(startWorker: StartWorker): SwarmNode {
+function createNode(startWorker: StartWorker): SwarmNode {
   return new SwarmNode({
     stateDir,
     startWorker,
@@ -73,11 +73,11 @@ function nodeWith(startWorker: StartWorker): SwarmNode {
 }
 
 /** Writes a worker identity to disk, as an earlier process would have. */
-async function beWorker(): Promise<void> {
+async function writeWorkerIdentity(): Promise<void> {
   await writeIdentity(stateDir, await workerIdentity());
 }
 
-function workerPart(): { readonly part: WorkerPart; readonly calls: readonly string[] } {
+function fakeWorker(): { readonly part: WorkerPart; readonly calls: readonly string[] } {
   const calls: string[] = [];
   const noted = (call: string) => async (): Promise<void> => void calls.push(call);
   const noTask = () => Promise.reject(new Error("it has no tasks"));

@@ -23,20 +23,20 @@ import { getHost } from "../model/network/host-port.ts";
 import type { PortConfig } from "../model/service/spec.ts";
 import type { AttachedTask, StandaloneContainer } from "../model/task/attached-task.ts";
 import type { RaftStatus } from "../raft/io/types.ts";
-import { type Addresses, type AddressRequest, chooseAddresses, withPort } from "./address.ts";
+import { type Addresses, type AddressRequest, chooseAddresses, withDefaultPort } from "./address.ts";
 import type { ApiRelayTarget } from "./api-relay-client.ts";
 import { chooseRemote } from "./choose-remote.ts";
-import { enrol } from "./enrol.ts";
+import { enroll } from "./enrol.ts";
 import { type Identity, isLocked, type LockedIdentity, readIdentity, removeState } from "./identity.ts";
-import { refuseLeave, refuseLockedLeave } from "./leave.ts";
+import { lockedLeaveError, managerLeaveError } from "./leave.ts";
 import { startLockedWorker } from "./locked/locked-worker.ts";
 import { MemoryCredentials } from "./locked/memory-credentials.ts";
 import { Member, newRaftIdentity } from "./member.ts";
-import { memoryFolder } from "./memory-folder.ts";
+import { memoryDirectory } from "./memory-folder.ts";
 import { reconnect } from "./reconnect.ts";
 import { addressFieldsOf, type NodeOptions, startMember } from "./start-member.ts";
 import { explainTakenPort } from "./taken-port.ts";
-import { openIdentity, othersLockedWith } from "./unlock.ts";
+import { openIdentity, waitForManagersToLock } from "./unlock.ts";
 import type { KeepContainers, KeptContainers } from "./worker-part.ts";
 
 export interface SwarmNodeOptions extends Omit<NodeOptions, "memory"> {
@@ -76,7 +76,7 @@ export class SwarmNode implements NodePort {
     const onCommit: CommitListener = (changes) => {
       for (const listener of this.#commitListeners) listener(changes);
     };
-    this.memory = new MemoryCredentials(options.credentialsDir ?? memoryFolder(options.stateDir, "credentials"));
+    this.memory = new MemoryCredentials(options.credentialsDir ?? memoryDirectory(options.stateDir, "credentials"));
     this.#options = { ...options, onCommit, memory: this.memory };
     this.#settled = this.#settle();
   }
@@ -100,10 +100,10 @@ export class SwarmNode implements NodePort {
     await this.#run(identity);
   }
 
-  async #run(identity: Identity, first: () => Promise<void> = () => Promise.resolve()): Promise<void> {
+  async #run(identity: Identity, prepare: () => Promise<void> = () => Promise.resolve()): Promise<void> {
     const member = new Member(identity, this.#options);
     this.#membership = { kind: "member", member, ready: false };
-    await first();
+    await prepare();
     await member.run();
     this.#membership = { kind: "member", member, ready: true };
   }
@@ -123,16 +123,16 @@ export class SwarmNode implements NodePort {
 
   state(): SwarmState {
     const membership = this.#membership;
-    const nothing = { controlAvailable: false, hasLeader: false, remoteManagers: [] };
+    const inactive = { controlAvailable: false, hasLeader: false, remoteManagers: [] };
     if (membership.kind === "outside") {
-      return { local: "inactive", ...nothing, ...(membership.error === undefined ? {} : { error: membership.error }) };
+      return { local: "inactive", ...inactive, ...(membership.error === undefined ? {} : { error: membership.error }) };
     }
-    if (membership.kind === "changing") return { local: "pending", ...nothing };
-    if (membership.kind === "locked") return { local: "locked", ...nothing, ...lockedState(membership.identity) };
+    if (membership.kind === "changing") return { local: "pending", ...inactive };
+    if (membership.kind === "locked") return { local: "locked", ...inactive, ...lockedState(membership.identity) };
     const { identity, manager, isExpired } = membership.member;
     return {
       local: isExpired ? "error" : membership.ready ? "active" : "pending",
-      ...(isExpired ? { error: membership.member.expiredText } : {}),
+      ...(isExpired ? { error: membership.member.expiryMessage } : {}),
       role: identity.role,
       nodeId: identity.nodeId,
       nodeAddress: getHost(identity.advertiseAddress),
@@ -145,7 +145,7 @@ export class SwarmNode implements NodePort {
   }
 
   /** Whether this node's manager is the leader. */
-  get leads(): boolean {
+  get isLeader(): boolean {
     return this.#membership.kind === "member" && this.#membership.member.manager?.isLeader === true;
   }
 
@@ -191,8 +191,8 @@ export class SwarmNode implements NodePort {
     if (request.forceNewCluster && this.#membership.kind === "member")
       return await this.#recover(this.#membership, request);
     this.#requireOutside();
-    const member = await this.#change(signal, async () => {
-      const addresses = await this.#addresses(request, {});
+    const member = await this.#changeMembership(signal, async () => {
+      const addresses = await this.#chooseAddresses(request, {});
       const { createSwarm } = await import("./create-swarm.ts");
       return await createSwarm(request, addresses, this.#options);
     });
@@ -202,10 +202,10 @@ export class SwarmNode implements NodePort {
   async join(request: JoinRequest, signal: AbortSignal): Promise<void> {
     await this.#resumed.promise;
     this.#requireOutside();
-    await this.#change(signal, async (ended) => {
-      const remote = await chooseRemote(request.remoteAddresses.map(withPort), ended);
-      const addresses = await this.#addresses(request, { peer: remote });
-      return await this.#joined(request, { remote, addresses, ended });
+    await this.#changeMembership(signal, async (ended) => {
+      const remote = await chooseRemote(request.remoteAddresses.map(withDefaultPort), ended);
+      const addresses = await this.#chooseAddresses(request, { peer: remote });
+      return await this.#joinSwarm(request, { remote, addresses, ended });
     });
   }
 
@@ -213,9 +213,9 @@ export class SwarmNode implements NodePort {
     await this.#resumed.promise;
     this.#requireOutside();
     const { prepareRestore, startRestored } = await import("./restore.ts");
-    const prepared = await prepareRestore(request, await this.#addresses(request, {}), this.#options);
+    const prepared = await prepareRestore(request, await this.#chooseAddresses(request, {}), this.#options);
     this.#requireOutside(); // Checks again, because the upload may have taken a long time.
-    await this.#change(signal, () => startRestored(prepared, this.#options));
+    await this.#changeMembership(signal, () => startRestored(prepared, this.#options));
     await this.access(signal); // Waits for a leader, so that the user's next command succeeds.
     return prepared.result;
   }
@@ -225,7 +225,7 @@ export class SwarmNode implements NodePort {
     const membership = this.#membership;
     if (membership.kind === "locked") throw new SkeinError("LOCKED", {});
     if (membership.kind !== "member") throw new SkeinError("NOT_IN_SWARM", {});
-    await reconnect(membership.member, withPort(address), signal);
+    await reconnect(membership.member, withDefaultPort(address), signal);
   }
 
   async leave(force: boolean, signal: AbortSignal): Promise<void> {
@@ -240,24 +240,25 @@ export class SwarmNode implements NodePort {
     }
     if (!force) this.#requireLeavable(membership);
     const abort = new AbortController();
-    const done = membership.kind === "locked" ? this.#leftLocked(membership) : this.#left(membership.member, signal);
+    const done =
+      membership.kind === "locked" ? this.#leaveLocked(membership) : this.#leaveSwarm(membership.member, signal);
     this.#membership = { kind: "changing", done, abort };
     try {
       await done;
       this.#membership = { kind: "outside" };
     } catch (error) {
-      this.#endWith(error);
+      this.#failFatally(error);
     }
   }
 
   #requireLeavable(membership: Membership & { kind: "locked" | "member" }): void {
-    if (membership.kind === "locked") throw refuseLockedLeave();
+    if (membership.kind === "locked") throw lockedLeaveError();
     const { identity, manager } = membership.member;
-    if (identity.role === "manager") throw refuseLeave(manager);
+    if (identity.role === "manager") throw managerLeaveError(manager);
   }
 
   /** Handles a failure that leaves only some components running. Only a restart can recover from that. */
-  #endWith(error: unknown): never {
+  #failFatally(error: unknown): never {
     this.#options.onFatal(error);
     throw error;
   }
@@ -278,14 +279,14 @@ export class SwarmNode implements NodePort {
     const managers = [...new Set([...containers.managers, ...identity.managers])];
     const opened = await openIdentity(identity, unlockKey, { managers, log: this.#options.log, signal });
     if (this.#membership !== membership) throw new SkeinError("NOT_IN_SWARM", {}); // The node left the swarm while the key was being checked.
-    await this.#run(opened, () => containers.stop()).catch((error: unknown) => this.#endWith(error));
+    await this.#run(opened, () => containers.stop()).catch((error: unknown) => this.#failFatally(error));
   }
 
   async lockedWith(unlockKey: string, signal: AbortSignal): Promise<void> {
     if (this.#membership.kind !== "member") throw new SkeinError("MANAGER_STARTING", {});
     const { member } = this.#membership;
-    await member.lockedWith(unlockKey, signal);
-    await othersLockedWith(member.identity, unlockKey, this.#options.log);
+    await member.waitUntilLocked(unlockKey, signal);
+    await waitForManagersToLock(member.identity, unlockKey, this.#options.log);
   }
 
   async access(signal: AbortSignal): Promise<ClusterAccess> {
@@ -294,7 +295,7 @@ export class SwarmNode implements NodePort {
     if (membership.kind === "outside") throw new SkeinError("NOT_MANAGER", {});
     if (membership.kind === "changing") throw new SkeinError("MANAGER_STARTING", {});
     if (membership.kind === "locked") throw new SkeinError("LOCKED", {});
-    if (membership.member.isExpired) throw new SkeinError("UNAVAILABLE", { reason: membership.member.expiredText });
+    if (membership.member.isExpired) throw new SkeinError("UNAVAILABLE", { reason: membership.member.expiryMessage });
     if (membership.member.identity.role === "worker") throw new SkeinError("WORKER_ONLY", {});
     if (membership.member.manager === undefined) throw new SkeinError("MANAGER_STARTING", {});
     return await membership.member.manager.access(signal);
@@ -366,16 +367,16 @@ export class SwarmNode implements NodePort {
   }
 
   /** Runs an init or join. The operation continues if the caller stops waiting, and cleans up if it fails. */
-  async #change(signal: AbortSignal, work: (ended: AbortSignal) => Promise<Member>): Promise<Member> {
+  async #changeMembership(signal: AbortSignal, work: (ended: AbortSignal) => Promise<Member>): Promise<Member> {
     const abort = new AbortController();
-    const done = this.#changed(work, abort.signal);
+    const done = this.#runChange(work, abort.signal);
     this.#membership = { kind: "changing", done, abort };
     // The caller may have stopped waiting; `state()` reports the failure.
     done.catch(() => undefined);
     return await abortable(done, signal);
   }
 
-  async #changed(work: (ended: AbortSignal) => Promise<Member>, ended: AbortSignal): Promise<Member> {
+  async #runChange(work: (ended: AbortSignal) => Promise<Member>, ended: AbortSignal): Promise<Member> {
     try {
       const member = await work(ended);
       this.#membership = { kind: "member", member, ready: true };
@@ -389,7 +390,7 @@ export class SwarmNode implements NodePort {
     }
   }
 
-  async #joined(
+  async #joinSwarm(
     request: JoinRequest,
     at: { readonly remote: string; readonly addresses: Addresses; readonly ended: AbortSignal },
   ): Promise<Member> {
@@ -397,10 +398,10 @@ export class SwarmNode implements NodePort {
     const description = await this.#options.describe();
     const { token, availability } = request;
     const dataPathAddress = addresses.dataPath;
-    const certified = await enrol({ remote, token, availability, dataPathAddress, description, signal: ended });
-    const managers = certified.managers.length > 0 ? certified.managers : [remote];
-    const raft = certified.role === "manager" ? { raft: newRaftIdentity() } : {};
-    const identity: Identity = { ...certified, ...addressFieldsOf(addresses), managers, ...raft };
+    const issued = await enroll({ remote, token, availability, dataPathAddress, description, signal: ended });
+    const managers = issued.managers.length > 0 ? issued.managers : [remote];
+    const raft = issued.role === "manager" ? { raft: newRaftIdentity() } : {};
+    const identity: Identity = { ...issued, ...addressFieldsOf(addresses), managers, ...raft };
     const member = new Member(identity, this.#options, managers[0]);
     return await startMember(member, async () => {
       if (identity.role !== "manager") return;
@@ -423,14 +424,14 @@ export class SwarmNode implements NodePort {
   async #recover(membership: Membership & { kind: "member" }, request: InitRequest): Promise<NodeId> {
     const { member } = membership;
     if (member.identity.role === "worker") throw new SkeinError("WORKER_ONLY", {});
-    const { formerAddresses, prepareRecovery, recover } = await import("./recover.ts");
-    const addresses = await this.#addresses(request, formerAddresses(member.identity, request));
+    const { previousAddresses: formerAddresses, prepareRecovery, recover } = await import("./recover.ts");
+    const addresses = await this.#chooseAddresses(request, formerAddresses(member.identity, request));
     const recovery = await prepareRecovery(member, { request, addresses }, this.#options);
     if (this.#membership !== membership) throw new SkeinError("ALREADY_IN_SWARM", {});
     const done = recover(member, recovery, this.#options);
     this.#membership = { kind: "changing", done, abort: new AbortController() };
     // The new identity is on disk, so a restarted process resumes from it.
-    const recovered = await done.catch((error: unknown) => this.#endWith(error));
+    const recovered = await done.catch((error: unknown) => this.#failFatally(error));
     this.#membership = { kind: "member", member: recovered, ready: true };
     const { applySettings } = await import("./recovery-settings.ts");
     const manager = assertPresent(recovered.manager, "the recovered manager");
@@ -439,13 +440,13 @@ export class SwarmNode implements NodePort {
   }
 
   /** The other managers are not notified, because a locked manager cannot authenticate. */
-  async #leftLocked({ containers }: Membership & { kind: "locked" }): Promise<void> {
+  async #leaveLocked({ containers }: Membership & { kind: "locked" }): Promise<void> {
     await containers.leave();
     await this.#cleanUp();
   }
 
-  async #left(member: Member, signal: AbortSignal): Promise<void> {
-    await member.removeWork();
+  async #leaveSwarm(member: Member, signal: AbortSignal): Promise<void> {
+    await member.removeContainers();
     if (member.identity.role === "manager") await this.#leaveRaft(member, signal);
     await member.stop();
     await this.#cleanUp();
@@ -473,7 +474,7 @@ export class SwarmNode implements NodePort {
     if (this.#membership.kind !== "outside") throw new SkeinError("ALREADY_IN_SWARM", {});
   }
 
-  #addresses(
+  #chooseAddresses(
     { listenAddress, advertiseAddress, dataPathAddress }: InitRequest | JoinRequest | RestoreRequest,
     known: Partial<Pick<AddressRequest, "peer" | "defaults">>,
   ): Promise<Addresses> {

@@ -18,7 +18,7 @@ import { renew } from "./enrol.ts";
 import type { Identity } from "./identity.ts";
 import { createLogger } from "./log.ts";
 import { Member } from "./member.ts";
-import { ownCertificate } from "./own-certificate.ts";
+import { signOwnCertificate } from "./own-certificate.ts";
 import { freePort } from "./test/world.ts";
 import type { WorkerContext } from "./worker-part.ts";
 
@@ -82,13 +82,13 @@ function issue(
 async function identityOf(id: string, role: Role, signedAt: Instant = realClock.now()): Promise<Identity> {
   const who = { nodeId: asId<"node">(id), clusterId, role };
   const clock = { ...realClock, now: () => signedAt };
-  const own = await ownCertificate(who, { rootCa: root, spec: defaultSwarmSpec }, { clock, random: realRandom });
+  const own = await signOwnCertificate(who, { rootCa: root, spec: defaultSwarmSpec }, { clock, random: realRandom });
   const addresses = { advertiseAddress: address, listenAddress: address, dataPathAddress: "", managers: [address] };
   return { ...who, ...own, ...addresses };
 }
 
 /** Starts a worker. Returns the callbacks that deliver the leader's instructions. */
-async function started(identity: Identity): Promise<WorkerContext> {
+async function startMember(identity: Identity): Promise<WorkerContext> {
   const { promise, resolve } = Promise.withResolvers<WorkerContext>();
   const nothing = () => Promise.resolve();
   member = new Member(identity, {
@@ -118,7 +118,7 @@ async function started(identity: Identity): Promise<WorkerContext> {
 }
 
 test("serializes the requests for a role change and a CA rotation, and authenticates each with the latest certificate", async () => {
-  const told = await started(await identityOf("w1", "worker"));
+  const told = await startMember(await identityOf("w1", "worker"));
   const other = new Trust(await identityOf("w2", "worker"));
   const shown: string[] = [];
   const both = Promise.withResolvers<void>();
@@ -146,7 +146,7 @@ test("stores no certificate when the node stops with one request in flight and a
     await call.isOver;
   };
   const expired = await identityOf("w1", "worker", realClock.now() - 200 * dayMs);
-  const told = await started(expired);
+  const told = await startMember(expired);
   const { isOver } = await asked.promise;
   told.onWantedRole("manager"); // This request is queued.
   await member.stop();
@@ -156,7 +156,7 @@ test("stores no certificate when the node stops with one request in flight and a
 
 test("keeps a concurrent identity change when a certificate cannot be saved", async () => {
   before = () => Promise.resolve();
-  const told = await started(await identityOf("w1", "worker"));
+  const told = await startMember(await identityOf("w1", "worker"));
   const [writes, fails] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   disk.beforeWrite = async () => {
     disk.beforeWrite = () => Promise.resolve();

@@ -4,17 +4,17 @@ import type { Cluster } from "../model/cluster/cluster.ts";
 import type { Identity } from "./identity.ts";
 import type { NodeOptions } from "./start-member.ts";
 
-type Who = Pick<Identity, "nodeId" | "clusterId" | "role">;
+type Subject = Pick<Identity, "nodeId" | "clusterId" | "role">;
 
 /**
  * Signs a manager's certificate locally, without a leader. Every manager has the CA's key. `previous` is the
  * certificate being replaced, with its key.
  */
-export async function ownCertificate(
-  who: Who,
+export async function signOwnCertificate(
+  subject: Subject,
   cluster: Pick<Cluster, "rootCa" | "nextRoot" | "formerRoots" | "spec">,
   { clock, random }: Pick<NodeOptions, "clock" | "random">,
-  former?: { readonly key: string; readonly validity: Validity },
+  previous?: { readonly key: string; readonly validity: Validity },
 ): Promise<Pick<Identity, "certificate" | "key" | "root">> {
   const [{ signerOf }, { createRequest }, { apiChain }, { getTrustedRoots: trustedRoots }] = await Promise.all([
     import("../manager/ca/io/signer.ts"),
@@ -22,13 +22,13 @@ export async function ownCertificate(
     import("../manager/ca/api-chain.ts"),
     import("../model/cluster/root-ca.ts"),
   ]);
-  const key = former?.key ?? newKey();
+  const key = previous?.key ?? newKey();
   const fresh = nodeValidity(clock.now(), cluster.spec.CAConfig.NodeCertExpiry);
   // Keeps the old start time, so that a manager that was demoted while offline does not appear to have been promoted
   // again.
-  const notBefore = Math.min(fresh.notBefore, former?.validity.notBefore ?? fresh.notBefore);
+  const notBefore = Math.min(fresh.notBefore, previous?.validity.notBefore ?? fresh.notBefore);
   const validity = { ...fresh, notBefore };
   const signer = signerOf(cluster, { clock, random, credentials: () => ({}) });
-  const certificate = await signer.sign({ ...who, request: createRequest(key), validity });
+  const certificate = await signer.sign({ ...subject, request: createRequest(key), validity });
   return { certificate: `${certificate.trimEnd()}\n${apiChain(cluster)}`, key, root: trustedRoots(cluster) };
 }

@@ -7,24 +7,24 @@ import { promisify } from "node:util";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { FakeEngine } from "../manager/api/test/fake-engine.ts";
 import { DockerEngine } from "../worker/engine/docker.ts";
-import { inNewWorlds } from "./test/new-worlds.ts";
-import { until, type World } from "./test/world.ts";
+import { useTestCluster } from "./test/new-worlds.ts";
+import { type TestCluster, until } from "./test/world.ts";
 
 /* HTTP proxy settings apply to external requests only, never to nodes, engines or local sockets. */
 
-let world: World;
-inNewWorlds((fresh) => {
-  world = fresh;
+let cluster: TestCluster;
+useTestCluster((fresh) => {
+  cluster = fresh;
 });
 
 let proxy: Server;
-let diverted: number;
+let proxiedRequests: number;
 let restore: () => void;
 
 beforeEach(async () => {
-  diverted = 0;
+  proxiedRequests = 0;
   proxy = createServer((socket) => {
-    diverted += 1;
+    proxiedRequests += 1;
     socket.destroy();
   }).listen(0, "127.0.0.1");
   await once(proxy, "listening");
@@ -42,49 +42,49 @@ afterEach(() => {
 });
 
 test("bypasses the proxy when nodes join, replicate, forward requests and run tasks", async () => {
-  const leader = await world.start("m1");
-  await leader.ask("POST", "/swarm/init", {});
-  const { JoinTokens } = (await leader.ask("GET", "/swarm")).body;
-  const [follower, worker] = [await world.start("m2"), await world.start("w1")];
-  for (const [machine, JoinToken] of [
+  const leader = await cluster.start("m1");
+  await leader.request("POST", "/swarm/init", {});
+  const { JoinTokens } = (await leader.request("GET", "/swarm")).body;
+  const [follower, worker] = [await cluster.start("m2"), await cluster.start("w1")];
+  for (const [testNode, JoinToken] of [
     [follower, JoinTokens.Manager],
     [worker, JoinTokens.Worker],
   ] as const) {
-    const joined = await machine.ask("POST", "/swarm/join", { RemoteAddrs: [leader.address], JoinToken });
+    const joined = await testNode.request("POST", "/swarm/join", { RemoteAddrs: [leader.address], JoinToken });
     expect(joined).toEqual({ status: 200, body: "" });
   }
-  const [ours, theirs] = [new FakeEngine(), new FakeEngine()];
-  ours.replyTo = () => ({ status: 404, value: { message: "No such container" } });
-  await ours.listen(follower.engineSocket);
-  await theirs.listen(worker.engineSocket);
+  const [localEngine, remoteEngine] = [new FakeEngine(), new FakeEngine()];
+  localEngine.replyTo = () => ({ status: 404, value: { message: "No such container" } });
+  await localEngine.listen(follower.engineSocket);
+  await remoteEngine.listen(worker.engineSocket);
   const Placement = { Constraints: [`node.id==${worker.node.state().nodeId}`] };
   const TaskTemplate = { ContainerSpec: { Image: "busybox" }, Placement };
-  expect((await follower.ask("POST", "/services/create", { Name: "web", TaskTemplate })).status).toBe(201);
+  expect((await follower.request("POST", "/services/create", { Name: "web", TaskTemplate })).status).toBe(201);
   await until("a running task", async () => {
-    const [found] = (await follower.ask("GET", "/tasks")).body;
+    const [found] = (await follower.request("GET", "/tasks")).body;
     return found?.Status.State === "running";
   });
-  expect((await follower.ask("GET", "/v1.41/containers/web.1/top")).status).toBe(200);
-  expect(theirs.requests.some((line) => line.includes("/top"))).toBe(true); // The response came through a tunnel between nodes.
-  await Promise.all([ours.close(), theirs.close()]);
-  expect(diverted).toBe(0);
+  expect((await follower.request("GET", "/v1.41/containers/web.1/top")).status).toBe(200);
+  expect(remoteEngine.requests.some((line) => line.includes("/top"))).toBe(true); // The response came through a tunnel between nodes.
+  await Promise.all([localEngine.close(), remoteEngine.close()]);
+  expect(proxiedRequests).toBe(0);
 });
 
 test("bypasses the proxy in the engine client and the CLI", async () => {
-  const machine = await world.start("m1");
+  const testNode = await cluster.start("m1");
   const fake = new FakeEngine();
-  await fake.listen(machine.engineSocket);
-  const engine = new DockerEngine(machine.engineSocket);
+  await fake.listen(testNode.engineSocket);
+  const engine = new DockerEngine(testNode.engineSocket);
   await engine.info().catch(() => {}); // The fake engine's response cannot be parsed.
   engine.close();
   const remote = http.createServer((_, response) => response.end("{}")).listen(0, "127.0.0.1");
   await once(remote, "listening");
   const program = fileURLToPath(new URL("../cli/main.ts", import.meta.url));
-  for (const host of [`unix://${machine.socket}`, `tcp://127.0.0.1:${(remote.address() as AddressInfo).port}`]) {
+  for (const host of [`unix://${testNode.socket}`, `tcp://127.0.0.1:${(remote.address() as AddressInfo).port}`]) {
     const { stdout } = await promisify(execFile)(process.execPath, [program, "-H", host, "version"]);
     expect(stdout).toContain("Version");
   }
   remote.close();
   await fake.close();
-  expect(diverted).toBe(0);
+  expect(proxiedRequests).toBe(0);
 });

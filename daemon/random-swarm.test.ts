@@ -1,18 +1,18 @@
 import { expect, test } from "vitest";
 import { Random } from "../raft/test/random.ts";
 import { soakSize } from "../raft/test/soak.ts";
-import { inNewWorlds } from "./test/new-worlds.ts";
-import { linesOf, RandomSwarm } from "./test/random-swarm.ts";
-import type { World } from "./test/world.ts";
+import { useTestCluster } from "./test/new-worlds.ts";
+import { generateEvents, RandomSwarm } from "./test/random-swarm.ts";
+import type { TestCluster } from "./test/world.ts";
 
 /*
  * Applies random events to a swarm, and checks that all nodes converge afterwards. `SEED=n` repeats a run, as far as
  * real nodes are deterministic. `RUNS=n` sets the number of runs.
  */
 
-let world: World;
-inNewWorlds((fresh) => {
-  world = fresh;
+let cluster: TestCluster;
+useTestCluster((fresh) => {
+  cluster = fresh;
 });
 
 // Seed 1 has a long loss of quorum, so only `npm run test:long` runs it.
@@ -21,10 +21,10 @@ const { SEED, RUNS = SEED === undefined ? runs : 1 } = process.env;
 const seeds = Array.from({ length: Number(RUNS) }, (_, index) => Number(SEED ?? first) + index);
 
 test.each(seeds)("converges after random events (SEED=%i)", { timeout: 300_000 }, async (seed) => {
-  const lines = linesOf(new Random(seed));
-  const swarm = new RandomSwarm(world);
+  const lines = generateEvents(new Random(seed));
+  const swarm = new RandomSwarm(cluster);
   await swarm.begin();
-  for (const line of lines) await swarm.take(line);
-  await swarm.rest();
-  expect(world.logs).not.toContain("FATAL");
+  for (const line of lines) await swarm.runLine(line);
+  await swarm.converge();
+  expect(cluster.logs).not.toContain("FATAL");
 });

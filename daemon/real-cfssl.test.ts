@@ -5,15 +5,15 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { skein } from "../cli/test/session.ts";
 import { postJson } from "../manager/ca/io/post-json.ts";
-import { inNewWorlds } from "./test/new-worlds.ts";
-import { isOn, joined, swarmOf, trustRoot } from "./test/rotation.ts";
-import { freePort, type Machine, until, type World } from "./test/world.ts";
+import { useTestCluster } from "./test/new-worlds.ts";
+import { joinSwarm, startSwarm, trustRoot, usesRoot } from "./test/rotation.ts";
+import { freePort, type TestCluster, type TestNode, until } from "./test/world.ts";
 
 /* Uses real cfssl as the external CA, with a root CA that cfssl generates. */
 
-let world: World;
-inNewWorlds((fresh) => {
-  world = fresh;
+let cluster: TestCluster;
+useTestCluster((fresh) => {
+  cluster = fresh;
 });
 
 const nodeUsages = ["signing", "key encipherment", "server auth", "client auth"];
@@ -27,7 +27,7 @@ const CA = {
 };
 
 async function serveCfssl(algo: "ecdsa" | "rsa", usages = nodeUsages) {
-  const cwd = world.directory;
+  const cwd = cluster.directory;
   const made = (words: readonly string[], request: object): { cert: string; key: string } => {
     const input = JSON.stringify({ ...request, key: { algo, size: algo === "rsa" ? 2048 : 256 } });
     return JSON.parse(String(execFileSync("cfssl", ["gencert", ...words, "-"], { cwd, input, stdio: "pipe" })));
@@ -55,34 +55,35 @@ async function serveCfssl(algo: "ecdsa" | "rsa", usages = nodeUsages) {
   return { root, file: join(cwd, "ca.pem"), external: `protocol=cfssl,url=${api}/sign` };
 }
 
-const swarm = ({ socket }: Machine, ...words: string[]) => skein(["swarm", ...words], { host: `unix://${socket}` });
+const swarm = ({ socket }: TestNode, ...words: string[]) => skein(["swarm", ...words], { host: `unix://${socket}` });
 const succeeded = { exitCode: 0, stderr: "" };
 
 test.each(["ecdsa", "rsa"] as const)(
   "rotates to cfssl with an %s root CA, and back to the built-in CA",
   async (algo) => {
     const { root, file, external } = await serveCfssl(algo);
-    const machines = await swarmOf(world, 2, 1);
-    const [via] = machines as [Machine];
+    const testNodes = await startSwarm(cluster, 2, 1);
+    const [via] = testNodes as [TestNode];
     expect(await swarm(via, "ca", "-q", "--rotate", "--ca-cert", file, "--external-ca", external)).toMatchObject(
       succeeded,
     );
-    for (const machine of machines) await until(`${machine.name} to trust cfssl`, () => isOn(machine, root));
+    for (const testNode of testNodes) await until(`${testNode.name} to trust cfssl`, () => usesRoot(testNode, root));
     expect(await swarm(via, "ca", "-q", "--rotate")).toMatchObject(succeeded);
     const own = await trustRoot(via);
     expect(own).not.toBe(root);
-    for (const machine of machines) await until(`${machine.name} to trust the managers`, () => isOn(machine, own));
+    for (const testNode of testNodes)
+      await until(`${testNode.name} to trust the managers`, () => usesRoot(testNode, own));
   },
 );
 
 test("creates a swarm with cfssl as its CA, and joins a manager", async () => {
   const { root, file, external } = await serveCfssl("ecdsa");
-  const [first, second] = [await world.start("m1"), await world.start("m2")];
+  const [first, second] = [await cluster.start("m1"), await cluster.start("m2")];
   const flags = ["--listen-addr", first.address, "--external-ca", `${external},cacert=${file}`];
   expect(await swarm(first, "init", ...flags)).toMatchObject(succeeded);
-  await joined(second, first, (await first.ask("GET", "/swarm")).body.JoinTokens.Manager);
-  expect(await isOn(second, root)).toBe(true);
-  expect((await second.ask("GET", "/nodes")).body).toHaveLength(2);
+  await joinSwarm(second, first, (await first.request("GET", "/swarm")).body.JoinTokens.Manager);
+  expect(await usesRoot(second, root)).toBe(true);
+  expect((await second.request("GET", "/nodes")).body).toHaveLength(2);
 });
 
 test.each(["client auth", "server auth"])(
@@ -92,7 +93,7 @@ test.each(["client auth", "server auth"])(
       "ecdsa",
       nodeUsages.filter((one) => one !== usage),
     );
-    const [via] = (await swarmOf(world, 1, 0)) as [Machine];
+    const [via] = (await startSwarm(cluster, 1, 0)) as [TestNode];
     const { stderr } = await swarm(via, "ca", "-d", "--rotate", "--ca-cert", file, "--external-ca", external);
     expect(stderr).toContain(`add "${usage}" to the usages`);
   },

@@ -11,14 +11,14 @@ const pingMs = 5_000;
  * TLS proves that both belong to the same swarm. On failure, throws SkeinError and changes nothing.
  */
 export async function reconnect(member: Member, address: string, signal: AbortSignal): Promise<void> {
-  const leaderKnownAt = async (manager: string): Promise<string> => {
+  const fetchLeaderAddress = async (manager: string): Promise<string> => {
     const settings = { address: manager, credentials: member.trust.channel(), signal, timeoutMs: pingMs };
     return (await callOnce(managers.ping, {}, settings)).leaderAddress ?? "";
   };
   const [leader, ...currentLeaders] = await Promise.all([
-    leaderKnownAt(address).catch((error: unknown) => Promise.reject(failureOf(address, error))),
+    fetchLeaderAddress(address).catch((error: unknown) => Promise.reject(toConnectError(address, error))),
     // The previous managers are expected to be unreachable.
-    ...member.managerAddresses().map((manager) => leaderKnownAt(manager).catch(() => "")),
+    ...member.managerAddresses().map((manager) => fetchLeaderAddress(manager).catch(() => "")),
   ]);
   if (leader === "") throw new SkeinError("NO_LEADER", {});
   // Keeps a restore drill from taking nodes away from the production cluster.
@@ -32,7 +32,7 @@ export async function reconnect(member: Member, address: string, signal: AbortSi
   await member.useLeader(leader);
 }
 
-function failureOf(address: string, error: unknown): SkeinError {
+function toConnectError(address: string, error: unknown): SkeinError {
   const cause = fromServiceError(error);
   const isRejected =
     isCertificateError(error) || (cause instanceof SkeinError && ["FORBIDDEN", "UNAUTHENTICATED"].includes(cause.code));

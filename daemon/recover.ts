@@ -6,11 +6,11 @@ import { validityOf } from "../manager/ca/io/validity.ts";
 import type { Manager } from "../manager/io/manager.ts";
 import type { Cluster } from "../model/cluster/cluster.ts";
 import { getHost } from "../model/network/host-port.ts";
-import { type Addresses, isOwnAddress } from "./address.ts";
-import { isAny } from "./hosts.ts";
+import { type Addresses, isLocalAddress } from "./address.ts";
+import { isWildcard } from "./hosts.ts";
 import { type Identity, type RaftIdentity, writeIdentity } from "./identity.ts";
 import { Member, newRaftIdentity } from "./member.ts";
-import { ownCertificate } from "./own-certificate.ts";
+import { signOwnCertificate } from "./own-certificate.ts";
 import { type applySettings, prepareSettings } from "./recovery-settings.ts";
 import { addressFieldsOf, type NodeOptions } from "./start-member.ts";
 
@@ -35,7 +35,7 @@ export async function prepareRecovery(
   { request, addresses }: { readonly request: InitRequest; readonly addresses: Addresses },
   options: NodeOptions,
 ): Promise<Recovery> {
-  const cluster = requireLost(manager);
+  const cluster = requireLostQuorum(manager);
   const family = familyOf(identity.dataPathAddress);
   if (familyOf(addresses.dataPath) !== family) {
     const reason = `this swarm uses IPv${family} between nodes: specify an IPv${family} address with --advertise-addr`;
@@ -48,12 +48,17 @@ export async function prepareRecovery(
   const formerIds = [...new Set([...(raft.formerIds ?? []), raft.id, ...members.map(({ id }) => id)])];
   // The certificate may have expired, because it cannot be renewed without quorum. The key is kept, because the
   // managers would not recognize a new key if this node later misses a CA rotation.
-  const former = { key, validity: validityOf(certificate) };
+  const previous = { key, validity: validityOf(certificate) };
   return {
     addresses: { ...addressFieldsOf(addresses), managers: [addresses.advertise] },
     raft: { id: newRaftIdentity().id, formerIds },
     // Signs with the new settings, because the external CA may have been lost along with the other managers.
-    signed: await ownCertificate({ nodeId, clusterId, role }, { ...cluster, spec: settings.spec }, options, former),
+    signed: await signOwnCertificate(
+      { nodeId, clusterId, role },
+      { ...cluster, spec: settings.spec },
+      options,
+      previous,
+    ),
     replaces: certificate,
     settings: { ...settings, before: cluster.spec },
   };
@@ -68,33 +73,33 @@ export async function recover(
   await member.stop();
   // Read only after the stop, because until then autolock may rotate the Raft key and the certificate may be renewed.
   const last = member.identity;
-  const certified = last.certificate === replaces ? signed : {};
+  const certificateFields = last.certificate === replaces ? signed : {};
   const identity = {
     ...last,
-    ...certified,
+    ...certificateFields,
     ...addresses,
     raft: { ...assertPresent(last.raft, "a manager's Raft ID"), ...raft },
   };
   await writeIdentity(options.stateDir, identity);
-  const alone = new Member(identity, options);
-  await alone.run();
-  await alone.manager?.named(AbortSignal.timeout(recoverMs));
-  return alone;
+  const recovered = new Member(identity, options);
+  await recovered.run();
+  await recovered.manager?.named(AbortSignal.timeout(recoverMs));
+  return recovered;
 }
 
 /** Returns the node's previous addresses as defaults, if the user specified none and this host still has them. */
-export function formerAddresses(identity: Identity, request: InitRequest): Partial<Pick<NodeOptions, "defaults">> {
+export function previousAddresses(identity: Identity, request: InitRequest): Partial<Pick<NodeOptions, "defaults">> {
   const { advertiseAddress: advertise, listenAddress: listen, dataPathAddress: dataPath } = identity;
-  if (request.advertiseAddress !== "" || !isOwnAddress(getHost(advertise))) return {};
-  const wantedListen = ["", "0.0.0.0:2377"].includes(request.listenAddress) ? listen : request.listenAddress;
-  if (wantedListen === listen) return { defaults: { advertise, listen, dataPath } };
+  if (request.advertiseAddress !== "" || !isLocalAddress(getHost(advertise))) return {};
+  const requestedListen = ["", "0.0.0.0:2377"].includes(request.listenAddress) ? listen : request.listenAddress;
+  if (requestedListen === listen) return { defaults: { advertise, listen, dataPath } };
   // The advertised address must follow a new --listen-addr, or other nodes would connect to an address that nothing
   // listens on.
-  const host = isAny(getHost(wantedListen)) ? getHost(advertise) : "";
+  const host = isWildcard(getHost(requestedListen)) ? getHost(advertise) : "";
   return { defaults: { advertise: host, listen, dataPath: dataPath === getHost(advertise) ? "" : dataPath } };
 }
 
-function requireLost(manager: Manager | undefined): Cluster {
+function requireLostQuorum(manager: Manager | undefined): Cluster {
   const cluster = manager?.store.state.cluster();
   if (manager === undefined || cluster === undefined) {
     throw new SkeinError("BAD_REQUEST", {

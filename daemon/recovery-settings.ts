@@ -45,8 +45,8 @@ export async function prepareSettings(
 }
 
 /** Running containers and the other nodes depend on these settings. */
-function requireUnchanged<Value>(flag: string, wanted: Value | undefined, current: Value): void {
-  if (wanted === undefined || isSame(wanted, current)) return;
+function requireUnchanged<Value>(flag: string, requested: Value | undefined, current: Value): void {
+  if (requested === undefined || isSame(requested, current)) return;
   const reason = `${flag} cannot change with --force-new-cluster: omit the flag to keep the current value (${String(current)})`;
   throw new SkeinError("BAD_REQUEST", { reason });
 }

@@ -5,7 +5,7 @@ import tls from "node:tls";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { SkeinError } from "../base/error.ts";
 import type { Grant } from "../model/cluster/access.ts";
-import { type ClientFiles, openSecurely, RemoteEndpoint, sha256 } from "./test/remote-endpoint.ts";
+import { type ClientFiles, openTlsRequest, RemoteEndpoint, sha256 } from "./test/remote-endpoint.ts";
 
 let endpoint: RemoteEndpoint;
 beforeEach(async () => {
@@ -22,25 +22,29 @@ interface Reply {
   readonly headers: IncomingMessage["headers"];
 }
 
-async function whole(reply: IncomingMessage): Promise<Reply> {
+async function readResponse(reply: IncomingMessage): Promise<Reply> {
   const parts: Buffer[] = [];
   for await (const part of reply) parts.push(Buffer.from(part as Uint8Array)); // The chunks are Buffers, because no encoding is set.
   return { status: reply.statusCode ?? 0, text: Buffer.concat(parts).toString(), headers: reply.headers };
 }
 
-function ask(port: number, path: string, options: tls.SecureContextOptions & RequestOptions = {}): Promise<Reply> {
-  return openSecurely({ ca: endpoint.root.certificate, port, path, ...options }).then(whole);
+function requestOverTls(
+  port: number,
+  path: string,
+  options: tls.SecureContextOptions & RequestOptions = {},
+): Promise<Reply> {
+  return openTlsRequest({ ca: endpoint.root.certificate, port, path, ...options }).then(readResponse);
 }
 
-function askPlainly(port: number, path: string, headers: Record<string, string> = {}): Promise<Reply> {
+function requestWithoutTls(port: number, path: string, headers: Record<string, string> = {}): Promise<Reply> {
   return new Promise((resolve, reject) => {
     const sent = plainRequest({ host: "127.0.0.1", port, path, headers, agent: false });
-    sent.once("response", (reply) => resolve(whole(reply))).once("error", reject);
+    sent.once("response", (reply) => resolve(readResponse(reply))).once("error", reject);
     sent.end();
   });
 }
 
-function shown({ cert, key }: ClientFiles): tls.SecureContextOptions {
+function clientCertificate({ cert, key }: ClientFiles): tls.SecureContextOptions {
   return { cert: readFileSync(cert), key: readFileSync(key) };
 }
 
@@ -48,22 +52,25 @@ function bearer(token: string): { readonly headers: Record<string, string> } {
   return { headers: { authorization: `Bearer ${token}` } };
 }
 
-const remedy = "`skein access grant`";
+const hint = "`skein access grant`";
 
 describe("over TLS", () => {
   test("gives a granted certificate the grant's permissions, regardless of its issuer", async () => {
     const port = await endpoint.listen({});
     const alice = endpoint.client("alice");
     endpoint.grant("alice", { kind: "key", digest: alice.digest }, { role: "view" });
-    expect(await ask(port, "/services", shown(alice))).toMatchObject({ status: 200, text: "[]\n" });
-    const refused = await ask(port, "/services/create", { method: "POST", ...shown(alice) });
+    expect(await requestOverTls(port, "/services", clientCertificate(alice))).toMatchObject({
+      status: 200,
+      text: "[]\n",
+    });
+    const refused = await requestOverTls(port, "/services/create", { method: "POST", ...clientCertificate(alice) });
     expect(refused).toMatchObject({ status: 403, text: expect.stringContaining("alice has the role view") });
   });
 
   test("gives a bearer token the grant's permissions, and does not forward the token", async () => {
     const port = await endpoint.listen({});
     endpoint.grant("ci", { kind: "token", digest: sha256("skein_1") });
-    const reply = await ask(port, "/images/json", bearer("skein_1"));
+    const reply = await requestOverTls(port, "/images/json", bearer("skein_1"));
     expect(reply.status).toBe(200);
     expect(reply.text).toContain('"/images/json"');
     expect(reply.text).not.toContain("skein_1");
@@ -75,16 +82,19 @@ describe("over TLS", () => {
     endpoint.grant("former", { kind: "token", digest: sha256("skein_2") }, { expiresAt: Date.UTC(2020, 0, 1) });
     endpoint.grant("ci", { kind: "key", digest: sha256("skein_1") });
     const refused = [
-      [await ask(port, "/_ping"), "a client certificate or bearer token is required"],
-      [await ask(port, "/images/json", shown(stranger)), "the certificate is invalid or has been revoked"],
-      [await ask(port, "/services", bearer("skein_1")), "the token is invalid or has been revoked"],
-      [await ask(port, "/services", bearer("skein_2")), "access for former expired at 2020-01-01"],
+      [await requestOverTls(port, "/_ping"), "a client certificate or bearer token is required"],
+      [
+        await requestOverTls(port, "/images/json", clientCertificate(stranger)),
+        "the certificate is invalid or has been revoked",
+      ],
+      [await requestOverTls(port, "/services", bearer("skein_1")), "the token is invalid or has been revoked"],
+      [await requestOverTls(port, "/services", bearer("skein_2")), "access for former expired at 2020-01-01"],
     ] as const;
     for (const [{ status, text, headers }, reason] of refused) {
       expect({ status, ...headers }).toMatchObject({ status: 401, "www-authenticate": "Bearer", connection: "close" });
       const { message } = JSON.parse(text) as { message: string }; // Docker's error format.
       expect(message).toContain(reason);
-      expect(message).toContain(remedy);
+      expect(message).toContain(hint);
     }
     expect(endpoint.base.engine.requests).toEqual([]);
   });
@@ -93,17 +103,17 @@ describe("over TLS", () => {
     const company = endpoint.client("company");
     const port = await endpoint.listen({ clientCa: company.cert });
     const [bob, other] = [endpoint.client("bob", company), endpoint.client("other")];
-    expect(await ask(port, "/images/json", shown(bob))).toMatchObject({ status: 200 });
-    await ask(port, "/secrets/create", { method: "POST", ...shown(bob) });
-    expect(await ask(port, "/images/json", shown(other))).toMatchObject({ status: 401 });
+    expect(await requestOverTls(port, "/images/json", clientCertificate(bob))).toMatchObject({ status: 200 });
+    await requestOverTls(port, "/secrets/create", { method: "POST", ...clientCertificate(bob) });
+    expect(await requestOverTls(port, "/images/json", clientCertificate(other))).toMatchObject({ status: 401 });
     endpoint.node.swarm = { ...endpoint.node.swarm, hasLeader: false };
-    expect(await ask(port, "/images/json", shown(bob))).toMatchObject({ status: 200 });
+    expect(await requestOverTls(port, "/images/json", clientCertificate(bob))).toMatchObject({ status: 200 });
   });
 
   test("rejects a node certificate, even if --tlscacert is the swarm's root CA", async () => {
     const port = await endpoint.listen({ clientCa: `${endpoint.client("any").folder}/ca.pem` });
     const { certificate: cert, key } = endpoint.node.credentials ?? {};
-    expect(await ask(port, "/services", { cert, key })).toMatchObject({ status: 401 });
+    expect(await requestOverTls(port, "/services", { cert, key })).toMatchObject({ status: 401 });
   });
 
   test.each([
@@ -117,12 +127,12 @@ describe("over TLS", () => {
     endpoint.node.route = () => {
       throw new SkeinError(code, {});
     };
-    const reply = await ask(port, "/images/json", bearer("skein_1"));
+    const reply = await requestOverTls(port, "/images/json", bearer("skein_1"));
     expect(reply).toMatchObject({ status: 503, text: expect.stringContaining(reason) });
   });
 
   test("tells a plain HTTP client that TLS is required", async () => {
-    const reply = await askPlainly(await endpoint.listen({}), "/_ping");
+    const reply = await requestWithoutTls(await endpoint.listen({}), "/_ping");
     expect(reply).toMatchObject({ status: 400, text: expect.stringContaining("speaks TLS at this address") });
   });
 
@@ -138,7 +148,7 @@ describe("over TLS", () => {
         return undefined;
       },
     });
-    expect(await ask(port, "/images/json", bearer("skein_1"))).toMatchObject({ status: 200 });
+    expect(await requestOverTls(port, "/images/json", bearer("skein_1"))).toMatchObject({ status: 200 });
   });
 
   test.each([
@@ -174,9 +184,9 @@ describe("on loopback without TLS", () => {
   test("treats every client as an admin, unless it sends a bearer token", async () => {
     const port = await endpoint.listen();
     endpoint.grant("ci", { kind: "token", digest: sha256("skein_1") }, { role: "view" });
-    expect(await askPlainly(port, "/images/search")).toMatchObject({ status: 200 });
-    expect(await askPlainly(port, "/images/search", bearer("skein_1").headers)).toMatchObject({ status: 403 });
-    expect(await askPlainly(port, "/images/search", bearer("skein_2").headers)).toMatchObject({ status: 401 });
+    expect(await requestWithoutTls(port, "/images/search")).toMatchObject({ status: 200 });
+    expect(await requestWithoutTls(port, "/images/search", bearer("skein_1").headers)).toMatchObject({ status: 403 });
+    expect(await requestWithoutTls(port, "/images/search", bearer("skein_2").headers)).toMatchObject({ status: 401 });
   });
 
   test.each([
@@ -188,9 +198,9 @@ describe("on loopback without TLS", () => {
   ])("rejects a web page %s unless it sends a token", async (_, headers) => {
     const port = await endpoint.listen();
     endpoint.grant("page", { kind: "token", digest: sha256("skein_1") });
-    expect(await askPlainly(port, "/images/json", headers)).toMatchObject({ status: 403 });
+    expect(await requestWithoutTls(port, "/images/json", headers)).toMatchObject({ status: 403 });
     expect(endpoint.base.engine.requests).toEqual([]);
-    const known = await askPlainly(port, "/images/json", { ...headers, ...bearer("skein_1").headers });
+    const known = await requestWithoutTls(port, "/images/json", { ...headers, ...bearer("skein_1").headers });
     expect(known.status).toBe(200);
   });
 
@@ -198,13 +208,13 @@ describe("on loopback without TLS", () => {
     "accepts the local hostname %j",
     async (host) => {
       const port = await endpoint.listen();
-      expect(await askPlainly(port, "/images/json", { host })).toMatchObject({ status: 200 });
+      expect(await requestWithoutTls(port, "/images/json", { host })).toMatchObject({ status: 200 });
     },
   );
 });
 
 describe("when a grant becomes invalid", () => {
-  interface Opened {
+  interface OpenConnection {
     readonly port: number;
     readonly grant: Grant;
     /** Resolves when the connection is closed. */
@@ -212,7 +222,7 @@ describe("when a grant becomes invalid", () => {
   }
 
   /** Sends a request with a streaming response, or on a keep-alive connection. */
-  async function opened(line = "GET /slow", more: Partial<Grant> = {}): Promise<Opened> {
+  async function openConnection(line = "GET /slow", more: Partial<Grant> = {}): Promise<OpenConnection> {
     const port = await endpoint.listen({});
     const grant = endpoint.grant("ci", { kind: "token", digest: sha256("skein_1") }, more);
     const socket = tls.connect({ host: "127.0.0.1", port, ca: endpoint.root.certificate });
@@ -226,10 +236,10 @@ describe("when a grant becomes invalid", () => {
   test.each(["GET /slow", "GET /services", "POST /exec/e1/start"])(
     "closes all of the caller's connections immediately on revocation: %s",
     async (line) => {
-      const { port, grant, cut } = await opened(line);
+      const { port, grant, cut } = await openConnection(line);
       endpoint.revoke(grant);
       await cut;
-      expect(await ask(port, "/services", bearer("skein_1"))).toMatchObject({ status: 401 });
+      expect(await requestOverTls(port, "/services", bearer("skein_1"))).toMatchObject({ status: 401 });
     },
   );
 
@@ -251,17 +261,17 @@ describe("when a grant becomes invalid", () => {
   });
 
   test("keeps other callers' connections open", async () => {
-    const { port, grant, cut } = await opened();
+    const { port, grant, cut } = await openConnection();
     endpoint.grant("other", { kind: "token", digest: sha256("skein_2") });
     const options = { ca: endpoint.root.certificate, port, path: "/slow", ...bearer("skein_2") };
-    const other = (await openSecurely(options)).resume().on("error", () => undefined);
+    const other = (await openTlsRequest(options)).resume().on("error", () => undefined);
     endpoint.revoke(grant);
     await cut;
     expect(other.socket.destroyed).toBe(false);
   });
 
   test("closes the connections when a snapshot no longer contains the grant", async () => {
-    const { grant, cut } = await opened();
+    const { grant, cut } = await openConnection();
     endpoint.base.manager.tables.grant.delete(grant.id);
     for (const listener of endpoint.node.commitListeners) listener([]);
     await cut;
@@ -269,12 +279,12 @@ describe("when a grant becomes invalid", () => {
 
   test("closes the connections when the grant expires, or when there is no leader for longer than an election", async () => {
     vi.useFakeTimers({ toFake: ["setInterval"] });
-    const expiring = await opened("GET /slow", { expiresAt: Date.now() + 60_000 });
+    const expiring = await openConnection("GET /slow", { expiresAt: Date.now() + 60_000 });
     endpoint.clock.now = () => Date.now() + 60_001;
     vi.advanceTimersByTime(1_000);
     await expiring.cut;
 
-    const cutOff = await opened();
+    const cutOff = await openConnection();
     endpoint.node.swarm = { ...endpoint.node.swarm, hasLeader: false };
     vi.advanceTimersByTime(1_000);
     endpoint.clock.monotonic = () => performance.now() + 15_001;

@@ -1,15 +1,15 @@
 import { once } from "node:events";
 import tls from "node:tls";
 import { afterEach, expect, test } from "vitest";
-import { inNewWorlds } from "./test/new-worlds.ts";
-import { openSecurely, sha256 } from "./test/remote-endpoint.ts";
-import { swarmOf, trustRoot } from "./test/rotation.ts";
+import { useTestCluster } from "./test/new-worlds.ts";
+import { openTlsRequest, sha256 } from "./test/remote-endpoint.ts";
+import { startSwarm, trustRoot } from "./test/rotation.ts";
 import { serveOverTcp, type TcpApi } from "./test/serve-over-tcp.ts";
-import { type Machine, until, type World } from "./test/world.ts";
+import { type TestCluster, type TestNode, until } from "./test/world.ts";
 
-let world: World;
-inNewWorlds((fresh) => {
-  world = fresh;
+let cluster: TestCluster;
+useTestCluster((fresh) => {
+  cluster = fresh;
 });
 const apis: TcpApi[] = [];
 afterEach(async () => {
@@ -17,13 +17,13 @@ afterEach(async () => {
 });
 
 /** Serves the node's API over TLS, and returns the port. */
-async function served(machine: Machine): Promise<number> {
-  const api = await serveOverTcp(world, machine);
+async function serveOverTls(testNode: TestNode): Promise<number> {
+  const api = await serveOverTcp(cluster, testNode);
   apis.push(api);
   return api.port;
 }
 
-async function grant({ node }: Machine, token: string): Promise<void> {
+async function grant({ node }: TestNode, token: string): Promise<void> {
   const signal = AbortSignal.timeout(15_000);
   const access = await node.access(signal);
   if (access.kind !== "leader") throw new Error("the first manager leads");
@@ -32,15 +32,15 @@ async function grant({ node }: Machine, token: string): Promise<void> {
 }
 
 test("applies a grant and its revocation on every manager immediately", async () => {
-  const first = await world.start("m1");
-  await first.ask("POST", "/swarm/init", {});
-  const { JoinTokens, TLSInfo } = (await first.ask("GET", "/swarm")).body;
-  const others = await Promise.all(["m2", "m3"].map((name) => world.start(name)));
+  const first = await cluster.start("m1");
+  await first.request("POST", "/swarm/init", {});
+  const { JoinTokens, TLSInfo } = (await first.request("GET", "/swarm")).body;
+  const others = await Promise.all(["m2", "m3"].map((name) => cluster.start(name)));
   for (const other of others) {
     const join = { RemoteAddrs: [first.address], JoinToken: JoinTokens.Manager };
-    expect((await other.ask("POST", "/swarm/join", join)).status).toBe(200);
+    expect((await other.request("POST", "/swarm/join", join)).status).toBe(200);
   }
-  const ports = await Promise.all([first, ...others].map(served));
+  const ports = await Promise.all([first, ...others].map(serveOverTls));
   const connected = async (port: number, token: string): Promise<{ head: string; closed: Promise<unknown> }> => {
     const socket = tls.connect({ host: "127.0.0.1", port, ca: TLSInfo.TrustRoot }).on("error", () => undefined);
     socket.write(`GET /services HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer ${token}\r\n\r\n`);
@@ -59,21 +59,21 @@ test("applies a grant and its revocation on every manager immediately", async ()
 });
 
 test("records a follower's role-based denials in the audit log, which clients cannot write to", async () => {
-  const [leader, follower] = (await swarmOf(world, 2, 0)) as [Machine, Machine];
+  const [leader, follower] = (await startSwarm(cluster, 2, 0)) as [TestNode, TestNode];
   await grant(leader, "skein_1");
   const to = {
-    port: await served(follower),
+    port: await serveOverTls(follower),
     ca: await trustRoot(leader),
     headers: { authorization: "Bearer skein_1" },
   };
   for (const path of ["/v1.44/services/web", "/services/web", "/images/redis?force=1"]) {
-    expect((await openSecurely({ ...to, method: "DELETE", path })).resume().statusCode).toBe(403);
+    expect((await openTlsRequest({ ...to, method: "DELETE", path })).resume().statusCode).toBe(403);
   }
-  const listed = async () => (await leader.ask("GET", "/skein/v1/audit?by=ci")).body;
+  const listed = async () => (await leader.request("GET", "/skein/v1/audit?by=ci")).body;
   await until("both lines", async () => (await listed()).length === 2);
   expect(await listed()).toMatchObject([
     { Asked: "DELETE /services/web", From: "127.0.0.1", Count: 2, Error: expect.stringContaining("role deploy") },
     { Asked: "DELETE /images/redis", Count: 1, Error: expect.stringContaining("role admin") },
   ]);
-  expect((await leader.ask("POST", "/skein/v1/audit/refusals", [])).status).toBe(404);
+  expect((await leader.request("POST", "/skein/v1/audit/refusals", [])).status).toBe(404);
 });

@@ -7,8 +7,8 @@ import { type ClientFiles, RemoteEndpoint } from "./test/remote-endpoint.ts";
 /* Runs the stock docker CLI against the API over TLS, as a remote client would. */
 
 const docker = "/usr/local/bin/docker";
-const isHere = existsSync(docker);
-if (!isHere) console.error(`NOT RUN: the tests with the docker CLI, because ${docker} is not there`);
+const hasDocker = existsSync(docker);
+if (!hasDocker) console.error(`NOT RUN: the tests with the docker CLI, because ${docker} is not there`);
 
 let endpoint: RemoteEndpoint;
 let port: number;
@@ -18,40 +18,40 @@ beforeEach(async () => {
 });
 afterEach(() => endpoint.stop());
 
-interface Ran {
+interface CommandResult {
   readonly code: number | null;
   readonly out: string;
   readonly err: string;
 }
 
-function start({ folder }: ClientFiles, ...argv: readonly string[]): ChildProcess {
+function start({ folder: directory }: ClientFiles, ...argv: readonly string[]): ChildProcess {
   const env = {
     DOCKER_HOST: `tcp://127.0.0.1:${port}`,
     DOCKER_TLS_VERIFY: "1",
-    DOCKER_CERT_PATH: folder,
-    HOME: folder,
+    DOCKER_CERT_PATH: directory,
+    HOME: directory,
   };
   return spawn(docker, argv, { env, timeout: 20_000 });
 }
 
-async function ended(child: ChildProcess, input = ""): Promise<Ran> {
-  const said = { out: "", err: "" };
-  child.stdout?.on("data", (part) => (said.out += String(part)));
-  child.stderr?.on("data", (part) => (said.err += String(part)));
+async function waitForExit(child: ChildProcess, input = ""): Promise<CommandResult> {
+  const output = { out: "", err: "" };
+  child.stdout?.on("data", (part) => (output.out += String(part)));
+  child.stderr?.on("data", (part) => (output.err += String(part)));
   child.stdin?.end(input);
   const [code] = (await once(child, "close")) as [number | null]; // The cast matches the arguments of Node's event.
-  return { code, ...said };
+  return { code, ...output };
 }
 
-describe.runIf(isHere)("the docker CLI over TLS", () => {
+describe.runIf(hasDocker)("the docker CLI over TLS", () => {
   test("works with a grant's TLS files, and shows the reason without them", async () => {
     const [alice, mallory] = [endpoint.client("alice"), endpoint.client("mallory")];
     endpoint.grant("alice", { kind: "key", digest: alice.digest });
-    expect(await ended(start(alice, "info", "--format", "{{.Swarm.LocalNodeState}}"))).toMatchObject({
+    expect(await waitForExit(start(alice, "info", "--format", "{{.Swarm.LocalNodeState}}"))).toMatchObject({
       out: "active\n",
       err: "",
     });
-    const refused = await ended(start(mallory, "service", "ls"));
+    const refused = await waitForExit(start(mallory, "service", "ls"));
     expect(refused).toMatchObject({
       code: 1,
       err: expect.stringContaining("the certificate is invalid or has been revoked"),
@@ -66,7 +66,7 @@ describe.runIf(isHere)("the docker CLI over TLS", () => {
       if (path.endsWith("/json")) return { status: 200, value: { Id: "c1", Running: false, ExitCode: 7 } };
       return undefined;
     };
-    const { code, out } = await ended(start(alice, "exec", "--tty", "c1", "cat"));
+    const { code, out } = await waitForExit(start(alice, "exec", "--tty", "c1", "cat"));
     expect({ code, out }).toEqual({ code: 7, out: expect.stringMatching(/^body:.*;after the end$/s) });
   });
 
@@ -77,7 +77,7 @@ describe.runIf(isHere)("the docker CLI over TLS", () => {
     endpoint.base.engine.onEvents = (response) => response.write(`${JSON.stringify(event)}\n`);
     const events = start(alice, "events");
     events.stdout?.once("data", () => endpoint.revoke(grant));
-    expect(await ended(events)).toMatchObject({
+    expect(await waitForExit(events)).toMatchObject({
       out: expect.stringContaining("container start c1"),
       err: expect.stringContaining("EOF"),
     });

@@ -2,7 +2,7 @@ import { familyOf } from "../base/ip/address.ts";
 import type { Labels } from "../model/cluster/meta.ts";
 import { getHost } from "../model/network/host-port.ts";
 import { apiLabel } from "../model/node/node.ts";
-import { isAny, isLoopback, urlOf } from "./hosts.ts";
+import { isLoopback, isWildcard, urlOf } from "./hosts.ts";
 import type { Identity } from "./identity.ts";
 import type { RemoteSettings } from "./remote-settings.ts";
 
@@ -19,7 +19,7 @@ export function remoteLabel(
   const reachable = hosts
     .filter((host) => host.kind === "tcp")
     .filter(({ address }) => address !== "0.0.0.0" || familyOf(ownAddress) === 4)
-    .map(({ address, port }) => ({ address: isAny(address) ? ownAddress : address, port }))
+    .map(({ address, port }) => ({ address: isWildcard(address) ? ownAddress : address, port }))
     .filter(({ address }) => !isLoopback(address));
   return reachable.length === 0 ? {} : { [apiLabel]: reachable.map(urlOf).join(",") };
 }

@@ -15,7 +15,7 @@ beforeEach(async () => {
 });
 afterEach(() => endpoint.stop());
 
-async function asked(socket: Socket, token: string): Promise<string> {
+async function sendRequest(socket: Socket, token: string): Promise<string> {
   socket.write(`GET /_ping HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer ${token}\r\n\r\n`);
   return String((await once(socket, "data"))[0]);
 }
@@ -33,14 +33,14 @@ test.each([
     return socket.on("error", () => undefined);
   };
   const known = await open();
-  expect(await asked(known, "skein_1")).toContain("200 OK");
+  expect(await sendRequest(known, "skein_1")).toContain("200 OK");
   const first = (await open()).resume();
   const closed = once(first, "close");
   // These connections never start the TLS handshake.
   const silent = Array.from({ length: 3 }, () => connect({ host: "127.0.0.1", port }).on("error", () => undefined));
   await closed;
-  expect(await asked(known, "skein_1")).toContain("200 OK");
-  expect(await asked(await open(), "skein_1")).toContain("200 OK");
+  expect(await sendRequest(known, "skein_1")).toContain("200 OK");
+  expect(await sendRequest(await open(), "skein_1")).toContain("200 OK");
   for (const socket of silent) socket.destroy();
 });
 
@@ -49,12 +49,12 @@ test("limits connections per caller without affecting other callers", async () =
   for (const token of ["skein_1", "skein_2"]) endpoint.grant(token, { kind: "token", digest: sha256(token) });
   const sockets = Array.from({ length: 4 }, () => connect({ host: "127.0.0.1", port }));
   const [first, second, third, fourth] = sockets as [Socket, Socket, Socket, Socket]; // All three sockets exist.
-  for (const socket of [first, second, first]) expect(await asked(socket, "skein_1")).toContain("200 OK");
-  expect(await asked(third, "skein_1")).toMatch(/503 .*skein_1's connections is full \(2\)/s);
-  expect(await asked(fourth, "skein_2")).toContain("200 OK");
+  for (const socket of [first, second, first]) expect(await sendRequest(socket, "skein_1")).toContain("200 OK");
+  expect(await sendRequest(third, "skein_1")).toMatch(/503 .*skein_1's connections is full \(2\)/s);
+  expect(await sendRequest(fourth, "skein_2")).toContain("200 OK");
   const freed = once(first.end(), "close");
   await freed;
   await vi.waitFor(async () =>
-    expect(await asked(connect({ host: "127.0.0.1", port }), "skein_1")).toContain("200 OK"),
+    expect(await sendRequest(connect({ host: "127.0.0.1", port }), "skein_1")).toContain("200 OK"),
   );
 });

@@ -7,7 +7,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { WebSocket } from "ws";
 import { openDashboard } from "../dashboard/dashboard.ts";
 import { addDashboard } from "../dashboard/remote-dashboard.ts";
-import { openSecurely, RemoteEndpoint, sha256 } from "./test/remote-endpoint.ts";
+import { openTlsRequest, RemoteEndpoint, sha256 } from "./test/remote-endpoint.ts";
 
 /* The dashboard on the API's address. A signed-in user has the permissions of their grant, and anyone else has none. */
 
@@ -24,7 +24,7 @@ beforeEach(async () => {
 afterEach(() => endpoint.stop());
 
 /** Avoids fetch, which sets some headers itself. */
-function askPlainly(url: string, headers: Record<string, string>): Promise<string> {
+function requestWithoutTls(url: string, headers: Record<string, string>): Promise<string> {
   return new Promise((resolve, reject) => {
     get(url, { headers, agent: false }, (reply) => text(reply).then(resolve, reject)).once("error", reject);
   });
@@ -34,8 +34,8 @@ const fromPage = { "sec-fetch-site": "same-origin" };
 const signedIn = { authorization: "Bearer skein_1" };
 const protocols = ["skein", "bearer.skein_1"];
 
-async function ask(path, headers = {}, { method = "GET", body = "", ...more } = {}) {
-  const reply = await openSecurely({ ca: endpoint.root.certificate, port, path, method, headers, ...more }, body);
+async function sendRequest(path, headers = {}, { method = "GET", body = "", ...more } = {}) {
+  const reply = await openTlsRequest({ ca: endpoint.root.certificate, port, path, method, headers, ...more }, body);
   let text = "";
   for await (const part of reply) text += part;
   return { status: reply.statusCode, text };
@@ -43,29 +43,32 @@ async function ask(path, headers = {}, { method = "GET", body = "", ...more } = 
 
 test("serves the dashboard to browsers and the API to other clients on the same address", async () => {
   endpoint.grant("ci", { kind: "token", digest: sha256("skein_1") });
-  const page = await ask("/services", { "sec-fetch-dest": "document", "sec-fetch-site": "none" });
+  const page = await sendRequest("/services", { "sec-fetch-dest": "document", "sec-fetch-site": "none" });
   expect(page).toMatchObject({ status: 200, text: "<title>Skein</title>" });
-  expect(await ask("/services", { authorization: "Bearer skein_1" })).toMatchObject({ status: 200, text: "[]\n" });
-  expect((await ask("/services")).status).toBe(401);
+  expect(await sendRequest("/services", { authorization: "Bearer skein_1" })).toMatchObject({
+    status: 200,
+    text: "[]\n",
+  });
+  expect((await sendRequest("/services")).status).toBe(401);
 });
 
 test("signs a user in with a token, and applies its permissions until it is revoked", async () => {
   const grant = endpoint.grant("alice", { kind: "token", digest: sha256("skein_1") }, { role: "view" });
-  expect((await ask("/api/services", fromPage)).status).toBe(401);
-  expect((await ask("/api/services", { ...fromPage, ...signedIn })).status).toBe(200);
-  const changed = await ask("/api/services/create", { ...fromPage, ...signedIn }, { method: "POST" });
+  expect((await sendRequest("/api/services", fromPage)).status).toBe(401);
+  expect((await sendRequest("/api/services", { ...fromPage, ...signedIn })).status).toBe(200);
+  const changed = await sendRequest("/api/services/create", { ...fromPage, ...signedIn }, { method: "POST" });
   expect(changed).toMatchObject({ status: 403, text: expect.stringContaining("alice has the role view") });
   endpoint.revoke(grant);
-  expect((await ask("/api/services", { ...fromPage, ...signedIn })).status).toBe(401);
+  expect((await sendRequest("/api/services", { ...fromPage, ...signedIn })).status).toBe(401);
 });
 
 test("signs in automatically with a client certificate, but only from the dashboard's origin", async () => {
   const bob = endpoint.client("bob");
   endpoint.grant("bob", { kind: "key", digest: bob.digest });
   const shown = { cert: readFileSync(bob.cert), key: readFileSync(bob.key) };
-  expect((await ask("/api/services", fromPage, shown)).status).toBe(200);
+  expect((await sendRequest("/api/services", fromPage, shown)).status).toBe(200);
   for (const site of ["cross-site", "same-site"]) {
-    expect((await ask("/api/services", { "sec-fetch-site": site }, shown)).status).not.toBe(200);
+    expect((await sendRequest("/api/services", { "sec-fetch-site": site }, shown)).status).not.toBe(200);
   }
 });
 
@@ -77,7 +80,7 @@ test("`skein dashboard` shows a remote cluster to a user with a client certifica
   const local = await openDashboard({ pages: `${endpoint.base.folder}/pages`, api, secret: () => "secret" });
   const { origin } = new URL(local.link);
   const headers = { authorization: "Bearer secret", "sec-fetch-site": "same-origin", "sec-fetch-mode": "cors" };
-  expect(await askPlainly(`${origin}/api/services`, headers)).toBe("[]\n");
+  expect(await requestWithoutTls(`${origin}/api/services`, headers)).toBe("[]\n");
   await local.close();
 });
 

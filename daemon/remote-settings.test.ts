@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { parseFlags, type Settings } from "./flags.ts";
-import { otherSockets, urlOf } from "./hosts.ts";
+import { extraSocketPaths, urlOf } from "./hosts.ts";
 
 function settingsOf(argv: readonly string[], environment: Record<string, string> = {}): Settings {
   const parsed = parseFlags(argv, environment);
@@ -54,7 +54,7 @@ describe("--host accepts dockerd's formats", () => {
   });
 
   test("rejects the engine's own socket", () => {
-    const more = (path: string) => otherSockets(settingsOf(["--host", `unix://${path}`]));
+    const more = (path: string) => extraSocketPaths(settingsOf(["--host", `unix://${path}`]));
     expect(more("/run/skein/skein.sock")).toEqual([]);
     expect(more("/run/x.sock")).toEqual(["/run/x.sock"]);
     expect(() => more("/var/run/docker.sock")).toThrow("is the Docker Engine's own socket: choose another path");

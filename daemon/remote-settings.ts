@@ -20,18 +20,18 @@ export interface TlsFiles {
 }
 
 /** A flag's values and their source, such as "--host" or "SKEIND_HOST". */
-interface Given {
+interface FlagValues {
   readonly source: string;
   readonly values: readonly string[];
 }
 
 export interface RemoteFlags {
-  readonly host: Given;
-  readonly tlsverify: Given;
-  readonly tlscacert: Given;
-  readonly tlscert: Given;
-  readonly tlskey: Given;
-  readonly dashboard: Given;
+  readonly host: FlagValues;
+  readonly tlsverify: FlagValues;
+  readonly tlscacert: FlagValues;
+  readonly tlscert: FlagValues;
+  readonly tlskey: FlagValues;
+  readonly dashboard: FlagValues;
 }
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -39,47 +39,47 @@ type Environment = Readonly<Record<string, string | undefined>>;
 /**
  * Combines the remote API flags with the environment variables that dockerd also reads. Throws SkeinError BAD_REQUEST.
  */
-export function remoteSettings(flags: RemoteFlags, environment: Environment): RemoteSettings {
-  const isAsked = flags.tlsverify.values.some((value) => requireTrue(value, flags.tlsverify.source));
-  const hasTls = isAsked || (environment["DOCKER_TLS_VERIFY"] ?? "") !== "";
+export function parseRemoteSettings(flags: RemoteFlags, environment: Environment): RemoteSettings {
+  const hasTlsFlag = flags.tlsverify.values.some((value) => requireTrue(value, flags.tlsverify.source));
+  const hasTls = hasTlsFlag || (environment["DOCKER_TLS_VERIFY"] ?? "") !== "";
   const { source, values } = flags.host;
-  const texts = [...new Set(values.flatMap((value) => value.split(/[\s,]+/)).filter((text) => text !== ""))];
-  const hosts = texts.map((text) => parseHost({ source, text, hasTls }));
+  const addresses = [...new Set(values.flatMap((value) => value.split(/[\s,]+/)).filter((text) => text !== ""))];
+  const hosts = addresses.map((text) => parseHost({ source, text, hasTls }));
   // Without a TCP address, the DOCKER_* variables may be meant only for Docker clients.
   if (!hosts.some(({ kind }) => kind === "tcp")) {
     if (!isTrue(flags.dashboard)) return { hosts };
-    throw refuse(`${flags.dashboard.source} requires a TCP address: add --host tcp://0.0.0.0:2376 --tlsverify`);
+    throw badRequest(`${flags.dashboard.source} requires a TCP address: add --host tcp://0.0.0.0:2376 --tlsverify`);
   }
   const hasDashboard = isTrue(flags.dashboard);
   if (hasTls) return { hosts, tls: tlsFiles(flags, environment["DOCKER_CERT_PATH"] ?? ""), hasDashboard };
   if (hasDashboard)
-    throw refuse(`${flags.dashboard.source} requires --tlsverify; for local use, run \`skein dashboard\` instead`);
-  const idle = [flags.tlscacert, flags.tlscert, flags.tlskey].find(({ values: [path = ""] }) => path !== "");
-  if (idle === undefined) return { hosts };
-  throw refuse(`${idle.source} has no effect without --tlsverify: add --tlsverify, or remove this setting`);
+    throw badRequest(`${flags.dashboard.source} requires --tlsverify; for local use, run \`skein dashboard\` instead`);
+  const unused = [flags.tlscacert, flags.tlscert, flags.tlskey].find(({ values: [path = ""] }) => path !== "");
+  if (unused === undefined) return { hosts };
+  throw badRequest(`${unused.source} has no effect without --tlsverify: add --tlsverify, or remove this setting`);
 }
 
-function isTrue({ values: [value = ""], source }: Given): boolean {
+function isTrue({ values: [value = ""], source }: FlagValues): boolean {
   if (["", "0", "false"].includes(value)) return false;
   if (["1", "true"].includes(value)) return true;
-  throw refuse(`${source}: "${value}" must be true or false`);
+  throw badRequest(`${source}: "${value}" must be true or false`);
 }
 
 /** Rejects false, because in dockerd it gives access to anyone who can reach the port. */
 function requireTrue(value: string, source: string): boolean {
   if (value === "") return false;
   if (["1", "t", "T", "TRUE", "true", "True"].includes(value)) return true;
-  throw refuse(
+  throw badRequest(
     `${source}: "${value}" is not supported, because TLS clients are always verified: omit the setting to disable TLS`,
   );
 }
 
 /** Files that no flag specifies are read from `directory`, under Docker's standard names. */
-function tlsFiles({ tlscacert, tlscert, tlskey }: RemoteFlags, folder: string): TlsFiles {
-  const pathOf = ({ source, values: [path = ""] }: Given, name: string): string | undefined => {
-    if (path === "") return folder === "" ? undefined : join(folder, name);
+function tlsFiles({ tlscacert, tlscert, tlskey }: RemoteFlags, directory: string): TlsFiles {
+  const pathOf = ({ source, values: [path = ""] }: FlagValues, name: string): string | undefined => {
+    if (path === "") return directory === "" ? undefined : join(directory, name);
     if (path.startsWith("/")) return path;
-    throw refuse(`${source}: "${path}" must be an absolute path`);
+    throw badRequest(`${source}: "${path}" must be an absolute path`);
   };
   const [clientCa, certificate, key] = [
     pathOf(tlscacert, "ca.pem"),
@@ -89,11 +89,11 @@ function tlsFiles({ tlscacert, tlscert, tlskey }: RemoteFlags, folder: string): 
   const ca = clientCa === undefined ? {} : { clientCa };
   if (certificate !== undefined && key !== undefined) return { ...ca, server: { certificate, key } };
   if (certificate === undefined && key === undefined) return ca;
-  throw refuse(
+  throw badRequest(
     "--tlscert and --tlskey must be used together: specify both, or neither to use a certificate from the swarm's CA",
   );
 }
 
-function refuse(reason: string): SkeinError {
+function badRequest(reason: string): SkeinError {
   return new SkeinError("BAD_REQUEST", { reason });
 }

@@ -2,31 +2,31 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { realClock, realRandom } from "../base/io/real.ts";
 import type { Identity } from "./identity.ts";
 import { createLogger } from "./log.ts";
-import { Renewal } from "./renewal.ts";
+import { RenewalScheduler } from "./renewal.ts";
 import { workerIdentity } from "./test/worker-identity.ts";
 
 /* Tests when a node requests a new certificate, using fake timers. */
 
 const hourMs = 3_600_000;
 let identity: Identity;
-let asked: string[];
-let answer: () => void;
-let renewal: Renewal;
+let requests: string[];
+let respond: () => void;
+let renewal: RenewalScheduler;
 let stop: AbortController;
 
 beforeEach(async () => {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "Date", "performance"] });
   identity = { ...(await workerIdentity()), root: "first" };
-  asked = [];
-  answer = () => undefined;
+  requests = [];
+  respond = () => undefined;
   stop = new AbortController();
-  renewal = new Renewal({
+  renewal = new RenewalScheduler({
     identity: () => identity,
     renew: async () => {
-      asked.push(identity.root);
-      answer();
+      requests.push(identity.root);
+      respond();
     },
-    clockFault: () => Promise.resolve(undefined),
+    detectClockSkew: () => Promise.resolve(undefined),
     clock: realClock,
     random: { ...realRandom, fraction: () => 0.5 },
     log: createLogger({ level: "error", now: realClock.now, print: () => undefined }),
@@ -44,65 +44,65 @@ const gets = (root: string) => () => {
 };
 
 test("sends no request while the certificate is not due for renewal", async () => {
-  renewal.follow({ roots: "first", spreadMs: 0 });
+  renewal.setTrustedRoots({ roots: "first", spreadMs: 0 });
   await vi.advanceTimersByTimeAsync(24 * hourMs);
-  expect(asked).toEqual([]);
+  expect(requests).toEqual([]);
 });
 
 test("renews for a new root CA within the rotation's spread period", async () => {
-  answer = gets("second");
-  renewal.follow({ roots: "second", spreadMs: 60_000 });
+  respond = gets("second");
+  renewal.setTrustedRoots({ roots: "second", spreadMs: 60_000 });
   await vi.advanceTimersByTimeAsync(29_000);
-  expect(asked).toEqual([]);
+  expect(requests).toEqual([]);
   await vi.advanceTimersByTimeAsync(2_000);
-  expect(asked).toEqual(["first"]);
+  expect(requests).toEqual(["first"]);
   await vi.advanceTimersByTimeAsync(hourMs);
-  expect(asked).toEqual(["first"]);
+  expect(requests).toEqual(["first"]);
 });
 
 test("renews again when the root CAs change during a request", async () => {
-  answer = () => {
-    answer = gets("third");
-    renewal.follow({ roots: "third", spreadMs: 0 });
+  respond = () => {
+    respond = gets("third");
+    renewal.setTrustedRoots({ roots: "third", spreadMs: 0 });
     identity = { ...identity, root: "second" };
   };
-  renewal.follow({ roots: "second", spreadMs: 0 });
+  renewal.setTrustedRoots({ roots: "second", spreadMs: 0 });
   await vi.advanceTimersByTimeAsync(hourMs);
-  expect(asked).toEqual(["first", "second"]);
+  expect(requests).toEqual(["first", "second"]);
   expect(identity.root).toBe("third");
 });
 
 test("trusts the leader's response over root CAs from a lagging manager", async () => {
-  answer = gets("second");
-  renewal.follow({ roots: "outdated", spreadMs: 0 });
+  respond = gets("second");
+  renewal.setTrustedRoots({ roots: "outdated", spreadMs: 0 });
   await vi.advanceTimersByTimeAsync(hourMs);
-  expect(asked).toEqual(["first"]);
+  expect(requests).toEqual(["first"]);
 });
 
 test("does not renew again when a manager rejects a newly issued certificate", async () => {
-  renewal.refused();
+  renewal.onCertificateRejected();
   await vi.advanceTimersByTimeAsync(5_000);
-  expect(asked).toHaveLength(1);
-  renewal.refused();
+  expect(requests).toHaveLength(1);
+  renewal.onCertificateRejected();
   await vi.advanceTimersByTimeAsync(30_000);
-  expect(asked).toHaveLength(1);
+  expect(requests).toHaveLength(1);
   await vi.advanceTimersByTimeAsync(60_000);
-  renewal.refused();
+  renewal.onCertificateRejected();
   await vi.advanceTimersByTimeAsync(5_000);
-  expect(asked).toHaveLength(2);
+  expect(requests).toHaveLength(2);
 });
 
 test("retries a failed renewal and reports the cause", async () => {
-  answer = () => {
+  respond = () => {
     throw new Error("no manager answers");
   };
-  renewal.refused();
+  renewal.onCertificateRejected();
   await vi.advanceTimersByTimeAsync(100);
-  expect(renewal.fault).toBe("no manager answers");
+  expect(renewal.lastError).toBe("no manager answers");
   await vi.advanceTimersByTimeAsync(16_000);
-  expect(asked).toHaveLength(3);
-  answer = gets("first");
+  expect(requests).toHaveLength(3);
+  respond = gets("first");
   await vi.advanceTimersByTimeAsync(60_000);
-  expect(renewal.fault).toBeUndefined();
-  expect(asked).toHaveLength(4);
+  expect(renewal.lastError).toBeUndefined();
+  expect(requests).toHaveLength(4);
 });

@@ -11,7 +11,7 @@ import { addressBehindNat } from "../overlay-net/io/host-links.ts";
  * A data plane that is torn down and replaced when the node leaves a swarm. The engine needs a network driver at all
  * times.
  */
-export class ReplaceableDataplane {
+export class ReplaceableDataPlane {
   readonly #options: DataplaneOptions;
   #dataplane: Dataplane;
 

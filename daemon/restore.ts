@@ -12,10 +12,10 @@ import { getActiveUnlockKeys } from "../model/cluster/unlock-keys.ts";
 import { getHostname } from "../model/node/description.ts";
 import { importSnapshot } from "../raft/io/import-snapshot.ts";
 import type { Addresses } from "./address.ts";
-import { firstManagerOf } from "./create-swarm.ts";
+import { describeFirstManager } from "./create-swarm.ts";
 import { type Identity, statePaths } from "./identity.ts";
 import { Member, newRaftIdentity } from "./member.ts";
-import { ownCertificate } from "./own-certificate.ts";
+import { signOwnCertificate } from "./own-certificate.ts";
 import { addressFieldsOf, type NodeOptions, newId, startMember } from "./start-member.ts";
 
 /**
@@ -41,20 +41,20 @@ export async function prepareRestore(
   const store = await readBackup(request);
   const { state } = store;
   const cluster = assertPresent(state.cluster(), "the cluster in the backup");
-  const who = { nodeId: newId<"node">(options.random), clusterId: cluster.id, role: "manager" } as const;
+  const subject = { nodeId: newId<"node">(options.random), clusterId: cluster.id, role: "manager" } as const;
   const formerIds = [...state.nodes()].flatMap(({ manager }) => manager?.raftId ?? []);
   const raft = { ...newRaftIdentity(), formerIds };
   const unlockKeys = getActiveUnlockKeys(cluster);
   const identity: Identity = {
-    ...who,
-    ...(await ownCertificate(who, cluster, options)),
+    ...subject,
+    ...(await signOwnCertificate(subject, cluster, options)),
     ...addressFieldsOf(addresses),
     managers: [addresses.advertise],
     raft,
     ...(unlockKeys.length > 0 && { lock: { unlockKeys, version: cluster.meta.version } }),
   };
-  const { manager, ...node } = await firstManagerOf(identity, request.availability, options);
-  const result = resultOf(state, { request, node, address: manager.address });
+  const { manager, ...node } = await describeFirstManager(identity, request.availability, options);
+  const result = buildResult(state, { request, node, address: manager.address });
   const draft = draftOf(state);
   const context = {
     now: options.clock.now(),
@@ -97,7 +97,7 @@ async function readBackup({ header, snapshot }: RestoreRequest): Promise<Store> 
   }
 }
 
-function resultOf(
+function buildResult(
   backup: State,
   {
     request,

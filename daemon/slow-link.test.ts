@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { limits } from "../base/limit.ts";
 import { statePaths } from "./identity.ts";
-import { inNewWorlds } from "./test/new-worlds.ts";
+import { useTestCluster } from "./test/new-worlds.ts";
 import {
   containerOf,
   createConfigs,
@@ -15,23 +15,23 @@ import {
   untilRunning,
   workerBehindLink,
 } from "./test/slow-link.ts";
-import type { World } from "./test/world.ts";
+import type { TestCluster } from "./test/world.ts";
 
 /* A real manager and a real worker, with a slow link between them. */
 
-let world: World;
-inNewWorlds((fresh) => {
-  world = fresh;
+let cluster: TestCluster;
+useTestCluster((fresh) => {
+  cluster = fresh;
 });
 
 vi.setConfig({ testTimeout: 300_000 });
 
 test("a worker at 1 Mbit/s keeps its session, and starts other tasks while large configs arrive", async () => {
-  const { manager, worker, link } = await workerBehindLink(world);
+  const { manager, worker, link } = await workerBehindLink(cluster);
   // Each config takes longer than three heartbeat periods. The small task shares an assignment set with the second
   // config, so the third config determines the order.
   const configs = await createConfigs(manager, { count: 3, bytes: 420_000 });
-  const sessions = sessionsOf(world, worker);
+  const sessions = sessionsOf(cluster, worker);
   link.speed = { megabitsPerSecond: 1, rttMs: 100 };
   await createService(manager, "large", configs);
   await createService(manager, "small");
@@ -39,15 +39,15 @@ test("a worker at 1 Mbit/s keeps its session, and starts other tasks while large
   expect(containerOf(worker, "large")).toBeUndefined();
   await untilRunning(worker, "large");
   expect(hasIntactFiles(worker, "large", configs)).toBe(true);
-  expect(sessionsOf(world, worker)).toBe(sessions);
-  expect((await manager.ask("GET", "/tasks")).body).toHaveLength(2);
+  expect(sessionsOf(cluster, worker)).toBe(sessions);
+  expect((await manager.request("GET", "/tasks")).body).toHaveLength(2);
   // A task that tried to start without its configs would be rejected after 20 seconds.
-  expect(world.logs).not.toContain("create: trying again");
+  expect(cluster.logs).not.toContain("create: trying again");
   expect(link.outward.peakBytes).toBeLessThan(200_000);
 });
 
 test("assignments above gRPC's message limit resume after broken connections, and survive restarts of both sides", async () => {
-  const { manager, worker, link } = await workerBehindLink(world);
+  const { manager, worker, link } = await workerBehindLink(cluster);
   const configs = await createConfigs(manager, { count: 50, bytes: limits.configBytesMax - 1 });
   expect(encodedBytes(configs)).toBeGreaterThan(2 * limits.grpcMessageBytesMax);
   const cuts = [7_000_001, 23_456_789, 50_000_000];
@@ -65,14 +65,14 @@ test("assignments above gRPC's message limit resume after broken connections, an
   const before = link.outward.deliveredBytes;
   await worker.stop();
   await manager.stop();
-  const [leader, restarted] = [await world.start("m1"), await world.start("w1")];
+  const [leader, restarted] = [await cluster.start("m1"), await cluster.start("w1")];
   await createService(leader, "small");
   await untilRunning(restarted, "small");
   expect(link.outward.deliveredBytes - before).toBeLessThan(500_000);
 });
 
 test("the HTTP/2 window grows on a fast link with 100 ms of latency", async () => {
-  const { manager, worker, link } = await workerBehindLink(world);
+  const { manager, worker, link } = await workerBehindLink(cluster);
   const configs = await createConfigs(manager, { count: 6, bytes: 1_000_000 });
   link.speed = { megabitsPerSecond: 100, rttMs: 100 };
   await createService(manager, "large", configs);
@@ -81,7 +81,7 @@ test("the HTTP/2 window grows on a fast link with 100 ms of latency", async () =
 });
 
 test("does not transfer or store a task's configs again when the task restarts", async () => {
-  const { manager, worker, link } = await workerBehindLink(world);
+  const { manager, worker, link } = await workerBehindLink(cluster);
   await createService(manager, "large", await createConfigs(manager, { count: 2, bytes: 1_000_000 }));
   const journal = join(statePaths(worker.stateDir).worker, "worker.journal");
   const untilSaved = async (): Promise<string> => {

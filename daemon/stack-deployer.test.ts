@@ -4,28 +4,28 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { docker } from "../cli/test/cluster.ts";
 import { type Outcome, skein } from "../cli/test/session.ts";
 import { FakeEngine } from "../manager/api/test/fake-engine.ts";
-import { swarmOf, trustRoot } from "./test/rotation.ts";
+import { startSwarm, trustRoot } from "./test/rotation.ts";
 import { serveOverTcp, type TcpApi } from "./test/serve-over-tcp.ts";
-import { type Machine, World } from "./test/world.ts";
+import { TestCluster, type TestNode } from "./test/world.ts";
 
 /* A deployer that is limited to the stack "shop" uses the docker CLI over TCP. The stack "bank" belongs to an admin. */
 
-const world = new World();
+const cluster = new TestCluster();
 const engine = new FakeEngine();
 const withDocker = test.runIf(existsSync(docker));
-let manager: Machine;
+let manager: TestNode;
 let api: TcpApi;
 let deployerEnvironment: Record<string, string>;
 
 async function asAdmin(line: string): Promise<string> {
-  const outcome = await skein(line.split(" "), { host: `unix://${manager.socket}`, directory: world.directory });
+  const outcome = await skein(line.split(" "), { host: `unix://${manager.socket}`, directory: cluster.directory });
   expect(outcome.exitCode, outcome.stderr).toBe(0);
   return outcome.stdout;
 }
 
 function asDeployer(line: string): Promise<Outcome> {
   return new Promise((resolve) => {
-    const options = { env: deployerEnvironment, cwd: world.directory };
+    const options = { env: deployerEnvironment, cwd: cluster.directory };
     const child = execFile(docker, line.split(" "), options, (_error, stdout, stderr) => {
       resolve({ exitCode: child.exitCode ?? -1, stdout, stderr });
     });
@@ -36,20 +36,20 @@ const createService = (flags: string): Promise<Outcome> =>
   asDeployer(`service create -d --no-resolve-image -l com.docker.stack.namespace=shop --name shop_x ${flags} busybox`);
 
 beforeAll(async () => {
-  [manager] = (await swarmOf(world, 1, 0)) as [Machine];
+  [manager] = (await startSwarm(cluster, 1, 0)) as [TestNode];
   engine.networks = []; // The fake engine ignores the label filter of `stack rm`.
   await engine.listen(manager.engineSocket);
-  api = await serveOverTcp(world, manager);
-  writeFileSync(`${world.directory}/ca.pem`, await trustRoot(manager));
-  writeFileSync(`${world.directory}/content`, "x");
+  api = await serveOverTcp(cluster, manager);
+  writeFileSync(`${cluster.directory}/ca.pem`, await trustRoot(manager));
+  writeFileSync(`${cluster.directory}/content`, "x");
   const token = (
     await asAdmin("access grant ci --role deploy --stack shop --token --host tcp://127.0.0.1:2376")
   ).trim();
   deployerEnvironment = {
     DOCKER_HOST: `tcp://127.0.0.1:${api.port}`,
     DOCKER_TLS_VERIFY: "1",
-    DOCKER_CERT_PATH: world.directory,
-    DOCKER_CONFIG: world.directory,
+    DOCKER_CERT_PATH: cluster.directory,
+    DOCKER_CONFIG: cluster.directory,
     DOCKER_CUSTOM_HEADERS: `Authorization=Bearer ${token}`,
   };
   const inBank = "--label com.docker.stack.namespace=bank";
@@ -60,7 +60,7 @@ beforeAll(async () => {
 afterAll(async () => {
   await api.close();
   await engine.close();
-  await world.close();
+  await cluster.close();
 });
 
 withDocker("deploys external secrets and configs that the deployer created, and keeps them on stack rm", async () => {
@@ -71,7 +71,7 @@ withDocker("deploys external secrets and configs that the deployer created, and 
   const key = { external: true, name: "shop_key" };
   const web = { image: "busybox", secrets: ["key", "licence"], configs: ["key"] };
   const compose = { services: { web }, secrets: { key, licence: { external: true } }, configs: { key } };
-  writeFileSync(`${world.directory}/compose.yml`, JSON.stringify(compose));
+  writeFileSync(`${cluster.directory}/compose.yml`, JSON.stringify(compose));
   const deployed = await asDeployer("stack deploy --detach --resolve-image never -c compose.yml shop");
   expect(deployed.exitCode, deployed.stderr).toBe(0);
   const removed = await asDeployer("stack rm shop");
@@ -109,7 +109,7 @@ withDocker.each<[string, (name: string) => Promise<Outcome>]>([
 withDocker("lists each reason of a denial in the audit log, and merges only equal reasons", async () => {
   const mount = "--mount type=bind,src=/etc,dst=/host";
   for (const flags of [mount, "--cap-add SYS_ADMIN", mount]) await createService(flags);
-  const { body } = await manager.ask("GET", "/skein/v1/audit?by=ci");
+  const { body } = await manager.request("GET", "/skein/v1/audit?by=ci");
   const countOf = (text: string) => body.filter((line) => line.Error?.includes(text)).map((line) => line.Count);
   expect([countOf("/etc"), countOf("SYS_ADMIN")]).toEqual([[2], [1]]);
 });

@@ -28,9 +28,9 @@ export function addressFieldsOf({ advertise, listen, dataPath }: Addresses): {
  * Starts a new swarm member. `prepare` runs the steps that may be rejected, and the identity is written to disk
  * afterwards.
  */
-export async function startMember(member: Member, first: () => Promise<void>): Promise<Member> {
+export async function startMember(member: Member, prepare: () => Promise<void>): Promise<Member> {
   try {
-    await first();
+    await prepare();
     await member.save();
     await member.run();
     return member;

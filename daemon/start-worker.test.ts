@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { realRandom } from "../base/io/real.ts";
 import { createRoot } from "../manager/ca/io/certificate.ts";
 import { MemoryEngine } from "../worker/engine/memory.ts";
-import { describe, tlsReader } from "./start-worker.ts";
+import { createTlsReader, describe } from "./start-worker.ts";
 
 test("reports the Skein version as an engine label", async () => {
   const manifest = readFileSync(new URL("../package.json", import.meta.url), "utf8");
@@ -14,7 +14,7 @@ test("reports the Skein version as an engine label", async () => {
 
 test("parses the root certificate only when it changes", async () => {
   const [first, second] = [createRoot(0, realRandom).certificate, createRoot(0, realRandom).certificate];
-  const read = tlsReader();
+  const read = createTlsReader();
   const known = await read(first);
   expect(known.trustRoot).toBe(first);
   expect(await read(first)).toBe(known);

@@ -16,8 +16,8 @@ import { removeContainers } from "../worker/io/remove-containers.ts";
 import { createWorker } from "../worker/io/worker.ts";
 import { type PublicIdentity, statePaths } from "./identity.ts";
 import type { Logger } from "./log.ts";
-import { memoryFolder } from "./memory-folder.ts";
-import { placeWorkerFolder } from "./worker-folder.ts";
+import { memoryDirectory } from "./memory-folder.ts";
+import { moveWorkerDirectory } from "./worker-folder.ts";
 import type { KeepContainers, StartWorker } from "./worker-part.ts";
 
 export interface WorkerStartOptions {
@@ -35,9 +35,9 @@ export interface WorkerStartOptions {
 }
 
 /** Returns a function that starts a member's worker with this engine and data plane. */
-export function workerStarter(options: WorkerStartOptions): StartWorker {
+export function createWorkerStarter(options: WorkerStartOptions): StartWorker {
   const { stateDir, engine, engineSocket, socket, dataplane, describe, clock, random, log, onFatal } = options;
-  const tlsOf = tlsReader();
+  const tlsOf = createTlsReader();
   return async (context) => {
     const { nodeId, dataPathAddress } = context.identity();
     const worker = await createWorker({
@@ -51,7 +51,7 @@ export function workerStarter(options: WorkerStartOptions): StartWorker {
       dataPathAddress,
       openPorts: (namespace) => tcpListeners(namespace)?.flatMap(({ port, on }) => (on === "loopback" ? [] : [port])),
       readSandbox,
-      folders: { secrets: memoryFolder(stateDir, "secrets"), configs: join(statePaths(stateDir).worker, "configs") },
+      folders: { secrets: memoryDirectory(stateDir, "secrets"), configs: join(statePaths(stateDir).worker, "configs") },
       clock,
       random,
       log: (level, text, details) => log.write(level, text, details),
@@ -69,7 +69,7 @@ export function workerStarter(options: WorkerStartOptions): StartWorker {
         context.onWantedRole(self.wantedRole);
         if (self.trust !== undefined) context.onRoots(self.trust);
       },
-      onStranger: context.onStranger,
+      onStranger: context.onCertificateRejected,
       onFatal,
     });
     return {
@@ -86,20 +86,20 @@ export function workerStarter(options: WorkerStartOptions): StartWorker {
 }
 
 /** Returns a function that keeps a locked manager's containers connected. */
-export function containerKeeper(
+export function createContainerKeeper(
   options: Pick<WorkerStartOptions, "stateDir" | "engine" | "dataplane" | "clock" | "log">,
 ): KeepContainers {
   const { stateDir, engine, dataplane, clock } = options;
   const log: Log = (level, text, details) => options.log.write(level, text, details);
   return async (nodeId) => {
-    await placeWorkerFolder(stateDir, "memory", options.log);
+    await moveWorkerDirectory(stateDir, "memory", options.log);
     const traffic = await keepTraffic({ nodeId, stateDir: statePaths(stateDir).worker, dataplane, clock, log });
     return {
       ...traffic,
       leave: async () => {
         await traffic.stop();
         await removeContainers(engine, log);
-        await rm(memoryFolder(stateDir, "secrets"), { recursive: true, force: true });
+        await rm(memoryDirectory(stateDir, "secrets"), { recursive: true, force: true });
       },
     };
   };
@@ -125,7 +125,7 @@ export async function describe(engine: Pick<Engine, "info">): Promise<NodeDescri
 type Tls = NonNullable<NodeDescription["tls"]>;
 
 /** Returns a caching parser for the root certificate, because the node description is rebuilt every few seconds. */
-export function tlsReader(): (root: string) => Promise<Tls> {
+export function createTlsReader(): (root: string) => Promise<Tls> {
   let known: { readonly root: string; readonly tls: Tls } | undefined;
   return async (root) => {
     if (known?.root === root) return known.tls;

@@ -8,20 +8,20 @@ import type { NodeDescription } from "../model/node/node.ts";
 import { viewingContainer, viewSocketOf } from "../worker/docker-socket.ts";
 import { DockerEngine } from "../worker/engine/docker.ts";
 import type { ActivatedSocket } from "./activated-socket.ts";
-import { checkMachine } from "./check-machine.ts";
+import { checkHost } from "./check-machine.ts";
 import type { Settings } from "./flags.ts";
-import { otherSockets, urlOf } from "./hosts.ts";
+import { extraSocketPaths, urlOf } from "./hosts.ts";
 import { type PublicIdentity, readIdentity, statePaths } from "./identity.ts";
 import { listeningPorts } from "./listening-ports.ts";
-import { localCallers } from "./local-callers.ts";
+import { createLocalAuthenticator } from "./local-callers.ts";
 import type { Logger } from "./log.ts";
-import { machineNetworks } from "./machine-networks.ts";
-import { memoryFolder } from "./memory-folder.ts";
+import { hostNetworks } from "./machine-networks.ts";
+import { memoryDirectory } from "./memory-folder.ts";
 import { serveMetrics } from "./metrics-server.ts";
 import { SwarmNode } from "./node.ts";
 import { remoteLabel } from "./remote-label.ts";
-import { ReplaceableDataplane } from "./replaceable-dataplane.ts";
-import { containerKeeper, describe, workerStarter } from "./start-worker.ts";
+import { ReplaceableDataPlane } from "./replaceable-dataplane.ts";
+import { createContainerKeeper, createWorkerStarter, describe } from "./start-worker.ts";
 
 export interface Daemon {
   /** Stops the components in reverse order. Containers and their traffic keep running. */
@@ -40,41 +40,47 @@ export interface DaemonOptions {
 /** Creates all components, wires them together and starts them in order. */
 export async function startDaemon({ settings, activatedSocket, log, onFatal }: DaemonOptions): Promise<Daemon> {
   const { stateDir, socket, engineSocket, pluginDir } = settings;
-  const tell = (message: string, error?: unknown): void => {
+  const warn = (message: string, error?: unknown): void => {
     log.warn(message, error === undefined ? {} : { error: getErrorMessage(error) });
   };
   const isInSwarm = (await readIdentity(stateDir)) !== undefined;
-  const checked = checkMachine(log, isInSwarm);
+  const hostCheck = checkHost(log, isInSwarm);
   // A swarm member does not wait, because its check never fails and the engine may be waiting for the network driver.
-  if (!isInSwarm) await checked;
-  const dataplane = new ReplaceableDataplane({
+  if (!isInSwarm) await hostCheck;
+  const dataplane = new ReplaceableDataPlane({
     stateDir: statePaths(stateDir).network,
-    keyDir: memoryFolder(stateDir, "wireguard"),
+    keyDir: memoryDirectory(stateDir, "wireguard"),
     pluginDir,
     engineSocket,
-    log: tell,
+    log: warn,
   });
   // The network driver starts first, because the engine calls it at startup and when it restarts containers.
   await dataplane.start();
   const engine = new DockerEngine(engineSocket);
-  const describeMachine = async (identity?: PublicIdentity): Promise<NodeDescription> => {
+  const describeHost = async (identity?: PublicIdentity): Promise<NodeDescription> => {
     const [description, listening] = await Promise.all([describe(engine), listeningPorts()]);
     const engineLabels = { ...description.engineLabels, ...remoteLabel(settings, identity) };
     return {
       ...description,
       engineLabels,
       listening,
-      networks: machineNetworks(),
+      networks: hostNetworks(),
       encryption: dataplane.encryption(),
       ...dataplane.underlay(identity?.dataPathAddress),
     };
   };
-  const basis = { stateDir, engineSocket, log, clock: realClock, random: realRandom, onFatal };
+  const common = { stateDir, engineSocket, log, clock: realClock, random: realRandom, onFatal };
   const parts: { api?: Api } = {};
   const node = new SwarmNode({
-    ...basis,
-    startWorker: workerStarter({ ...basis, socket, engine, dataplane: dataplane.current, describe: describeMachine }),
-    keepContainers: containerKeeper({ ...basis, engine, dataplane: dataplane.current }),
+    ...common,
+    startWorker: createWorkerStarter({
+      ...common,
+      socket,
+      engine,
+      dataplane: dataplane.current,
+      describe: describeHost,
+    }),
+    keepContainers: createContainerKeeper({ ...common, engine, dataplane: dataplane.current }),
     handle: (request, signal) =>
       parts.api?.handle(request, signal) ?? Promise.reject(new Error("the API is not initialized yet")),
     defaults: {
@@ -83,31 +89,31 @@ export async function startDaemon({ settings, activatedSocket, log, onFatal }: D
       listen: settings.listenAddress,
     },
     // The node can join without an engine. It sends its description once the engine is available.
-    describe: () => describeMachine().catch(() => undefined),
+    describe: () => describeHost().catch(() => undefined),
     cleanUp: () => dataplane.replace(),
   });
   const api = createApi({ node, engineSocket, version, log, clock: realClock });
   parts.api = api;
-  await checked;
-  const others = otherSockets(settings);
+  await hostCheck;
+  const extraSockets = extraSocketPaths(settings);
   const tcp = settings.hosts.filter((host) => host.kind === "tcp");
   if (tcp.length > 0) {
     // Runs before the local socket is taken, so that its clients receive any startup error. Imported lazily, because
     // few nodes need it.
-    const { serveRemotely } = await import("./remote-api.ts");
-    await serveRemotely({ ...basis, hosts: tcp, tls: settings.tls, hasDashboard: settings.hasDashboard, api, node });
+    const { serveRemoteApi: serveRemotely } = await import("./remote-api.ts");
+    await serveRemotely({ ...common, hosts: tcp, tls: settings.tls, hasDashboard: settings.hasDashboard, api, node });
   }
   mkdirSync(dirname(socket), { recursive: true, mode: 0o755 });
-  const passed = activatedSocket.take();
-  if (passed === undefined && settings.hosts.some(({ kind }) => kind === "fd")) {
+  const systemdSocket = activatedSocket.take();
+  if (systemdSocket === undefined && settings.hosts.some(({ kind }) => kind === "fd")) {
     throw new SkeinError("BAD_REQUEST", {
       reason: "--host fd://: systemd did not pass a socket: start skeind.socket first",
     });
   }
-  const fromHere = localCallers(node);
-  await api.listen(passed ?? socket, fromHere);
+  const authenticateLocal = createLocalAuthenticator(node);
+  await api.listen(systemdSocket ?? socket, authenticateLocal);
   await api.listen(activatedSocket.take() ?? viewSocketOf(socket), () => viewingContainer);
-  for (const path of others) await api.listen(path, fromHere);
+  for (const path of extraSockets) await api.listen(path, authenticateLocal);
   const metrics =
     settings.metricsAddress === "" ? undefined : await serveMetrics(settings.metricsAddress, node, version);
   const hosts = tcp.map(urlOf);

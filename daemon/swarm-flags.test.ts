@@ -9,18 +9,18 @@ import { createRoot } from "../manager/ca/io/certificate.ts";
 import { serveCa } from "../manager/ca/io/test/cfssl.ts";
 import { validityOf } from "../manager/ca/io/validity.ts";
 import { isLocked, readIdentity, statePaths } from "./identity.ts";
-import { inNewWorlds } from "./test/new-worlds.ts";
-import { swarmOf } from "./test/rotation.ts";
-import { freePort, type Machine, until, type World } from "./test/world.ts";
+import { useTestCluster } from "./test/new-worlds.ts";
+import { startSwarm } from "./test/rotation.ts";
+import { freePort, type TestCluster, type TestNode, until } from "./test/world.ts";
 
 /*
  * Every flag of `swarm init`, `swarm join` and `swarm update` has an effect, or is rejected with an error that names it. The flags come
  * from the --help of both CLIs, so a new flag fails these tests until it has an entry in `flags`.
  */
 
-let world: World;
-inNewWorlds((fresh) => {
-  world = fresh;
+let cluster: TestCluster;
+useTestCluster((fresh) => {
+  cluster = fresh;
 });
 
 type Cli = "skein" | "docker";
@@ -28,8 +28,8 @@ type Path = "init" | "recovery" | "join as worker" | "join as manager" | "update
 
 interface Setup {
   /** The node that runs the command, and a manager of its swarm. They differ only when joining. */
-  readonly machine: Machine;
-  readonly manager: Machine;
+  readonly machine: TestNode;
+  readonly manager: TestNode;
   readonly port: number;
   readonly externalCa: string;
 }
@@ -41,10 +41,10 @@ interface FlagCase {
   readonly recoveryError?: string;
 }
 
-const swarmOn = async ({ manager }: Setup) => (await manager.ask("GET", "/swarm")).body;
-const nodeOn = ({ machine, manager }: Setup) =>
-  [...(manager.node.appliedRows()?.nodes() ?? [])].find(({ id }) => id === machine.node.state().nodeId);
-const identityOn = ({ machine }: Setup) => readIdentity(machine.stateDir);
+const swarmOn = async ({ manager }: Setup) => (await manager.request("GET", "/swarm")).body;
+const nodeOn = ({ machine: testNode, manager }: Setup) =>
+  [...(manager.node.appliedRows()?.nodes() ?? [])].find(({ id }) => id === testNode.node.state().nodeId);
+const identityOn = ({ machine: testNode }: Setup) => readIdentity(testNode.stateDir);
 
 /** A flag that sets a field of `GET /swarm`. */
 function swarmField(value: string | undefined, path: readonly string[], expected: unknown): FlagCase {
@@ -78,7 +78,7 @@ const flags: Readonly<Record<string, FlagCase>> = {
     },
   },
   "external-ca": {
-    value: ({ externalCa }) => `protocol=cfssl,url=${externalCa},cacert=${world.directory}/root.pem`,
+    value: ({ externalCa }) => `protocol=cfssl,url=${externalCa},cacert=${cluster.directory}/root.pem`,
     hasEffect: async (setup) => (await swarmOn(setup)).Spec.CAConfig.ExternalCAs?.[0]?.URL === setup.externalCa,
   },
   "cert-expiry": swarmField("48h", ["Spec", "CAConfig", "NodeCertExpiry"], 48 * 3_600e9),
@@ -120,11 +120,11 @@ async function flagsOf(cli: Cli, path: Path): Promise<readonly string[]> {
   return names.filter((name) => !pathFlags.includes(name));
 }
 
-async function startNode(name: string): Promise<Machine> {
-  const [machine, engine] = [await world.start(name), new FakeEngine()];
-  await engine.listen(machine.engineSocket);
+async function startNode(name: string): Promise<TestNode> {
+  const [testNode, engine] = [await cluster.start(name), new FakeEngine()];
+  await engine.listen(testNode.engineSocket);
   onTestFinished(() => engine.close());
-  return machine;
+  return testNode;
 }
 
 /** Prepares the nodes for the path, and returns the command without the flags under test. */
@@ -132,12 +132,12 @@ async function prepare(path: Path): Promise<Setup & { readonly command: readonly
   const root = createRoot(realClock.now(), realRandom);
   const ca = await serveCa(root);
   onTestFinished(() => ca.close());
-  writeFileSync(`${world.directory}/root.pem`, root.certificate);
+  writeFileSync(`${cluster.directory}/root.pem`, root.certificate);
   const manager = await startNode("m1");
   const setup = { machine: manager, manager, port: await freePort(), externalCa: ca.url };
   if (path === "init") return { ...setup, command: ["init"] };
   const CAConfig = { SigningCACert: root.certificate, SigningCAKey: root.key };
-  await manager.ask("POST", "/swarm/init", { Spec: { CAConfig } });
+  await manager.request("POST", "/swarm/init", { Spec: { CAConfig } });
   if (path === "update") return { ...setup, command: ["update"] };
   if (path === "recovery") return { ...setup, command: ["init", "--force-new-cluster"] };
   const { Worker, Manager } = (await swarmOn(setup)).JoinTokens;
@@ -226,7 +226,7 @@ test("recovery advertises a new --listen-addr, and applies a new --cert-expiry t
 });
 
 test("recovery applies its flags after a real loss of quorum", async () => {
-  const [manager, lost] = (await swarmOf(world, 2, 0)) as [Machine, Machine];
+  const [manager, lost] = (await startSwarm(cluster, 2, 0)) as [TestNode, TestNode];
   await lost.stop();
   await until("the loss of quorum", async () => !manager.node.hasLeader);
   const setup = { machine: manager, manager, port: 0, externalCa: "", command: ["init", "--force-new-cluster"] };
@@ -245,9 +245,9 @@ test("recovery with the skein CLI does not mistake a flag with the default value
 });
 
 test("joins through the second remote address when the first is unreachable", async () => {
-  const { machine, manager, port, command } = await prepare("join as worker");
+  const { machine: testNode, manager, port, command } = await prepare("join as worker");
   const body = { RemoteAddrs: [`127.0.0.1:${port}`, manager.address], JoinToken: command[2] };
-  expect((await machine.ask("POST", "/swarm/join", body)).status).toBe(200);
+  expect((await testNode.request("POST", "/swarm/join", body)).status).toBe(200);
 });
 
 test("--max-snapshots retains older snapshots, except snapshots encrypted with the pre-autolock key", async () => {
@@ -258,7 +258,7 @@ test("--max-snapshots retains older snapshots, except snapshots encrypted with t
     readdirSync(`${statePaths(manager.stateDir).raft}/snapshots`).filter((name) => name.endsWith(".snap"));
   const seen = new Set<string>();
   await until("five snapshots to be taken", async () => {
-    await manager.ask("POST", "/configs/create", { Name: `c${realClock.monotonic()}`, Data: "eA==" });
+    await manager.request("POST", "/configs/create", { Name: `c${realClock.monotonic()}`, Data: "eA==" });
     for (const name of snapshots()) seen.add(name);
     return seen.size >= 5;
   });

@@ -7,17 +7,17 @@ import { anonymousChannel } from "../manager/io/trust.ts";
 import type { skein } from "../proto/gen/skein.js";
 import { fromServiceError } from "../proto/grpc-error.ts";
 import { authority } from "../proto/rpc.ts";
-import { type Identity, type LockedIdentity, unlocked } from "./identity.ts";
+import { type Identity, type LockedIdentity, unlockIdentity } from "./identity.ts";
 import type { Logger } from "./log.ts";
 
-const answerMs = 5_000;
+const responseTimeoutMs = 5_000;
 const retryMs = 100;
 const nonceBytes = 32;
 
 /** The error codes with which managers reject a wrong key. */
-const refusals: readonly ErrorCode[] = ["FORBIDDEN", "NOT_FOUND"];
+const wrongKeyCodes: readonly ErrorCode[] = ["FORBIDDEN", "NOT_FOUND"];
 
-interface Asking {
+interface UnlockOptions {
   /** Addresses of the swarm's managers. */
   readonly managers: readonly string[];
   readonly log: Logger;
@@ -29,29 +29,35 @@ interface Asking {
  * fetches the older key from another manager. Throws BAD_REQUEST for a malformed key, and UNAUTHENTICATED for a wrong
  * key.
  */
-export async function openIdentity(identity: LockedIdentity, unlockKey: string, asking: Asking): Promise<Identity> {
+export async function openIdentity(
+  identity: LockedIdentity,
+  unlockKey: string,
+  options: UnlockOptions,
+): Promise<Identity> {
   const name = nameOfUnlockKey(unlockKey);
-  if (name === identity.locked.by) return opened(identity, unlockKey);
-  const answers = await formerKeys(identity, unlockKey, asking);
-  const [former] = answers.flatMap(({ key = [] }) => key);
-  if (former !== undefined) return opened(identity, former);
-  const removed = answers.find(({ refusal }) => refusal?.code === "CONFLICT")?.refusal;
+  if (name === identity.locked.by) return decryptIdentity(identity, unlockKey);
+  const responses = await fetchPreviousKey(identity, unlockKey, options);
+  const [previousKey] = responses.flatMap(({ key = [] }) => key);
+  if (previousKey !== undefined) return decryptIdentity(identity, previousKey);
+  const removed = responses.find(({ refusal }) => refusal?.code === "CONFLICT")?.refusal;
   if (removed !== undefined) throw removed;
-  const silent = answers.filter(({ refusal }) => refusal === undefined || !refusals.includes(refusal.code)).length;
+  const unresponsive = responses.filter(
+    ({ refusal }) => refusal === undefined || !wrongKeyCodes.includes(refusal.code),
+  ).length;
   const hint = "If the key was rotated while this manager was down, enter the previous key";
-  const more = silent === 0 ? "" : `. ${hint}: ${silent} of the other managers did not respond`;
-  throw new SkeinError("UNAUTHENTICATED", { reason: `swarm could not be unlocked: invalid key provided${more}` });
+  const suffix = unresponsive === 0 ? "" : `. ${hint}: ${unresponsive} of the other managers did not respond`;
+  throw new SkeinError("UNAUTHENTICATED", { reason: `swarm could not be unlocked: invalid key provided${suffix}` });
 }
 
-function opened(identity: LockedIdentity, unlockKey: string): Identity {
-  const found = unlocked(identity, unlockKey);
+function decryptIdentity(identity: LockedIdentity, unlockKey: string): Identity {
+  const found = unlockIdentity(identity, unlockKey);
   if (found !== undefined) return found;
   throw new SkeinError("UNKNOWN", {
     reason: "the unlock key is correct, but identity.json is corrupt: leave the swarm with --force, then join again",
   });
 }
 
-interface FormerKeyAnswer {
+interface PreviousKeyResponse {
   readonly key?: string;
   readonly refusal?: SkeinError;
 }
@@ -60,16 +66,16 @@ interface FormerKeyAnswer {
  * Queries all managers, because a partitioned manager may not have the newest key. Returns as soon as one of them
  * provides the key.
  */
-async function formerKeys(
+async function fetchPreviousKey(
   identity: LockedIdentity,
   unlockKey: string,
-  { managers, log, signal }: Asking,
-): Promise<readonly FormerKeyAnswer[]> {
+  { managers, log, signal }: UnlockOptions,
+): Promise<readonly PreviousKeyResponse[]> {
   const credentials = anonymousChannel(identity.root);
   const { nodeId, locked, advertiseAddress } = identity;
-  const ask = async (address: string): Promise<FormerKeyAnswer> => {
-    const request = formerKeyRequest(nodeId, locked.by, unlockKey);
-    const settings = { address, credentials, signal, timeoutMs: answerMs };
+  const query = async (address: string): Promise<PreviousKeyResponse> => {
+    const request = buildPreviousKeyRequest(nodeId, locked.by, unlockKey);
+    const settings = { address, credentials, signal, timeoutMs: responseTimeoutMs };
     try {
       const { sealed } = await callOnce(authority.formerKey, request, settings);
       const key = unseal(Buffer.from(sealed ?? []).toString(), unlockKey, "a former unlock key");
@@ -81,13 +87,13 @@ async function formerKeys(
       return refusal instanceof SkeinError ? { refusal } : {};
     }
   };
-  const answers = managers.filter((address) => address !== advertiseAddress).map(ask);
-  const told = answers.map(async (asked) => {
-    const answer = await asked;
-    if (answer.key === undefined) throw new Error("the manager returned no key");
-    return [answer];
+  const responses = managers.filter((address) => address !== advertiseAddress).map(query);
+  const successes = responses.map(async (pending) => {
+    const response = await pending;
+    if (response.key === undefined) throw new Error("the manager returned no key");
+    return [response];
   });
-  return await Promise.any(told).catch(() => Promise.all(answers));
+  return await Promise.any(successes).catch(() => Promise.all(responses));
 }
 
 /**
@@ -95,10 +101,14 @@ async function formerKeys(
  * of them would not accept the key that the user was just shown. A manager accepts the proof for a key only once its
  * disk is locked with that key.
  */
-export async function othersLockedWith(identity: Identity, unlockKey: string, log: Logger): Promise<void> {
+export async function waitForManagersToLock(identity: Identity, unlockKey: string, log: Logger): Promise<void> {
   const { nodeId, root, managers, advertiseAddress } = identity;
-  const settings = { credentials: anonymousChannel(root), signal: AbortSignal.timeout(answerMs), timeoutMs: answerMs };
-  const request = formerKeyRequest(nodeId, nameOfUnlockKey(unlockKey), unlockKey);
+  const settings = {
+    credentials: anonymousChannel(root),
+    signal: AbortSignal.timeout(responseTimeoutMs),
+    timeoutMs: responseTimeoutMs,
+  };
+  const request = buildPreviousKeyRequest(nodeId, nameOfUnlockKey(unlockKey), unlockKey);
   const confirm = async (address: string): Promise<void> => {
     try {
       await wait(retryMs, settings.signal); // Also waits before the first attempt, because a rejection takes a second.
@@ -106,13 +116,20 @@ export async function othersLockedWith(identity: Identity, unlockKey: string, lo
     } catch (cause) {
       const error = fromServiceError(cause);
       if (error instanceof SkeinError && ["FORBIDDEN", "BUSY"].includes(error.code)) return await confirm(address);
-      log.warn("a manager's disk may still be locked with the previous key", { address, error: getErrorMessage(error) });
+      log.warn("a manager's disk may still be locked with the previous key", {
+        address,
+        error: getErrorMessage(error),
+      });
     }
   };
   await Promise.all(managers.filter((address) => address !== advertiseAddress).map(confirm));
 }
 
-function formerKeyRequest(nodeId: string, lockedBy: string, unlockKey: string): skein.v1.FormerKeyRequest.$Properties {
-  const question = { nodeId, lockedBy, nonce: randomBytes(nonceBytes) };
-  return { ...question, proof: proofOf(unlockKey, question) };
+function buildPreviousKeyRequest(
+  nodeId: string,
+  lockedBy: string,
+  unlockKey: string,
+): skein.v1.FormerKeyRequest.$Properties {
+  const challenge = { nodeId, lockedBy, nonce: randomBytes(nonceBytes) };
+  return { ...challenge, proof: proofOf(unlockKey, challenge) };
 }

@@ -6,7 +6,7 @@ import { realClock } from "../base/io/real.ts";
 import { type Api, createApi } from "../manager/api/api.ts";
 import { FakeEngine } from "../manager/api/test/fake-engine.ts";
 import { viewingContainer } from "../worker/docker-socket.ts";
-import { type Machine, until, World } from "./test/world.ts";
+import { TestCluster, type TestNode, until } from "./test/world.ts";
 
 /*
  * Replays Dozzle's requests, in its standalone and swarm modes, on the read-only socket. In swarm mode, Dozzle runs on
@@ -18,33 +18,33 @@ const short = id.slice(0, 12);
 const Labels = { "com.docker.swarm.service.name": "dozzle" };
 const started = { Type: "container", Action: "start", Actor: { ID: id, Attributes: Labels } };
 
-let world: World;
-const nodes = new Map<string, { readonly machine: Machine; readonly engine: FakeEngine; readonly api: Api }>();
+let cluster: TestCluster;
+const nodes = new Map<string, { readonly machine: TestNode; readonly engine: FakeEngine; readonly api: Api }>();
 
 beforeAll(async () => {
-  world = new World();
-  const leader = await world.start("leader");
-  await leader.ask("POST", "/swarm/init", {});
-  const { JoinTokens } = (await leader.ask("GET", "/swarm")).body;
-  const [follower, worker] = [await world.start("follower"), await world.start("worker")];
-  await follower.ask("POST", "/swarm/join", { RemoteAddrs: [leader.address], JoinToken: JoinTokens.Manager });
-  await worker.ask("POST", "/swarm/join", { RemoteAddrs: [leader.address], JoinToken: JoinTokens.Worker });
-  await until("a second manager", async () => (await follower.ask("GET", "/services")).status === 200);
-  for (const [name, machine] of Object.entries({ leader, follower, worker })) {
+  cluster = new TestCluster();
+  const leader = await cluster.start("leader");
+  await leader.request("POST", "/swarm/init", {});
+  const { JoinTokens } = (await leader.request("GET", "/swarm")).body;
+  const [follower, worker] = [await cluster.start("follower"), await cluster.start("worker")];
+  await follower.request("POST", "/swarm/join", { RemoteAddrs: [leader.address], JoinToken: JoinTokens.Manager });
+  await worker.request("POST", "/swarm/join", { RemoteAddrs: [leader.address], JoinToken: JoinTokens.Worker });
+  await until("a second manager", async () => (await follower.request("GET", "/services")).status === 200);
+  for (const [name, testNode] of Object.entries({ leader, follower, worker })) {
     const engine = new FakeEngine();
     engine.replyTo = replyTo;
     engine.onEvents = (response) => response.end(`${JSON.stringify(started)}\n`);
-    await engine.listen(machine.engineSocket);
+    await engine.listen(testNode.engineSocket);
     const log = { warn: () => undefined, error: () => undefined };
-    const { node, engineSocket } = machine;
+    const { node, engineSocket } = testNode;
     const api = createApi({ node, engineSocket, version: "test", log, clock: realClock });
-    await api.listen(join(world.directory, `${name}.view`), () => viewingContainer);
-    nodes.set(name, { machine, engine, api });
+    await api.listen(join(cluster.directory, `${name}.view`), () => viewingContainer);
+    nodes.set(name, { machine: testNode, engine, api });
   }
 }, 30_000);
 afterAll(async () => {
   for (const { api, engine } of nodes.values()) await Promise.all([api.close(), engine.close()]);
-  await world?.close();
+  await cluster?.close();
 });
 
 function replyTo(url: string): ReturnType<FakeEngine["replyTo"]> {
@@ -56,7 +56,7 @@ function replyTo(url: string): ReturnType<FakeEngine["replyTo"]> {
 describe.each(["leader", "follower", "worker"])("Dozzle on a %s", (name) => {
   const ask = (method: string, path: string) =>
     new Promise<{ status: number; said: string }>((resolve, reject) => {
-      const socketPath = join(world.directory, `${name}.view`);
+      const socketPath = join(cluster.directory, `${name}.view`);
       const headers = { "user-agent": "Docker-Client/Dozzle" };
       const sent = request({ socketPath, method, path, headers, agent: false }, (reply) => {
         text(reply).then((said) => resolve({ status: reply.statusCode ?? 0, said }), reject);

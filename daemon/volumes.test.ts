@@ -1,28 +1,28 @@
 import { expect, test } from "vitest";
 import type { VolumeCopy } from "../model/api/volume-responses.ts";
-import { inNewWorlds } from "./test/new-worlds.ts";
-import { type Machine, until, type World } from "./test/world.ts";
+import { useTestCluster } from "./test/new-worlds.ts";
+import { type TestCluster, type TestNode, until } from "./test/world.ts";
 
 /* Sends volume reports from real workers over real sessions to a real leader. */
 
-let world: World;
-inNewWorlds((fresh) => {
-  world = fresh;
+let cluster: TestCluster;
+useTestCluster((fresh) => {
+  cluster = fresh;
 });
 
-async function startCluster(): Promise<{ manager: Machine; worker: Machine; workerId: string }> {
-  const manager = await world.start("m1");
-  await manager.ask("POST", "/swarm/init", {});
-  const JoinTokens = await until("join tokens", async () => (await manager.ask("GET", "/swarm")).body.JoinTokens);
-  const worker = await world.start("w1");
-  await worker.ask("POST", "/swarm/join", { RemoteAddrs: [manager.address], JoinToken: JoinTokens.Worker });
-  const nodes = (await manager.ask("GET", `/nodes?filters=${encodeURIComponent('{"role":["worker"]}')}`)).body;
+async function startCluster(): Promise<{ manager: TestNode; worker: TestNode; workerId: string }> {
+  const manager = await cluster.start("m1");
+  await manager.request("POST", "/swarm/init", {});
+  const JoinTokens = await until("join tokens", async () => (await manager.request("GET", "/swarm")).body.JoinTokens);
+  const worker = await cluster.start("w1");
+  await worker.request("POST", "/swarm/join", { RemoteAddrs: [manager.address], JoinToken: JoinTokens.Worker });
+  const nodes = (await manager.request("GET", `/nodes?filters=${encodeURIComponent('{"role":["worker"]}')}`)).body;
   return { manager, worker, workerId: nodes[0].ID };
 }
 
-function untilCopies(manager: Machine, count: number): Promise<readonly VolumeCopy[]> {
+function untilCopies(manager: TestNode, count: number): Promise<readonly VolumeCopy[]> {
   return until(`${count} copies`, async () => {
-    const { body } = await manager.ask("GET", "/skein/v1/volumes?size=true");
+    const { body } = await manager.request("GET", "/skein/v1/volumes?size=true");
     return body.length === count && body;
   });
 }
@@ -36,16 +36,16 @@ test("waits for a decision when two nodes report data, and runs on the chosen no
   const { manager, worker, workerId } = await startCluster();
   for (const { engine } of [manager, worker]) engine.volumeStore.set("data", "data");
   expect(await untilCopies(manager, 2)).toMatchObject([{ Size: 1_024 }, { Size: 1_024 }]);
-  const created = await manager.ask("POST", "/services/create", db);
+  const created = await manager.request("POST", "/services/create", db);
   expect(created.body.Warnings).toEqual([expect.stringContaining("has data on several nodes")]);
-  const decided = await manager.ask("POST", `/skein/v1/volumes/data/use?node=${workerId}`);
+  const decided = await manager.request("POST", `/skein/v1/volumes/data/use?node=${workerId}`);
   expect(decided.body.Warnings).toEqual([expect.stringContaining("is abandoned")]);
   const task = await until("the task to run", async () => {
-    const [first] = (await manager.ask("GET", "/tasks")).body;
+    const [first] = (await manager.request("GET", "/tasks")).body;
     return first?.Status.State === "running" && first;
   });
   expect(task.NodeID).toBe(workerId);
-  const { body } = await manager.ask("GET", "/skein/v1/audit");
+  const { body } = await manager.request("GET", "/skein/v1/audit");
   expect(JSON.stringify(body)).toContain("volume use data");
 });
 
@@ -56,7 +56,7 @@ test("picks up changes that happened while there was no leader", async () => {
   await manager.stop();
   worker.engine.volumeStore.set("first", undefined);
   for (const name of ["second", "third"]) worker.engine.volumeStore.set(name, "empty");
-  const copies = await untilCopies(await world.start("m1"), 2);
+  const copies = await untilCopies(await cluster.start("m1"), 2);
   expect(copies.map(({ Name }) => Name).sort()).toEqual(["second", "third"]);
 });
 
@@ -72,7 +72,7 @@ test("rejects an unknown volume, and a decision without a node", async () => {
   const { manager, worker } = await startCluster();
   worker.engine.volumeStore.set("data", "data");
   await untilCopies(manager, 1);
-  expect((await manager.ask("GET", "/skein/v1/volumes/other")).status).toBe(404);
-  expect((await manager.ask("POST", "/skein/v1/volumes/data/forget")).status).toBe(400);
-  expect((await manager.ask("POST", "/skein/v1/volumes/data/forget?node=nobody")).status).toBe(404);
+  expect((await manager.request("GET", "/skein/v1/volumes/other")).status).toBe(404);
+  expect((await manager.request("POST", "/skein/v1/volumes/data/forget")).status).toBe(400);
+  expect((await manager.request("POST", "/skein/v1/volumes/data/forget?node=nobody")).status).toBe(404);
 });

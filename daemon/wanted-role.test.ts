@@ -16,7 +16,7 @@ import { authority } from "../proto/rpc.ts";
 import type { Identity } from "./identity.ts";
 import { createLogger } from "./log.ts";
 import { Member } from "./member.ts";
-import { ownCertificate } from "./own-certificate.ts";
+import { signOwnCertificate } from "./own-certificate.ts";
 import { freePort } from "./test/world.ts";
 
 const root = createRoot(realClock.now(), realRandom);
@@ -24,7 +24,7 @@ const clusterId = asId<"cluster">("c1");
 
 async function identityOf(id: string, role: Role, address: string): Promise<Identity> {
   const who = { nodeId: asId<"node">(id), clusterId, role };
-  const own = await ownCertificate(
+  const own = await signOwnCertificate(
     who,
     { rootCa: root, spec: defaultSwarmSpec },
     { clock: realClock, random: realRandom },

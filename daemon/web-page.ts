@@ -6,10 +6,10 @@ import { isLoopback } from "./hosts.ts";
  * Throws FORBIDDEN if a browser sent the request on behalf of a web page. A page can call any address that the user's
  * host can reach, and the browser attaches the user's client certificate.
  */
-export function refuseWebPages({ headers }: IncomingMessage): void {
+export function rejectBrowserRequests({ headers }: IncomingMessage): void {
   const { origin, "sec-fetch-site": site = "none" } = headers;
   if (origin === undefined && site === "none") return;
-  throw refuse(`requests from web pages require a bearer token${origin === undefined ? "" : ` (${origin})`}`);
+  throw forbidden(`requests from web pages require a bearer token${origin === undefined ? "" : ` (${origin})`}`);
 }
 
 /**
@@ -22,9 +22,9 @@ export function requireLocalName({ headers: { host = "" } }: IncomingMessage): v
     .replace(/^\[(.*)\]$/, "$1")
     .toLowerCase();
   if (name === "" || name === "localhost" || name.endsWith(".localhost") || isLoopback(name)) return;
-  throw refuse(`the hostname ${name} is not allowed: use localhost or 127.0.0.1, or send a bearer token`);
+  throw forbidden(`the hostname ${name} is not allowed: use localhost or 127.0.0.1, or send a bearer token`);
 }
 
-function refuse(reason: string): SkeinError {
+function forbidden(reason: string): SkeinError {
   return new SkeinError("FORBIDDEN", { reason: `access denied: ${reason}` });
 }

@@ -15,8 +15,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { createLogger } from "./log.ts";
-import { memoryFolder } from "./memory-folder.ts";
-import { placeWorkerFolder, type WorkerPlace } from "./worker-folder.ts";
+import { memoryDirectory } from "./memory-folder.ts";
+import { moveWorkerDirectory, type WorkerStorage } from "./worker-folder.ts";
 
 let stateDir: string;
 let worker: string;
@@ -24,7 +24,7 @@ let memory: string;
 beforeEach(() => {
   stateDir = mkdtempSync(join(tmpdir(), "skein-place-"));
   worker = join(stateDir, "worker");
-  memory = memoryFolder(stateDir, "worker");
+  memory = memoryDirectory(stateDir, "worker");
   mkdirSync(join(worker, "configs", "tasks"), { recursive: true });
   writeFileSync(join(worker, "configs", "tasks", "motd"), "hello", { mode: 0o440 });
 });
@@ -35,7 +35,7 @@ afterEach(() => {
 
 const problems: string[] = [];
 const log = createLogger({ level: "error", now: () => 0, print: (line) => void problems.push(line) });
-const place = (wanted: WorkerPlace): Promise<void> => placeWorkerFolder(stateDir, wanted, log);
+const place = (wanted: WorkerStorage): Promise<void> => moveWorkerDirectory(stateDir, wanted, log);
 const config = (): string => readFileSync(join(worker, "configs", "tasks", "motd"), "utf8");
 const isInMemory = (): boolean => lstatSync(worker).isSymbolicLink();
 

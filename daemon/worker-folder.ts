@@ -4,9 +4,9 @@ import { getErrorMessage } from "../base/error.ts";
 import { isInMemory } from "../base/io/is-in-memory.ts";
 import { statePaths } from "./identity.ts";
 import type { Logger } from "./log.ts";
-import { memoryFolder } from "./memory-folder.ts";
+import { memoryDirectory } from "./memory-folder.ts";
 
-export type WorkerPlace = "disk" | "memory";
+export type WorkerStorage = "disk" | "memory";
 
 /**
  * Moves the worker's directory to disk or to memory. Managers with autolock keep it in memory, because it holds task
@@ -14,46 +14,47 @@ export type WorkerPlace = "disk" | "memory";
  * in-memory directory is empty, but no tasks are running then either. The worker must be stopped during the move.
  * Failures are only logged, because keeping containers and DNS running matters more, and the next start retries.
  */
-export async function placeWorkerFolder(stateDir: string, wanted: WorkerPlace, log: Logger): Promise<void> {
+export async function moveWorkerDirectory(stateDir: string, storage: WorkerStorage, log: Logger): Promise<void> {
   try {
-    await move(stateDir, wanted);
-    if (wanted === "disk" || isInMemory(memoryFolder(stateDir, "worker"))) return;
+    await move(stateDir, storage);
+    if (storage === "disk" || isInMemory(memoryDirectory(stateDir, "worker"))) return;
     log.warn(
       "/run is not a tmpfs: task specs and configs stay unencrypted on this manager's disk, although autolock is enabled",
     );
   } catch (error) {
-    const text = `failed to move the worker state to ${wanted}: free up space there, then restart skeind`;
+    const text = `failed to move the worker state to ${storage}: free up space there, then restart skeind`;
     log.error(text, { error: getErrorMessage(error) });
   }
 }
 
 /** An interrupted move can be repeated. */
-async function move(stateDir: string, wanted: WorkerPlace): Promise<void> {
-  const { worker, formerWorker: former } = statePaths(stateDir);
-  const memory = memoryFolder(stateDir, "worker");
-  const next = `${former}.next`;
+async function move(stateDir: string, storage: WorkerStorage): Promise<void> {
+  const { worker, formerWorker: previous } = statePaths(stateDir);
+  const memory = memoryDirectory(stateDir, "worker");
+  const next = `${previous}.next`;
   // The previous move was interrupted before the new directory was in place.
-  if ((await placeOf(worker)) === undefined && (await placeOf(former)) !== undefined) await rename(former, worker);
-  const place = await placeOf(worker);
-  for (const path of [former, next]) await rm(path, { recursive: true, force: true });
-  if (place === wanted || (place === undefined && wanted === "disk")) {
-    if (wanted === "memory") await mkdir(memory, { recursive: true, mode: 0o700 }); // The directory no longer exists after a reboot.
+  if ((await detectStorage(worker)) === undefined && (await detectStorage(previous)) !== undefined)
+    await rename(previous, worker);
+  const current = await detectStorage(worker);
+  for (const path of [previous, next]) await rm(path, { recursive: true, force: true });
+  if (current === storage || (current === undefined && storage === "disk")) {
+    if (storage === "memory") await mkdir(memory, { recursive: true, mode: 0o700 }); // The directory no longer exists after a reboot.
     return;
   }
-  if (wanted === "memory") {
+  if (storage === "memory") {
     await rm(memory, { recursive: true, force: true });
     await copy(worker, memory);
     await symlink(memory, next);
   } else {
     await copy(memory, next);
   }
-  if (place !== undefined) await rename(worker, former);
+  if (current !== undefined) await rename(worker, previous);
   await rename(next, worker);
-  await rm(former, { recursive: true, force: true });
-  if (wanted === "disk") await rm(memory, { recursive: true, force: true });
+  await rm(previous, { recursive: true, force: true });
+  if (storage === "disk") await rm(memory, { recursive: true, force: true });
 }
 
-async function placeOf(path: string): Promise<WorkerPlace | undefined> {
+async function detectStorage(path: string): Promise<WorkerStorage | undefined> {
   const found = await unlessMissing(lstat(path));
   return found && (found.isSymbolicLink() ? "memory" : "disk");
 }

@@ -19,7 +19,7 @@ interface WorkerContext {
   /** Called with the root certificates that the leader wants this node to trust. */
   readonly onRoots: (trust: TrustItem) => void;
   /** Called when a manager rejects this node's certificate. */
-  readonly onStranger: () => void;
+  readonly onCertificateRejected: () => void;
 }
 
 /** A handle to the running worker. */

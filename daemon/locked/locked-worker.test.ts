@@ -6,44 +6,44 @@ import { createRequest } from "../../manager/ca/io/request.ts";
 import { callOnce } from "../../manager/io/rpc.ts";
 import { channelToManagers } from "../../manager/io/trust.ts";
 import { authority } from "../../proto/rpc.ts";
-import { inNewWorlds } from "../test/new-worlds.ts";
-import { rotate, swarmOf, trustRoot } from "../test/rotation.ts";
-import { type Machine, until, type World } from "../test/world.ts";
+import { useTestCluster } from "../test/new-worlds.ts";
+import { rotate, startSwarm, trustRoot } from "../test/rotation.ts";
+import { type TestCluster, type TestNode, until } from "../test/world.ts";
 import { MemoryCredentials } from "./memory-credentials.ts";
 
-let world: World;
-inNewWorlds((fresh) => {
-  world = fresh;
+let cluster: TestCluster;
+useTestCluster((fresh) => {
+  cluster = fresh;
 });
 
 interface LockedCluster {
-  readonly leader: Machine;
-  readonly locked: Machine;
+  readonly leader: TestNode;
+  readonly locked: TestNode;
   readonly nodeId: string;
   readonly unlockKey: string;
 }
 
-async function createService(via: Machine, Name: string, nodeId: string): Promise<void> {
+async function createService(via: TestNode, Name: string, nodeId: string): Promise<void> {
   const TaskTemplate = { ContainerSpec: { Image: "busybox" }, Placement: { Constraints: [`node.id==${nodeId}`] } };
-  expect((await via.ask("POST", "/services/create", { Name, TaskTemplate })).status).toBe(201);
+  expect((await via.request("POST", "/services/create", { Name, TaskTemplate })).status).toBe(201);
 }
 
-const tasksOf = ({ node }: Machine, name: string) =>
+const tasksOf = ({ node }: TestNode, name: string) =>
   [...(node.appliedRows()?.tasks() ?? [])].filter(({ serviceName }) => serviceName === name);
-const statusOf = async (via: Machine, nodeId: string) => (await via.ask("GET", `/nodes/${nodeId}`)).body.Status;
+const statusOf = async (via: TestNode, nodeId: string) => (await via.request("GET", `/nodes/${nodeId}`)).body.Status;
 
 /** Three managers. The third runs the service `db`, and has restarted with autolock on. */
 async function lockThirdManager(): Promise<LockedCluster> {
-  const [leader, , third] = (await swarmOf(world, 3, 0)) as [Machine, Machine, Machine];
+  const [leader, , third] = (await startSwarm(cluster, 3, 0)) as [TestNode, TestNode, TestNode];
   const nodeId = third.node.state().nodeId ?? "";
   await createService(leader, "db", nodeId);
   await until("the task to run", async () => tasksOf(leader, "db").some(isBackend));
-  const { Version, Spec } = (await leader.ask("GET", "/swarm")).body;
+  const { Version, Spec } = (await leader.request("GET", "/swarm")).body;
   const spec = { ...Spec, EncryptionConfig: { AutoLockManagers: true } };
-  await leader.ask("POST", `/swarm/update?version=${Version.Index}`, spec);
-  const unlockKey = (await leader.ask("GET", "/swarm/unlockkey")).body.UnlockKey;
+  await leader.request("POST", `/swarm/update?version=${Version.Index}`, spec);
+  const unlockKey = (await leader.request("GET", "/swarm/unlockkey")).body.UnlockKey;
   await third.stop();
-  const locked = await world.start("m3");
+  const locked = await cluster.start("m3");
   expect(locked.node.state().local).toBe("locked");
   await until("the locked manager's session", async () => (await statusOf(leader, nodeId)).State === "disconnected");
   return { leader, locked, nodeId, unlockKey };
@@ -57,7 +57,7 @@ test("a locked manager keeps its running tasks as backends, and gets new tasks o
   await createService(leader, "later", nodeId);
   expect(tasksOf(leader, "later").map(({ status }) => status.state)).toEqual(["pending"]);
 
-  expect((await locked.ask("POST", "/swarm/unlock", { UnlockKey: unlockKey })).status).toBe(200);
+  expect((await locked.request("POST", "/swarm/unlock", { UnlockKey: unlockKey })).status).toBe(200);
   await until("the pending task to run", async () => tasksOf(leader, "later").some(isBackend));
   expect(tasksOf(leader, "db").map(({ id }) => id)).toEqual([task?.id]);
 });
@@ -73,7 +73,7 @@ test("a locked manager keeps its tasks after a second restart, and does not dela
   const { leader, locked, nodeId } = await lockThirdManager();
   await locked.stop();
   await until("the session to end", async () => (await statusOf(leader, nodeId)).State !== "disconnected");
-  await world.start("m3");
+  await cluster.start("m3");
   await until("the next session", async () => (await statusOf(leader, nodeId)).State === "disconnected");
   const root = await trustRoot(leader);
   expect((await rotate(leader)).status).toBe(200);
@@ -99,7 +99,7 @@ test("does not exchange a locked manager's session certificate for a node certif
 test("removes the containers and the keys in memory when a locked manager leaves", async () => {
   const { locked } = await lockThirdManager();
   expect(await locked.engine.list("skein.managed")).toHaveLength(1);
-  expect((await locked.ask("POST", "/swarm/leave?force=1")).status).toBe(200);
+  expect((await locked.request("POST", "/swarm/leave?force=1")).status).toBe(200);
   expect(await locked.engine.list("skein.managed")).toEqual([]);
   expect(locked.node.memory.read("session")).toBeUndefined();
 });

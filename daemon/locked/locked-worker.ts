@@ -1,7 +1,7 @@
 import { channelToManagers } from "../../manager/io/trust.ts";
 import type { LockedIdentity } from "../identity.ts";
 import type { Logger } from "../log.ts";
-import { placeWorkerFolder } from "../worker-folder.ts";
+import { moveWorkerDirectory } from "../worker-folder.ts";
 import type { KeepContainers, KeptContainers, StartWorker } from "../worker-part.ts";
 import type { MemoryCredentials } from "./memory-credentials.ts";
 
@@ -24,7 +24,7 @@ export async function startLockedWorker(
 ): Promise<KeptContainers> {
   const credentials = memory.read("session");
   if (credentials === undefined) return await keepContainers(identity.nodeId);
-  await placeWorkerFolder(stateDir, "memory", log);
+  await moveWorkerDirectory(stateDir, "memory", log);
   const channel = channelToManagers(credentials);
   // Role and certificate changes need the node's key, so they wait for the unlock.
   const ignore = (): void => undefined;
@@ -35,7 +35,7 @@ export async function startLockedWorker(
     credentials: () => channel,
     onWantedRole: ignore,
     onRoots: ignore,
-    onStranger: ignore,
+    onCertificateRejected: ignore,
   });
   return {
     get managers() {

@@ -35,7 +35,7 @@ export async function maintainSessionCertificate(
 ): Promise<void> {
   const { store, memory, clock, log } = options;
   const changes = new Notifier();
-  const stopListening = store.onCommit((committed) => {
+  const unsubscribe = store.onCommit((committed) => {
     // A snapshot lists no changes.
     if (committed.length === 0 || committed.some(({ change }) => change.table === "cluster")) changes.notify();
   });
@@ -69,7 +69,7 @@ export async function maintainSessionCertificate(
     }
     await changes.wait(delayMs, signal);
   }
-  stopListening();
+  unsubscribe();
 }
 
 async function sign(cluster: Cluster, options: SessionCertificateOptions): Promise<Credentials> {

@@ -13,7 +13,7 @@ const sizes = [1, 1, 2, 1, 3, 5, 1, 7, 251, 1, 1, 4_099, 1, 1, 131_071];
  * Splits a byte stream into different chunks. Yields one chunk per event loop iteration, so that a socket's reader
  * receives each chunk separately.
  */
-export async function* recut(chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+export async function* rechunk(chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   let count = 0;
   for await (const chunk of chunks) {
     for (let at = 0; at < chunk.length; count += 1) {
@@ -26,7 +26,7 @@ export async function* recut(chunks: Iterable<Uint8Array> | AsyncIterable<Uint8A
 }
 
 /** Listens on a Unix socket next to `target`, and passes both directions of each connection through `rechunk`. */
-export async function recutProxy(target: string): Promise<{ readonly path: string; close(): void }> {
+export async function startRechunkProxy(target: string): Promise<{ readonly path: string; close(): void }> {
   const sockets = new Set<Socket>();
   const server = createServer({ allowHalfOpen: true }, (client) => {
     const upstream = connect({ path: target, allowHalfOpen: true });
@@ -36,7 +36,7 @@ export async function recutProxy(target: string): Promise<{ readonly path: strin
     ] as const) {
       sockets.add(from.on("error", () => to.destroy()));
       // Iterating a socket to its end would destroy the socket, and with it the other direction.
-      pipeline(recut(from.iterator({ destroyOnReturn: false })), to, () => undefined);
+      pipeline(rechunk(from.iterator({ destroyOnReturn: false })), to, () => undefined);
     }
   });
   const path = `${target}.cut`;

@@ -16,7 +16,7 @@ import { nodeValidity } from "../../manager/ca/renewal.ts";
 import type { Credentials } from "../../manager/io/trust.ts";
 import type { Grant } from "../../model/cluster/access.ts";
 import { createLogger } from "../log.ts";
-import { serveRemotely } from "../remote-api.ts";
+import { serveRemoteApi } from "../remote-api.ts";
 import type { TlsFiles } from "../remote-settings.ts";
 
 /** A fake node with the fields that the remote API needs. */
@@ -62,7 +62,7 @@ export class RemoteEndpoint {
   }
 
   /** Starts listening, and returns the port. */
-  async listen(tls?: TlsFiles, address = "127.0.0.1", wanted = 0): Promise<number> {
+  async listen(tls?: TlsFiles, address = "127.0.0.1", requestedPort = 0): Promise<number> {
     const { node, clock, base } = this;
     const log = createLogger({ level: "debug", now: Date.now, print: (line) => this.logged.push(line) });
     const { promise: port, resolve } = Promise.withResolvers<number>();
@@ -72,8 +72,8 @@ export class RemoteEndpoint {
       resolve((server.address() as AddressInfo).port); // The server listens on a TCP port, so its address is not a path.
       return server;
     };
-    const host = { kind: "tcp", address, port: wanted } as const;
-    await serveRemotely({ hosts: [host], tls, api: { listen }, node, clock, random: realRandom, log });
+    const host = { kind: "tcp", address, port: requestedPort } as const;
+    await serveRemoteApi({ hosts: [host], tls, api: { listen }, node, clock, random: realRandom, log });
     return await port;
   }
 
@@ -100,22 +100,22 @@ export class RemoteEndpoint {
   }
 
   /** Advances the clock, so that the next connection checks the certificate again. */
-  letSecondPass(): void {
+  advanceOneSecond(): void {
     const { monotonic } = this.clock;
     this.clock.monotonic = () => monotonic() + 1_000;
   }
 
   /** Creates a client certificate, either self-signed or signed by `ca`. */
   client(name: string, ca?: ClientFiles): ClientFiles {
-    const folder = `${this.base.folder}/${name}`;
-    mkdirSync(folder);
-    const [cert, key] = [`${folder}/cert.pem`, `${folder}/key.pem`];
+    const directory = `${this.base.folder}/${name}`;
+    mkdirSync(directory);
+    const [cert, key] = [`${directory}/cert.pem`, `${directory}/key.pem`];
     const by = ca === undefined ? [] : ["-CA", ca.cert, "-CAkey", ca.key, "-addext", "basicConstraints=CA:FALSE"];
     const kind = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", key];
     execFileSync("openssl", ["req", "-x509", "-subj", `/CN=${name}`, ...kind, "-out", cert, ...by], { stdio: "pipe" });
-    writeFileSync(`${folder}/ca.pem`, this.root.certificate);
+    writeFileSync(`${directory}/ca.pem`, this.root.certificate);
     const { publicKey } = new X509Certificate(readFileSync(cert));
-    return { folder, cert, key, digest: sha256(publicKey.export({ type: "spki", format: "der" })) };
+    return { folder: directory, cert, key, digest: sha256(publicKey.export({ type: "spki", format: "der" })) };
   }
 
   #nodeCredentials(): Credentials {
@@ -131,7 +131,7 @@ export function sha256(content: string | Buffer): string {
 }
 
 /** Resolves with the response as soon as its headers arrive. */
-export function openSecurely(options: RequestOptions, body = ""): Promise<IncomingMessage> {
+export function openTlsRequest(options: RequestOptions, body = ""): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     secureRequest({ host: "127.0.0.1", agent: false, ...options }, resolve)
       .once("error", reject)

@@ -2,9 +2,9 @@ import type { AddressInfo } from "node:net";
 import { realClock, realRandom } from "../../base/io/real.ts";
 import { type Api, createApi } from "../../manager/api/api.ts";
 import { createLogger } from "../log.ts";
-import { serveRemotely } from "../remote-api.ts";
+import { serveRemoteApi } from "../remote-api.ts";
 import type { TlsFiles } from "../remote-settings.ts";
-import type { Machine, World } from "./world.ts";
+import type { TestCluster, TestNode } from "./world.ts";
 
 export interface TcpApi {
   readonly port: number;
@@ -12,8 +12,12 @@ export interface TcpApi {
 }
 
 /** Serves an in-process node's API on a loopback port, as `skeind --host tcp://… --tlsverify` does. */
-export async function serveOverTcp(world: World, { node, engineSocket }: Machine, tls: TlsFiles = {}): Promise<TcpApi> {
-  const log = createLogger({ level: "debug", now: realClock.now, print: (line) => world.note(line.trim()) });
+export async function serveOverTcp(
+  cluster: TestCluster,
+  { node, engineSocket }: TestNode,
+  tls: TlsFiles = {},
+): Promise<TcpApi> {
+  const log = createLogger({ level: "debug", now: realClock.now, print: (line) => cluster.note(line.trim()) });
   const api = createApi({ node, engineSocket, version: "test", log, clock: realClock });
   const { promise: port, resolve } = Promise.withResolvers<number>();
   const listen: Api["listen"] = async (socket, callerOf) => {
@@ -22,6 +26,6 @@ export async function serveOverTcp(world: World, { node, engineSocket }: Machine
     return server;
   };
   const hosts = [{ kind: "tcp", address: "127.0.0.1", port: 0 }] as const;
-  await serveRemotely({ hosts, tls, api: { listen }, node, clock: realClock, random: realRandom, log });
+  await serveRemoteApi({ hosts, tls, api: { listen }, node, clock: realClock, random: realRandom, log });
   return { port: await port, close: () => api.close() };
 }

@@ -4,7 +4,7 @@
 type Row = any;
 
 /** Returns the responses for a `FakeEngine`. Containers are named after their stacks, as in "c-shop". */
-export function engineAnswers(services: readonly Row[], tasks: readonly Row[]) {
+export function engineResponses(services: readonly Row[], tasks: readonly Row[]) {
   const all = containersOf(services, tasks);
   const images = all.map(({ stack }) => ({
     Id: `sha256:${stack}`,
@@ -33,13 +33,13 @@ export function engineAnswers(services: readonly Row[], tasks: readonly Row[]) {
   return (url: string): { readonly status: number; readonly value: unknown } => {
     const path = decodeURIComponent(url.replace(/^\/v1\.\d+/, "").split("?", 1)[0] ?? "");
     const [, noun, key = "", verb] = /^\/(\w+)\/(.+?)(?:\/(json|history|top|exec|changes))?$/.exec(path) ?? [];
-    const document = documents[path] ?? found(noun, key, verb);
+    const document = documents[path] ?? findDocument(noun, key, verb);
     return document === undefined
       ? { status: 404, value: { message: `No such thing: ${key}` } }
       : { status: 200, value: document };
   };
 
-  function found(noun: string | undefined, key: string, verb: string | undefined): unknown {
+  function findDocument(noun: string | undefined, key: string, verb: string | undefined): unknown {
     const container = all.find(({ inspected: { Id, Name } }) => Id === key || Name === `/${key}`);
     if (noun === "containers" && verb !== "json") return container && { Titles: ["PID"], of: container.stack };
     if (noun === "containers") return container?.inspected;

@@ -3,18 +3,18 @@ import { realClock, realRandom } from "../../base/io/real.ts";
 import { createRoot } from "../../manager/ca/io/certificate.ts";
 import { defaultSwarmSpec } from "../../model/parse/swarm-spec.ts";
 import type { Identity } from "../identity.ts";
-import { ownCertificate } from "../own-certificate.ts";
+import { signOwnCertificate } from "../own-certificate.ts";
 
 /** Returns the identity of a worker whose managers are unreachable. */
 export async function workerIdentity(): Promise<Identity> {
-  const who = { nodeId: asId<"node">("w1"), clusterId: asId<"cluster">("c1"), role: "worker" } as const;
+  const subject = { nodeId: asId<"node">("w1"), clusterId: asId<"cluster">("c1"), role: "worker" } as const;
   const root = createRoot(realClock.now(), realRandom);
-  const own = await ownCertificate(
-    who,
+  const own = await signOwnCertificate(
+    subject,
     { rootCa: root, spec: defaultSwarmSpec },
     { clock: realClock, random: realRandom },
   );
   const address = "127.0.0.1:1";
   const names = { advertiseAddress: address, listenAddress: address, dataPathAddress: "", managers: [address] };
-  return { ...who, ...own, ...names };
+  return { ...subject, ...own, ...names };
 }

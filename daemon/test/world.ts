@@ -11,16 +11,16 @@ import { noDataplane } from "../../worker/dataplane.ts";
 import { MemoryEngine } from "../../worker/engine/memory.ts";
 import { configureGarbageCollector } from "../garbage-collector.ts";
 import { createLogger } from "../log.ts";
-import { memoryFolder } from "../memory-folder.ts";
+import { memoryDirectory } from "../memory-folder.ts";
 import { SwarmNode } from "../node.ts";
-import { containerKeeper, describe, workerStarter } from "../start-worker.ts";
+import { createContainerKeeper, createWorkerStarter, describe } from "../start-worker.ts";
 import type { StartWorker } from "../worker-part.ts";
 
 export { freePort };
 
 configureGarbageCollector(); // Matches skeind's configuration.
 
-export interface Machine {
+export interface TestNode {
   readonly name: string;
   readonly address: string;
   readonly stateDir: string;
@@ -31,8 +31,8 @@ export interface Machine {
   /** The API socket for clients. */
   readonly socket: string;
   /** The leader addresses that the node's Raft announced to its worker, in order. */
-  readonly told: readonly string[];
-  readonly ask: (method: string, path: string, body?: unknown) => Promise<Reply>;
+  readonly announcedLeaders: readonly string[];
+  readonly request: (method: string, path: string, body?: unknown) => Promise<Reply>;
   /**
    * Stops the node as abruptly as possible within one process. Other nodes are not notified, and leadership is not
    * transferred.
@@ -52,11 +52,11 @@ interface Reply {
  * In-process nodes on the loopback interface, each with a port, a state directory and an in-memory engine. Their
  * containers have no network.
  */
-export class World {
+export class TestCluster {
   readonly directory = mkdtempSync(join(tmpdir(), "skein-world-"));
   /** Replaces /run, which is not a tmpfs on every test host. */
   readonly #memory = join("/dev/shm", basename(this.directory));
-  readonly #machines = new Map<string, Machine>();
+  readonly #machines = new Map<string, TestNode>();
   readonly #engines = new Map<string, MemoryEngine>();
   readonly #ports = new Map<string, number>();
   readonly #logs: string[] = [];
@@ -69,7 +69,7 @@ export class World {
   }
 
   /** Starts a node. If a stopped node has this name, restarts it with its containers intact. */
-  async start(name: string): Promise<Machine> {
+  async start(name: string): Promise<TestNode> {
     const port = this.#ports.get(name) ?? (await freePort());
     const engine = this.#engines.get(name) ?? new MemoryEngine();
     this.#ports.set(name, port);
@@ -83,7 +83,7 @@ export class World {
     const onFatal = (error: unknown): void => print(`FATAL ${error instanceof Error ? error.stack : error}\n`);
     const socket = join(this.directory, `${name}.sock`);
     const engineSocket = `${socket}.engine`;
-    const basis = {
+    const common = {
       stateDir,
       engineSocket,
       log,
@@ -93,14 +93,17 @@ export class World {
       describe: async () => this.#customize(name, await describe(engine)),
     };
     const parts: { api?: Api } = {};
-    const told: string[] = [];
+    const announcedLeaders: string[] = [];
     const node = new SwarmNode({
-      ...basis,
+      ...common,
       credentialsDir: join(this.#memory, name),
-      startWorker: listening(workerStarter({ ...basis, socket, engine, dataplane: noDataplane }), told),
-      keepContainers: containerKeeper({ ...basis, engine, dataplane: noDataplane }),
-      handle: (handed, signal) =>
-        parts.api?.handle(handed, signal) ?? Promise.reject(new Error("the API is not initialized yet")),
+      startWorker: recordLeaders(
+        createWorkerStarter({ ...common, socket, engine, dataplane: noDataplane }),
+        announcedLeaders,
+      ),
+      keepContainers: createContainerKeeper({ ...common, engine, dataplane: noDataplane }),
+      handle: (forwarded, signal) =>
+        parts.api?.handle(forwarded, signal) ?? Promise.reject(new Error("the API is not initialized yet")),
       defaults: { advertise: `127.0.0.1:${port}`, dataPath: "", listen: `127.0.0.1:${port}` },
       cleanUp: () => Promise.resolve(),
     });
@@ -108,7 +111,7 @@ export class World {
     parts.api = api;
     await node.resume();
     await api.listen(socket);
-    const machine: Machine = {
+    const testNode: TestNode = {
       name,
       address: `127.0.0.1:${port}`,
       stateDir,
@@ -116,16 +119,16 @@ export class World {
       engine,
       engineSocket,
       socket,
-      told,
-      ask: (method, path, body) => ask(socket, method, path, body),
+      announcedLeaders,
+      request: (method, path, body) => ask(socket, method, path, body),
       stop: async () => {
         this.#machines.delete(name);
         await api.close();
         await node.stop({ handOver: false });
       },
     };
-    this.#machines.set(name, machine);
-    return machine;
+    this.#machines.set(name, testNode);
+    return testNode;
   }
 
   /** Adds a marker line to the cluster's log. */
@@ -139,10 +142,10 @@ export class World {
   }
 
   async close(): Promise<void> {
-    for (const machine of [...this.#machines.values()]) await machine.stop();
+    for (const testNode of [...this.#machines.values()]) await testNode.stop();
     for (const name of this.#ports.keys()) {
       for (const kind of ["worker", "secrets"] as const)
-        rmSync(memoryFolder(join(this.directory, name), kind), removal);
+        rmSync(memoryDirectory(join(this.directory, name), kind), removal);
     }
     for (const directory of [this.#memory, this.directory]) rmSync(directory, removal);
   }
@@ -151,11 +154,11 @@ export class World {
 const removal = { recursive: true, force: true } as const;
 
 /** Wraps a worker factory to record the leader addresses that the worker receives. */
-function listening(start: StartWorker, told: string[]): StartWorker {
+function recordLeaders(start: StartWorker, announcedLeaders: string[]): StartWorker {
   return async (context) => {
     const part = await start(context);
     const reconsider = (leader: string): void => {
-      told.push(leader);
+      announcedLeaders.push(leader);
       part.reconsider(leader);
     };
     return { ...part, reconsider };
@@ -163,14 +166,17 @@ function listening(start: StartWorker, told: string[]): StartWorker {
 }
 
 /** Polls until `check` returns a value. Throws after 45 seconds, with `description` in the message. */
-export async function until<Value>(what: string, look: () => Promise<Value | undefined | false>): Promise<Value> {
+export async function until<Value>(
+  description: string,
+  check: () => Promise<Value | undefined | false>,
+): Promise<Value> {
   const deadline = AbortSignal.timeout(45_000);
-  const pauseMs = 20;
+  const pollMs = 20;
   for (;;) {
-    const value = await look();
+    const value = await check();
     if (value !== undefined && value !== false) return value;
-    await wait(pauseMs, deadline).catch(() => {
-      throw new Error(`timed out waiting for ${what}`);
+    await wait(pollMs, deadline).catch(() => {
+      throw new Error(`timed out waiting for ${description}`);
     });
   }
 }

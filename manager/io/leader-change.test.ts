@@ -1,41 +1,41 @@
 import { writeFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { skein } from "../../cli/test/session.ts";
-import { inNewWorlds } from "../../daemon/test/new-worlds.ts";
-import { type Machine, until, type World } from "../../daemon/test/world.ts";
+import { useTestCluster } from "../../daemon/test/new-worlds.ts";
+import { type TestCluster, type TestNode, until } from "../../daemon/test/world.ts";
 
-let world: World;
-inNewWorlds((fresh) => {
+let world: TestCluster;
+useTestCluster((fresh) => {
   world = fresh;
 });
 
 const service = (name: string) => ({ Name: name, TaskTemplate: { ContainerSpec: { Image: "busybox" } } });
 
 /** Starts three managers and returns the leader first. */
-async function threeManagers(): Promise<readonly [Machine, Machine, Machine]> {
+async function threeManagers(): Promise<readonly [TestNode, TestNode, TestNode]> {
   const first = await world.start("m1");
-  await first.ask("POST", "/swarm/init", {});
-  const JoinToken = (await first.ask("GET", "/swarm")).body.JoinTokens.Manager;
+  await first.request("POST", "/swarm/init", {});
+  const JoinToken = (await first.request("GET", "/swarm")).body.JoinTokens.Manager;
   const others = [await world.start("m2"), await world.start("m3")] as const;
-  for (const { ask } of others) {
+  for (const { request: ask } of others) {
     expect((await ask("POST", "/swarm/join", { RemoteAddrs: [first.address], JoinToken })).status).toBe(200);
   }
   for (const { engine } of [first, ...others]) engine.images.add("busybox:latest");
   return [first, ...others];
 }
 
-const namesAt = async (machine: Machine): Promise<readonly string[]> =>
-  (await machine.ask("GET", "/services")).body.map(({ Spec }: { Spec: { Name: string } }) => Spec.Name);
+const namesAt = async (machine: TestNode): Promise<readonly string[]> =>
+  (await machine.request("GET", "/services")).body.map(({ Spec }: { Spec: { Name: string } }) => Spec.Name);
 
 describe("without a quorum", () => {
   test("blocks reads and writes on the leader until quorum returns, and applies each write once", async () => {
     const [first, second, third] = await threeManagers();
     await second.stop();
     await third.stop();
-    const change = first.ask("POST", "/services/create", service("web"));
-    await until("its leadership to be over", async () => !first.node.leads);
-    const read = first.ask("GET", "/services");
-    const early = first.ask("POST", "/services/create", service("later"));
+    const change = first.request("POST", "/services/create", service("web"));
+    await until("its leadership to be over", async () => !first.node.isLeader);
+    const read = first.request("GET", "/services");
+    const early = first.request("POST", "/services/create", service("later"));
     await world.start("m2");
     expect(await change).toMatchObject({ status: 201, body: { ID: expect.stringMatching(/^\w{25}$/) } });
     expect(await early).toMatchObject({ status: 201 });
@@ -47,7 +47,7 @@ describe("without a quorum", () => {
     const [first, second, third] = await threeManagers();
     await second.stop();
     await third.stop();
-    await until("its leadership to be over", async () => !first.node.leads);
+    await until("its leadership to be over", async () => !first.node.isLeader);
     const info = {
       Swarm: {
         ControlAvailable: true,
@@ -55,18 +55,18 @@ describe("without a quorum", () => {
         Error: expect.stringContaining("does not have a leader"),
       },
     };
-    expect((await first.ask("GET", "/info")).body).toMatchObject(info);
+    expect((await first.request("GET", "/info")).body).toMatchObject(info);
     await first.stop();
     const again = await world.start("m1");
-    const leave = await again.ask("POST", "/swarm/leave");
+    const leave = await again.request("POST", "/swarm/leave");
     expect(leave.body.message).toContain("leaving erases this manager's copy of the swarm state");
-    expect((await again.ask("GET", "/info")).body).toMatchObject(info);
+    expect((await again.request("GET", "/info")).body).toMatchObject(info);
   });
 });
 
 describe("the skein command", () => {
   const create = ["service", "create", "--no-resolve-image", "--name", "web", "--update-monitor", "1s", "busybox"];
-  const runOn = ({ socket }: Machine, words: readonly string[]) =>
+  const runOn = ({ socket }: TestNode, words: readonly string[]) =>
     skein(words, { host: `unix://${socket}`, now: () => performance.now() });
 
   test("keeps waiting while its manager restarts and there is no leader", async () => {
@@ -75,7 +75,7 @@ describe("the skein command", () => {
     await until("the service to be there", async () => (await namesAt(first)).includes("web"));
     await second.stop();
     await third.stop();
-    await until("the leadership to be over", async () => !first.node.leads);
+    await until("the leadership to be over", async () => !first.node.isLeader);
     await world.start("m2");
     const { exitCode, stdout, stderr } = await created;
     expect({ exitCode, stderr }).toEqual({
@@ -102,7 +102,7 @@ describe("the skein command", () => {
     await second.stop();
     await third.stop();
     const created = runOn(first, ["service", "create", "--detach", ...create.slice(2)]);
-    await until("its leadership to be over", async () => !first.node.leads);
+    await until("its leadership to be over", async () => !first.node.isLeader);
     await first.stop();
     for (const name of ["m1", "m2"]) await world.start(name);
     expect(await created).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/^\w{25}\n$/) });
@@ -114,7 +114,7 @@ describe("the skein command", () => {
     const [first, second, third] = await threeManagers();
     await second.stop();
     await third.stop();
-    await until("its leadership to be over", async () => !first.node.leads);
+    await until("its leadership to be over", async () => !first.node.isLeader);
     const file = `${world.directory}/compose.yml`;
     writeFileSync(file, "services: { a: { image: busybox } }");
     const { exitCode, stderr } = await runOn(first, ["stack", "deploy", "-c", file, "shop"]);

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
-import { World } from "../../daemon/test/world.ts";
+import { TestCluster } from "../../daemon/test/world.ts";
 import { AgedCluster } from "./aged-cluster.ts";
 
 /** CPU time instead of elapsed time, because elections and timeouts take equally long at every size. */
 async function measure(scale: number): Promise<{ cpuSeconds: number; peakMiB: number }> {
-  const world = new World();
+  const world = new TestCluster();
   let cpuSeconds = 0;
   try {
     for (const [name, step] of new AgedCluster(world, scale).steps) {

@@ -1,10 +1,10 @@
 import { test } from "vitest";
-import { inNewWorlds } from "../../daemon/test/new-worlds.ts";
-import type { World } from "../../daemon/test/world.ts";
+import { useTestCluster } from "../../daemon/test/new-worlds.ts";
+import type { TestCluster } from "../../daemon/test/world.ts";
 import { AgedCluster } from "./aged-cluster.ts";
 
-let world: World;
-inNewWorlds((fresh) => {
+let world: TestCluster;
+useTestCluster((fresh) => {
   world = fresh;
 });
 

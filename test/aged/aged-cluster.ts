@@ -5,7 +5,7 @@ import { fileURLToPath } from "node:url";
 import { expect } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
 import { skein } from "../../cli/test/session.ts";
-import type { Machine, World } from "../../daemon/test/world.ts";
+import type { TestCluster, TestNode } from "../../daemon/test/world.ts";
 import { create, createData, createServices } from "./objects.ts";
 import { digestState } from "./state-digest.ts";
 
@@ -16,15 +16,15 @@ const fixture = fileURLToPath(new URL("../data/large-snapshot-6b3cf54.tgz", impo
  * Engines are in memory. `scale` multiplies the number of objects and of changes.
  */
 export class AgedCluster {
-  readonly #world: World;
+  readonly #world: TestCluster;
   readonly #scale: number;
-  readonly #managers = new Map<string, Machine>();
-  #worker: Machine | undefined;
+  readonly #managers = new Map<string, TestNode>();
+  #worker: TestNode | undefined;
   /** The state that every manager must have after each step. */
   #expected: readonly string[] = [];
   #changes = 0;
 
-  constructor(world: World, scale: number) {
+  constructor(world: TestCluster, scale: number) {
     this.#world = world;
     this.#scale = scale;
   }
@@ -58,7 +58,7 @@ export class AgedCluster {
     const manager = await this.#start("m1");
     await this.#check();
     const move = { ForceNewCluster: true, AdvertiseAddr: manager.address, ListenAddr: manager.address };
-    expect(await manager.ask("POST", "/swarm/init", move)).toMatchObject({ status: 200 });
+    expect(await manager.request("POST", "/swarm/init", move)).toMatchObject({ status: 200 });
   }
 
   async #grow(): Promise<void> {
@@ -82,7 +82,7 @@ export class AgedCluster {
       },
     });
     const tasks = `/tasks?filters=${JSON.stringify({ service: ["running"] })}`;
-    const states = async () => (await leader.ask("GET", tasks)).body.map((task: Task) => task.Status.State);
+    const states = async () => (await leader.request("GET", tasks)).body.map((task: Task) => task.Status.State);
     await expect.poll(states, this.#polling).toEqual(Array(10).fill("running"));
     this.#expected = digestOf(leader);
   }
@@ -141,7 +141,9 @@ export class AgedCluster {
     await this.#restartAll();
     const leader = await this.#leader();
     const worker = `/nodes/${this.#worker?.node.state().nodeId}`;
-    await expect.poll(async () => (await leader.ask("GET", worker)).body.Status?.State, this.#polling).toBe("ready");
+    await expect
+      .poll(async () => (await leader.request("GET", worker)).body.Status?.State, this.#polling)
+      .toBe("ready");
   }
 
   /** The cluster accepts writes, every manager has the expected state, and no container was restarted. */
@@ -150,7 +152,7 @@ export class AgedCluster {
     await this.#churn(2, 10);
     for (const manager of this.#managers.values()) {
       // A follower's read waits for the leader's commit index.
-      await expect.poll(async () => (await manager.ask("GET", "/swarm")).status, this.#polling).toBe(200);
+      await expect.poll(async () => (await manager.request("GET", "/swarm")).status, this.#polling).toBe(200);
       await expect.poll(() => digestOf(manager), { ...this.#polling, interval: 1_000 }).toEqual(this.#expected);
     }
     const calls = this.#worker?.engine.calls.filter((call) => /^(start|stop)/.test(call));
@@ -164,11 +166,11 @@ export class AgedCluster {
     for (let done = 0; done < entries; done += 2) {
       this.#changes += 1;
       const id = await createData(leader, "configs", `change-${this.#changes}`, bytes);
-      expect((await leader.ask("DELETE", `/configs/${id}`)).status).toBe(204);
+      expect((await leader.request("DELETE", `/configs/${id}`)).status).toBe(204);
     }
   }
 
-  async #leader(): Promise<Machine> {
+  async #leader(): Promise<TestNode> {
     const find = () =>
       [...this.#managers.values()].find(
         ({ node }) => node.presumedLeader() !== undefined && node.state().local === "active",
@@ -177,11 +179,11 @@ export class AgedCluster {
     return assertPresent(find(), "the leader");
   }
 
-  async #join(name: string, role: "Manager" | "Worker"): Promise<Machine> {
+  async #join(name: string, role: "Manager" | "Worker"): Promise<TestNode> {
     const leader = await this.#leader();
     const machine = await this.#world.start(name);
-    const token = (await leader.ask("GET", "/swarm")).body.JoinTokens[role];
-    const { status, body } = await machine.ask("POST", "/swarm/join", {
+    const token = (await leader.request("GET", "/swarm")).body.JoinTokens[role];
+    const { status, body } = await machine.request("POST", "/swarm/join", {
       RemoteAddrs: [leader.address],
       JoinToken: token,
     });
@@ -191,7 +193,7 @@ export class AgedCluster {
     return machine;
   }
 
-  async #start(name: string): Promise<Machine> {
+  async #start(name: string): Promise<TestNode> {
     const manager = await this.#world.start(name);
     this.#managers.set(name, manager);
     return manager;
@@ -202,7 +204,7 @@ export class AgedCluster {
     this.#managers.delete(name);
   }
 
-  async #run({ socket }: Machine, ...words: string[]): Promise<string> {
+  async #run({ socket }: TestNode, ...words: string[]): Promise<string> {
     const { exitCode, stdout, stderr } = await skein(words, {
       host: `unix://${socket}`,
       directory: this.#world.directory,
@@ -229,6 +231,6 @@ interface Task {
   readonly Status: { readonly State: string };
 }
 
-function digestOf({ node }: Machine): readonly string[] {
+function digestOf({ node }: TestNode): readonly string[] {
   return digestState(assertPresent(node.appliedRows(), "a manager's state"));
 }

@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import type { Machine } from "../../daemon/test/world.ts";
+import type { TestNode } from "../../daemon/test/world.ts";
 import { FakeEngine } from "../../manager/api/test/fake-engine.ts";
 
 /** Creates an object through the API and returns its id. */
-export async function create(manager: Machine, kind: string, spec: object): Promise<string> {
-  const { status, body } = await manager.ask("POST", `/${kind}/create`, spec);
+export async function create(manager: TestNode, kind: string, spec: object): Promise<string> {
+  const { status, body } = await manager.request("POST", `/${kind}/create`, spec);
   assert.equal(status, 201, `POST /${kind}/create: ${JSON.stringify(body)}`);
   return body.ID ?? body.Id;
 }
 
 export function createData(
-  manager: Machine,
+  manager: TestNode,
   kind: "secrets" | "configs",
   Name: string,
   bytes: number,
@@ -23,7 +23,7 @@ export function createData(
  * Creates 100 networks, and 300 services with different specs and 10 tasks each. The tasks stay pending, so that they
  * are part of the state without needing 3,000 containers.
  */
-export async function createServices(manager: Machine, prefix: string): Promise<void> {
+export async function createServices(manager: TestNode, prefix: string): Promise<void> {
   // Creating a network checks that the node's own engine has none with that name.
   const engine = new FakeEngine();
   await engine.listen(manager.engineSocket);

@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { credentials } from "@grpc/grpc-js";
 import { assertPresent } from "../../base/assert.ts";
-import { until, World } from "../../daemon/test/world.ts";
+import { TestCluster, until } from "../../daemon/test/world.ts";
 import { Store } from "../../manager/io/store.ts";
 import { startRaft } from "../../raft/io/raft-node.ts";
 import { createData, createServices } from "./objects.ts";
@@ -16,10 +16,10 @@ import { digestState } from "./state-digest.ts";
  * there under `faketime -f -120d`, so that the node's certificate has expired as well.
  */
 
-const world = new World();
+const world = new TestCluster();
 try {
   const manager = await world.start("m1");
-  await manager.ask("POST", "/swarm/init", { AdvertiseAddr: "127.0.0.1:2377", ListenAddr: "127.0.0.1:2377" });
+  await manager.request("POST", "/swarm/init", { AdvertiseAddr: "127.0.0.1:2377", ListenAddr: "127.0.0.1:2377" });
   await createServices(manager, "old");
   await createData(manager, "configs", "old-config", 400_000);
   await createData(manager, "secrets", "old-secret", 200_000);

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
 import { docker } from "../../cli/test/cluster.ts";
 import { parseFlags, unknownVariables } from "../../daemon/flags.ts";
-import { openSecurely } from "../../daemon/test/remote-endpoint.ts";
+import { openTlsRequest } from "../../daemon/test/remote-endpoint.ts";
 import { trustRoot } from "../../daemon/test/rotation.ts";
 import { serveOverTcp } from "../../daemon/test/serve-over-tcp.ts";
 import { until } from "../../daemon/test/world.ts";
@@ -61,7 +61,7 @@ async function runDaemonSettings({ text }: CodeBlock, cluster: ExampleCluster): 
   const manager = cluster.machine("m1");
   expect(parsed.settings.tls).toBeDefined();
   const api = await serveOverTcp(cluster.world, manager, parsed.settings.tls);
-  const response = await openSecurely({ port: api.port, ca: await trustRoot(manager), path: "/nodes" }).finally(() =>
+  const response = await openTlsRequest({ port: api.port, ca: await trustRoot(manager), path: "/nodes" }).finally(() =>
     api.close(),
   );
   expect(response.resume().statusCode).toBe(401);

@@ -3,9 +3,9 @@ import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { dirname } from "node:path";
-import { joined } from "../../daemon/test/rotation.ts";
+import { joinSwarm } from "../../daemon/test/rotation.ts";
 import { serveOverTcp } from "../../daemon/test/serve-over-tcp.ts";
-import { type Machine, until, World } from "../../daemon/test/world.ts";
+import { TestCluster, type TestNode, until } from "../../daemon/test/world.ts";
 import { attempt } from "../../deploy/tools/command.ts";
 import { FakeEngine } from "../../manager/api/test/fake-engine.ts";
 import { apiLabel } from "../../model/node/node.ts";
@@ -25,7 +25,7 @@ DOCKER_HOST=unix://$SOCKET exec sh -c "$*"
 
 /** Real managers and workers in this process, with engines in memory. The real docker and skein commands run against them. */
 export class ExampleCluster {
-  readonly world = new World((name, description) => ({
+  readonly world = new TestCluster((name, description) => ({
     ...description,
     hostname: name,
     engineLabels: { ...description.engineLabels, ...(name === "m1" && { [apiLabel]: `tcp://${this.apiAddress}` }) },
@@ -34,7 +34,7 @@ export class ExampleCluster {
   }));
   /** The address of m1's API over TLS. */
   apiAddress = "";
-  readonly #machines = new Map<string, Machine>();
+  readonly #machines = new Map<string, TestNode>();
   readonly #cleanups = new AsyncDisposableStack();
 
   static async start({ withoutSwarm = false } = {}): Promise<ExampleCluster> {
@@ -46,7 +46,7 @@ export class ExampleCluster {
     return cluster;
   }
 
-  machine(name: string): Machine {
+  machine(name: string): TestNode {
     const machine = this.#machines.get(name);
     if (machine === undefined) throw new Error(`there is no node ${name}`);
     return machine;
@@ -131,9 +131,9 @@ export class ExampleCluster {
     this.#cleanups.defer(() => api.close());
     this.apiAddress = `127.0.0.1:${api.port}`;
     if (withoutSwarm) return;
-    await manager.ask("POST", "/swarm/init", {});
-    const { Worker } = (await manager.ask("GET", "/swarm")).body.JoinTokens;
-    for (const name of ["w1", "w2"]) await joined(this.machine(name), manager, Worker);
+    await manager.request("POST", "/swarm/init", {});
+    const { Worker } = (await manager.request("GET", "/swarm")).body.JoinTokens;
+    for (const name of ["w1", "w2"]) await joinSwarm(this.machine(name), manager, Worker);
     await until("all nodes to be ready", async () =>
       [...(manager.node.appliedRows()?.nodes() ?? [])].every(({ status }) => status.state === "ready"),
     );

@@ -1,9 +1,9 @@
 import { join } from "node:path";
 import { realClock, realRandom } from "../../../base/io/real.ts";
-import type { EnrolRequest } from "../../../daemon/enrol.ts";
+import type { EnrollRequest } from "../../../daemon/enrol.ts";
 import { createLogger } from "../../../daemon/log.ts";
 import { SwarmNode } from "../../../daemon/node.ts";
-import { containerKeeper, describe, workerStarter } from "../../../daemon/start-worker.ts";
+import { createContainerKeeper, createWorkerStarter, describe } from "../../../daemon/start-worker.ts";
 import { noDataplane } from "../../../worker/dataplane.ts";
 import { MemoryEngine } from "../../../worker/engine/memory.ts";
 import { benchImage } from "../rest.ts";
@@ -12,7 +12,7 @@ import { benchImage } from "../rest.ts";
 export async function joinFullWorker(
   folder: string,
   name: string,
-  { remote, token, availability, dataPathAddress }: Omit<EnrolRequest, "signal" | "description">,
+  { remote, token, availability, dataPathAddress }: Omit<EnrollRequest, "signal" | "description">,
 ): Promise<string> {
   const engine = new MemoryEngine();
   engine.images.add(benchImage);
@@ -33,8 +33,8 @@ export async function joinFullWorker(
   };
   const node = new SwarmNode({
     ...basis,
-    startWorker: workerStarter({ ...basis, engine, dataplane: noDataplane }),
-    keepContainers: containerKeeper({ ...basis, engine, dataplane: noDataplane }),
+    startWorker: createWorkerStarter({ ...basis, engine, dataplane: noDataplane }),
+    keepContainers: createContainerKeeper({ ...basis, engine, dataplane: noDataplane }),
     handle: () => Promise.reject(new Error("a worker answers no clients")),
     defaults: { advertise: `${dataPathAddress}:2377`, dataPath: "", listen: `${dataPathAddress}:2377` },
     cleanUp: () => Promise.resolve(),

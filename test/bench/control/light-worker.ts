@@ -1,7 +1,7 @@
 import { assertPresent } from "../../../base/assert.ts";
 import { never } from "../../../base/clock.ts";
 import { realClock, realRandom } from "../../../base/io/real.ts";
-import { type EnrolRequest, enrol } from "../../../daemon/enrol.ts";
+import { type EnrollRequest, enroll } from "../../../daemon/enrol.ts";
 import { Trust } from "../../../manager/io/trust.ts";
 import type { NodeDescription } from "../../../model/node/node.ts";
 import { type AssignmentItem, type Assignments, getItemKey, type TaskItem } from "../../../model/task/assignment.ts";
@@ -31,8 +31,8 @@ export class LightWorker {
   }
 
   /** Enrols, and resolves with the node's id once the leader has sent the assignments. */
-  async join(request: Omit<EnrolRequest, "signal" | "description">, description: NodeDescription): Promise<string> {
-    const certified = await enrol({ ...request, description, signal: AbortSignal.timeout(joinSeconds * 1000) });
+  async join(request: Omit<EnrollRequest, "signal" | "description">, description: NodeDescription): Promise<string> {
+    const certified = await enroll({ ...request, description, signal: AbortSignal.timeout(joinSeconds * 1000) });
     const trust = new Trust(certified);
     const joined = Promise.withResolvers<void>();
     const session = new Session({

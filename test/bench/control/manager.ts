@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { realClock, realRandom } from "../../../base/io/real.ts";
 import { createLogger } from "../../../daemon/log.ts";
 import { SwarmNode } from "../../../daemon/node.ts";
-import { containerKeeper, describe, workerStarter } from "../../../daemon/start-worker.ts";
+import { createContainerKeeper, createWorkerStarter, describe } from "../../../daemon/start-worker.ts";
 import { type Api, createApi } from "../../../manager/api/api.ts";
 import { serve, setupOf } from "../../../raft/bench/ipc.ts";
 import { noDataplane } from "../../../worker/dataplane.ts";
@@ -60,8 +60,8 @@ async function start(): Promise<void> {
   const parts: { api?: Api } = {};
   const node = new SwarmNode({
     ...basis,
-    startWorker: workerStarter({ ...basis, socket: setup.socket, engine, dataplane: noDataplane }),
-    keepContainers: containerKeeper({ ...basis, engine, dataplane: noDataplane }),
+    startWorker: createWorkerStarter({ ...basis, socket: setup.socket, engine, dataplane: noDataplane }),
+    keepContainers: createContainerKeeper({ ...basis, engine, dataplane: noDataplane }),
     handle: (handed, signal) => parts.api?.handle(handed, signal) ?? Promise.reject(new Error("no api yet")),
     defaults: { advertise: setup.address, dataPath: "", listen: setup.address },
     cleanUp: () => Promise.resolve(),
