@@ -88,7 +88,7 @@ describe.runIf(isHere)("the docker CLI", () => {
     expect(out).toMatch(/nodetwonodetwonodetwonode\s+two\s+Ready\s+Active\s+20\.10\.24/);
   });
 
-  test("over ssh, with the socket's path in the address as OPERATIONS.md has it", async () => {
+  test("over ssh, with the socket's path in the address as documented in docs/guides/security.md", async () => {
     // A fake ssh, which runs the command on this machine.
     const program = '#!/bin/sh\nwhile [ "$1" != -- ]; do shift; done\nshift 2\nunset DOCKER_HOST\nexec sh -c "$*"\n';
     await writeFile(`${endpoint.folder}/ssh`, program, { mode: 0o755 });

@@ -124,7 +124,7 @@ test("the relay answers with metrics, whatever it is asked for", async () => {
 });
 
 test("every alert in the manual's table has a rule", () => {
-  const table = /^\| alert .*?\n\n/ms.exec(read("../../../docs/OPERATIONS.md"))?.[0] ?? "";
+  const table = /^\| Expression .*/ms.exec(read("../../../docs/guides/monitoring.md"))?.[0] ?? "";
   const meant = [...table.matchAll(/^\| `(.+?)`/gm)].map(([, query = ""]) => query.replaceAll("\\|", "|"));
   expect(meant).not.toEqual([]);
   expect(meant.filter((query) => !read("rules.yml").includes(`expr: ${query}\n`))).toEqual([]);

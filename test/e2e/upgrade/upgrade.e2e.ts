@@ -19,7 +19,7 @@ import {
 } from "../world.ts";
 import { formerSkeind } from "./former-version.ts";
 
-/* A running cluster of the former version is upgraded as docs/OPERATIONS.md says, and taken back. */
+/* A running cluster of the former version is upgraded as docs/guides/upgrades.md says, and taken back. */
 
 const today = `${root}/bin/skeind`;
 let former: string;
