@@ -1,58 +1,54 @@
 import { globSync, readFileSync } from "node:fs";
-import { fileURLToPath } from "node:url";
 import { beforeAll, expect, test } from "vitest";
-import { commands, type Entry, isGroup } from "../cli/commands.ts";
-import { parseFlags } from "../daemon/flags.ts";
+import { commands, isGroup } from "../cli/commands.ts";
+import { root } from "./docs/code-blocks.ts";
+import { readCliHelp, readDaemonHelp } from "./docs/help-texts.ts";
 
-/* What the docs tell people to type has to exist. */
+/* Checks that the commands, flags and npm scripts that the documentation mentions exist. */
 
-const root = fileURLToPath(new URL("../", import.meta.url));
-const pages = ["README.md", ...globSync("docs/**/*.md", { cwd: root })];
-const texts = pages.map((path) => ({ path, text: readFileSync(root + path, "utf8") }));
-/** Every command with its --help, by its words. */
-const helps = new Map<string, string>();
+const pages = ["README.md", ...globSync("docs/**/*.md", { cwd: root })].map((path) => ({
+  path,
+  text: readFileSync(`${root}/${path}`, "utf8"),
+}));
+/** Flags of other programs that the guides mention. */
+const foreignFlags = new Set<string>([]);
+let helpTexts: ReadonlyMap<string, string>;
 
 beforeAll(async () => {
-  const entries = Object.entries(commands).flatMap(([word, entry]): [string, Entry][] =>
-    isGroup(entry) ? Object.entries(entry.commands).map(([next, one]) => [`${word} ${next}`, one]) : [[word, entry]],
-  );
-  for (const [words, entry] of entries) {
-    const terminal = { print: (text) => helps.set(words, text) };
-    await (await entry.load()).execute({ terminal } as never, ["--help"]);
-  }
+  helpTexts = await readCliHelp();
 }, 60_000);
 
-test("every command of skein exists", () => {
-  const typed = texts.flatMap(({ path, text }) =>
-    [...text.matchAll(/(?:^|`)skein ([a-z]+)(?: ([a-z-]+))?/gm)].map(([, first = "", second = ""]) => ({
+test("every skein command in the docs exists", () => {
+  const mentions = pages.flatMap(({ path, text }) =>
+    [...text.matchAll(/(?:^|`|\$ )skein ([a-z]+)(?: ([a-z][a-z-]*))?/gm)].map(([, command = "", subcommand = ""]) => ({
       path,
-      first,
-      second,
+      command,
+      subcommand,
     })),
   );
-  expect(typed.length).toBeGreaterThan(50);
-  const wrong = typed.filter(({ first, second }) => {
-    const entry = commands[first];
-    return entry === undefined || (isGroup(entry) && second !== "" && !helps.has(`${first} ${second}`));
+  expect(mentions.length).toBeGreaterThan(50);
+  const unknown = mentions.filter(({ command, subcommand }) => {
+    const entry = commands[command];
+    return entry === undefined || (isGroup(entry) && subcommand !== "" && !helpTexts.has(`${command} ${subcommand}`));
   });
-  expect(wrong).toEqual([]);
+  expect(unknown).toEqual([]);
 });
 
-test("every flag in the operators' pages is one of skeind's or of skein's", () => {
-  const daemon = parseFlags(["--help"], {});
-  const known = [daemon.kind === "say" ? daemon.text : "", ...helps.values()].join("\n");
-  const operators = texts.filter(({ path }) => /OPERATIONS|security/.test(path));
-  const named = operators.flatMap(({ path, text }) =>
-    [...text.matchAll(/`(--[a-z-]+)`/g)].map(([, flag = ""]) => ({ path, flag })),
+test("every flag in the guides is a flag of skein or skeind", () => {
+  const allHelp = [readDaemonHelp(), ...helpTexts.values()].join("\n");
+  const mentions = pages
+    .filter(({ path }) => /^docs\/(guides\/|getting-started|troubleshooting)/.test(path))
+    .flatMap(({ path, text }) => [...text.matchAll(/`(--[a-z-]+)`/g)].map(([, flag = ""]) => ({ path, flag })));
+  expect(mentions.length).toBeGreaterThan(10);
+  expect(mentions.filter(({ flag }) => !(foreignFlags.has(flag) || new RegExp(`${flag}\\b`).test(allHelp)))).toEqual(
+    [],
   );
-  expect(named.length).toBeGreaterThan(10);
-  expect(named.filter(({ flag }) => !new RegExp(`${flag}\\b`).test(known))).toEqual([]);
 });
 
-test("every npm script exists", () => {
-  const { scripts } = JSON.parse(readFileSync(`${root}package.json`, "utf8")) as { scripts: object }; // The shape of npm's.
-  const named = texts.flatMap(({ path, text }) =>
+test("every npm script in the docs exists", () => {
+  const { scripts } = JSON.parse(readFileSync(`${root}/package.json`, "utf8")) as { scripts: object }; // npm validates this file.
+  const mentions = pages.flatMap(({ path, text }) =>
     [...text.matchAll(/npm run (?:--silent )?([a-z:-]+)/g)].map(([, name = ""]) => ({ path, name })),
   );
-  expect(named.filter(({ name }) => !(name in scripts))).toEqual([]);
+  expect(mentions.filter(({ name }) => !(name in scripts))).toEqual([]);
 });

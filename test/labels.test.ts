@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { loadCompose } from "../cli/compose/load.ts";
 import { skeinLabels } from "../cli/compose/skein-keys.ts";
 
-/* Checks that docs/reference/labels.md names every label that the code knows, and no other. */
+/* Checks that docs/reference/labels.md lists exactly the labels that the code uses. */
 
 const root = fileURLToPath(new URL("../", import.meta.url));
 const page = readFileSync(`${root}docs/reference/labels.md`, "utf8");
@@ -16,21 +16,21 @@ const cells = rows.map((row) =>
     .slice(1, -1)
     .map((cell) => cell.trim()),
 );
-const documented = cells.map(([label = ""]) => label.replaceAll("`", ""));
+const documentedLabels = cells.map(([label = ""]) => label.replaceAll("`", ""));
 
-test("every label in the code has its row, and every row its label", () => {
-  expect(documented).toEqual([...new Set(documented)]);
-  expect([...documented].sort()).toEqual(labelsInCode());
+test("documents every label in the code exactly once, and no other labels", () => {
+  expect(documentedLabels).toEqual([...new Set(documentedLabels)]);
+  expect([...documentedLabels].sort()).toEqual(findLabelsInCode());
 });
 
-test("a row has a default and a line on what it does", () => {
-  for (const [, ...more] of cells) {
-    expect(more).toHaveLength(2);
-    expect(more.every((cell) => cell !== "")).toBe(true);
+test("gives a default and a description for every label", () => {
+  for (const [, ...details] of cells) {
+    expect(details).toHaveLength(2);
+    expect(details.every((cell) => cell !== "")).toBe(true);
   }
 });
 
-test("the page's example means what it says", () => {
+test("converts the page's x-skein example to the expected labels", () => {
   const [, example = ""] = /```yaml\n([\s\S]*?)```/.exec(page) ?? [];
   const files = [{ name: "compose.yaml", text: example }];
   const { compose } = loadCompose({ files, directory: "/stack", variables: {}, readText: () => "" });
@@ -40,16 +40,20 @@ test("the page's example means what it says", () => {
   });
 });
 
-/** Strings in the product's code that are a whole label. The name of its socket looks like one, and is left out. */
-function labelsInCode(): readonly string[] {
-  const listed = execFileSync("git", ["ls-files", "--cached", "--others", "--exclude-standard", "*.ts"], { cwd: root });
-  const product = /^(model|manager|worker|overlay-net|scheduler|cli|daemon)\//;
-  const files = String(listed)
+/** Returns the string literals in production code that are label names. Excludes "skein.sock", which is a file name. */
+function findLabelsInCode(): readonly string[] {
+  const fileList = execFileSync("git", ["ls-files", "--cached", "--others", "--exclude-standard", "*.ts"], {
+    cwd: root,
+  });
+  const productionPath = /^(model|manager|node|worker|overlay-net|scheduler|cli|daemon)\//;
+  const files = String(fileList)
     .split("\n")
-    .filter((file) => product.test(file) && !/\.(test|e2e|long)\.ts$|contract\.ts$|\/(scenario|test)\//.test(file));
-  const texts = files.map((file) => readFileSync(`${root}${file}`, "utf8"));
-  const found = texts.flatMap((text) =>
-    [...text.matchAll(/"(skein\.[a-z][a-z.-]*[a-z]\d?)"/g)].map(([, label = ""]) => label),
+    .filter(
+      (file) => productionPath.test(file) && !/\.(test|e2e|long)\.ts$|contract\.ts$|\/(scenario|test)\//.test(file),
+    );
+  const sources = files.map((file) => readFileSync(`${root}${file}`, "utf8"));
+  const labels = sources.flatMap((source) =>
+    [...source.matchAll(/"(skein\.[a-z][a-z.-]*[a-z]\d?)"/g)].map(([, label = ""]) => label),
   );
-  return [...new Set(found)].filter((label) => label !== "skein.sock").sort();
+  return [...new Set(labels)].filter((label) => label !== "skein.sock").sort();
 }

@@ -8,17 +8,17 @@ import { documentWith, everyKey, sentFor } from "./test/every-key.ts";
  * of every key: it is refused, causes a warning, or changes what managers are sent.
  */
 
-type Outcome = "yes" | "warning" | "refused" | "no need";
+type Outcome = "supported" | "warning" | "rejected" | "no effect";
 
 function outcomeOf(section: string, key: string, sample: unknown): Outcome {
   const before = sentFor(documentWith(section, key, undefined));
   const after = sentFor(documentWith(section, key, sample));
   if (after.problems !== "") {
     expect(after.problems).toMatch(/^compose\.yml:\d+:\d+ .*: ./);
-    return "refused";
+    return "rejected";
   }
   if (after.warnings.length > before.warnings.length) return "warning";
-  return isDeepStrictEqual(after, before) ? "no need" : "yes";
+  return isDeepStrictEqual(after, before) ? "no effect" : "supported";
 }
 
 const titles: Readonly<Record<string, string>> = {
@@ -59,7 +59,7 @@ test.each(everyKey)("%s: %s counts as docs/reference/compose.md says", (section,
   const rows = rowsOf(titles[section] ?? "");
   const outcomes = new Set(values.map((value) => outcomeOf(section, key, value)));
   // Some forms change nothing anyway, such as `command:` without a value.
-  if (outcomes.size > 1) outcomes.delete("no need");
+  if (outcomes.size > 1) outcomes.delete("no effect");
   expect([...outcomes]).toEqual([rows.get(rowFor(key, rows) ?? "")]);
 });
 

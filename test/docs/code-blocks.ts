@@ -3,24 +3,27 @@ import { fileURLToPath } from "node:url";
 
 export const root = fileURLToPath(new URL("../../", import.meta.url)).replace(/\/$/, "");
 
+/** getting-started.long.ts runs the `console` blocks of this page. */
+export const tutorialPage = "docs/getting-started.md";
+
 export interface CodeBlock {
-  /** "docs/PAGE.md:LINE", for test titles and errors only: nothing else depends on where a block is. */
+  /** The page and line number, for test titles and error messages. */
   readonly location: string;
-  /** The word after the opening fence; empty if there is none. */
+  /** The language tag after the opening fence, or an empty string. */
   readonly language: string;
   readonly text: string;
-  /** From a comment `<!-- not run: REASON -->` directly above the block. */
+  /** The reason from a `<!-- not run: REASON -->` comment directly above the block. */
   readonly skipReason?: string;
 }
 
-/** The code blocks of README.md and of all pages under docs/. */
+/** Returns the code blocks of README.md and all pages under docs/. */
 export function readCodeBlocks(): readonly CodeBlock[] {
   const pages = ["README.md", ...globSync("docs/**/*.md", { cwd: root }).sort()];
   return pages.flatMap((page) => parseCodeBlocks(page, readFileSync(`${root}/${page}`, "utf8")));
 }
 
 const fenced = /^(?<indent> *)(?<fence>```+|~~~+)(?<language>\S*).*\n(?<body>[\s\S]*?)^ *\k<fence> *$/;
-/** Four spaces after an empty line, unless they continue a list item. */
+/** Matches lines that are indented by four spaces and follow an empty line, unless they continue a list item. */
 const indented = /(?<=^\S.*\n\n)(?<!^(?:[-*]|\d+\.) .*\n\n)(?<indentedBody>(?: {4}.*\n)+)/;
 const anyBlock = new RegExp(`${fenced.source}|${indented.source}`, "gm");
 
@@ -39,7 +42,7 @@ export function parseCodeBlocks(page: string, markdown: string): readonly CodeBl
   });
 }
 
-/** The commands of a shell block, without comments and with continuation lines joined. In a block with `$ ` prompts, other lines are output. */
+/** Splits a shell block into commands, joining continuation lines and dropping comments. If the block has `$ ` prompts, other lines are ignored. */
 export function splitCommands(text: string): readonly string[] {
   const lines = text.replace(/\\\n\s*/g, "").split("\n");
   const prompted = lines.filter((line) => line.startsWith("$ ")).map((line) => line.slice(2));

@@ -6,16 +6,21 @@ import { eventually, labName } from "../e2e/world.ts";
 import { readCodeBlocks } from "./code-blocks.ts";
 import { planBlock, retryFunction } from "./plan.ts";
 
-/* Runs the examples of the docs that need real engines. Each command runs inside a lab host, never on this machine. */
+/* Runs the documentation examples that need real Docker Engines. Every command runs inside a lab host, never directly on the test machine. */
 
 const lab = new Lab(`${labName.slice(0, 5)}doc`);
 const nodes = ["m1", "w1", "w2"] as const;
-/** The working directory, which all hosts see. It is removed with the lab. */
-const directory = (): string => `${lab.host("m1").stateDirectory}/examples`;
+/** Returns the working directory, which all hosts share. It is removed together with the lab. */
+const getWorkingDirectory = (): string => `${lab.host("m1").stateDirectory}/examples`;
 
 function execute(line: string): ReturnType<Lab["exec"]> {
   const [, node = "m1", command = line] = /^on (\w+) (.*)$/.exec(line) ?? [];
-  const script = [retryFunction, `cd ${directory()}`, `export STATE=${lab.host(node).stateDirectory}/skein`, command];
+  const script = [
+    retryFunction,
+    `cd ${getWorkingDirectory()}`,
+    `export STATE=${lab.host(node).stateDirectory}/skein`,
+    command,
+  ];
   return lab.exec(node, ["sh", "-ec", script.join("\n")]);
 }
 
@@ -23,11 +28,11 @@ beforeAll(async () => {
   await lab.down();
   const images = (await demoImages(() => undefined)).filter(({ name }) => name.startsWith("busybox"));
   await lab.up({ managers: 1, workers: 2, agents: true, images });
-  mkdirSync(directory());
+  mkdirSync(getWorkingDirectory());
 });
 afterAll(() => lab.down());
 
-// Several examples use the same names.
+// Clean up after each example, because several examples use the same object names.
 afterEach(async () => {
   await execute("docker service ls -q | xargs -r docker service rm; docker rm -f standalone");
   await eventually("all containers to be removed", async () => {

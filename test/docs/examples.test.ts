@@ -19,9 +19,9 @@ import { scenarioPreambles } from "./recipes.ts";
 /* Runs the code blocks of README.md and docs/. docs-examples.long.ts runs the blocks that need real engines. */
 
 const blocks = readCodeBlocks();
-const exampleMs = 240_000;
+const exampleTimeoutMs = 240_000;
 
-test("every code block is run, or is excluded with a reason", () => {
+test("every code block is either runnable or excluded with a reason", () => {
   expect(blocks.length).toBeGreaterThan(30);
   const problems = blocks.flatMap((block) => {
     try {
@@ -34,7 +34,7 @@ test("every code block is run, or is excluded with a reason", () => {
   expect(problems).toEqual([]);
 });
 
-test("the tests that cover excluded commands exist", () => {
+test("every test file that is listed as covering an excluded command exists", () => {
   const files = excludedCommands.flatMap(({ coveredBy }) => coveredBy ?? []);
   expect(files.filter((file) => !existsSync(`${root}/${file}`))).toEqual([]);
 });
@@ -67,7 +67,7 @@ async function runDaemonSettings({ text }: CodeBlock, cluster: ExampleCluster): 
   expect(response.resume().statusCode).toBe(401);
 }
 
-/** A real Prometheus must discover a task with the example's configuration. */
+/** Checks that a real Prometheus server discovers a task with the example's configuration. */
 async function runPrometheus({ text }: CodeBlock, cluster: ExampleCluster): Promise<void> {
   const directory = `${cluster.world.directory}/work`;
   await cluster.run({
@@ -84,7 +84,7 @@ async function runPrometheus({ text }: CodeBlock, cluster: ExampleCluster): Prom
     job_name: "tasks",
     dockerswarm_sd_configs: [{ host: `unix://${cluster.machine("m1").socket}`, role: "tasks" }],
     ...example,
-    // Records the example's result, and redirects the scrape, so that Prometheus connects to no task address.
+    // Save the address that the example computes, then redirect the scrape so that Prometheus never connects to a task address.
     relabel_configs: [
       ...relabelling,
       { source_labels: ["__address__"], target_label: "address" },
@@ -102,34 +102,34 @@ async function runPrometheus({ text }: CodeBlock, cluster: ExampleCluster): Prom
   expect(labels?.["address"]).toMatch(/^[\d.]+:\d+$/);
 }
 
-/** Each line that an excerpt of a planner scenario shows must be in the planner's output. */
+/** Runs an excerpt of a planner scenario, and checks that the planner's output contains every line of the excerpt. */
 function runScenario({ text }: CodeBlock): void {
   const scenario = new Scenario();
   for (const line of scenarioPreambles.find(([matches]) => matches.test(text))?.[1] ?? []) scenario.run(line);
   for (const step of text.trim().split("\n\n")) {
-    const [command = "", , ...shown] = step.split("\n");
-    expect(scenario.run(command).split("\n"), command).toEqual(expect.arrayContaining(shown));
+    const [command = "", , ...expectedLines] = step.split("\n");
+    expect(scenario.run(command).split("\n"), command).toEqual(expect.arrayContaining(expectedLines));
   }
 }
 
-const planned = blocks.flatMap((block) => {
+const examples = blocks.flatMap((block) => {
   try {
     return [
       { block, plan: planBlock(block), title: `${block.location}: ${block.text.split("\n", 1)[0]?.slice(0, 60)}` },
     ];
   } catch {
-    return []; // The first test reports the block.
+    return []; // The first test in this file reports the error.
   }
 });
 
 describe.runIf(existsSync(docker)).concurrent("examples", () => {
-  for (const { block, plan, title } of planned) {
+  for (const { block, plan, title } of examples) {
     if (plan.kind === "scenario") test(title, () => runScenario(block));
     if (plan.kind === "prometheus")
-      test(title, () => withCluster({}, (cluster) => runPrometheus(block, cluster)), exampleMs);
+      test(title, () => withCluster({}, (cluster) => runPrometheus(block, cluster)), exampleTimeoutMs);
     if (plan.kind === "daemon settings")
-      test(title, () => withCluster({}, (cluster) => runDaemonSettings(block, cluster)), exampleMs);
+      test(title, () => withCluster({}, (cluster) => runDaemonSettings(block, cluster)), exampleTimeoutMs);
     if (plan.kind === "in-process")
-      test(title, () => withCluster(plan.script, (cluster) => cluster.run(plan.script)), exampleMs);
+      test(title, () => withCluster(plan.script, (cluster) => cluster.run(plan.script)), exampleTimeoutMs);
   }
 });

@@ -1,22 +1,22 @@
-/** Code that the tests in this directory do not run. Entries match text, not pages, so examples can move. */
+/** An example that the tests in this directory do not run. Exclusions match on text, so examples can move between pages. */
 export interface Exclusion {
   readonly matches: RegExp;
   readonly reason: string;
-  /** The test that runs the example instead. */
+  /** The test file that runs the example instead. */
   readonly coveredBy?: string;
 }
 
-/** Matched against a whole block. For new output and diagrams, mark the block as `text` instead of adding an entry. */
+/** Exclusions for whole code blocks. To exclude command output or a diagram, tag its block as `text` instead of adding an entry here. */
 export const excludedBlocks: readonly Exclusion[] = [
   { matches: /[│┌└►]/, reason: "a diagram or pseudocode" },
-  { matches: /^(error: |warning: |the path to node )/, reason: "the output of a command" },
+  { matches: /^(error: |warning: |the path to node )/, reason: "command output" },
   {
     matches: /^net\.ipv4\.neigh\./,
-    reason: "these sysctls are global, so they would change the machine that runs the tests",
+    reason: "these sysctls are global, so setting them would affect the test machine",
   },
 ];
 
-/** Matched against each command. The other commands of the block still run. */
+/** Exclusions for single commands. The other commands in the block still run. */
 export const excludedCommands: readonly Exclusion[] = [
   { matches: /^dnf |^systemctl enable --now docker$/, reason: "needs a RHEL host" },
   {
@@ -31,6 +31,7 @@ export const excludedCommands: readonly Exclusion[] = [
     reason: "starts or controls the shared lab",
     coveredBy: "test/e2e/00-newcomer.e2e.ts",
   },
+  { matches: /^npm run package\b/, reason: "builds the packages", coveredBy: "test/e2e/12-debian.e2e.ts" },
   { matches: /\b(npm (test|run test:long)|npx vitest)\b/, reason: "runs the test suite itself" },
   {
     matches: /^(sudo )?apt(-get)? install .*\.deb/,

@@ -12,27 +12,27 @@ import { apiLabel } from "../../model/node/node.ts";
 import { root } from "./code-blocks.ts";
 import { retryFunction, type Script } from "./plan.ts";
 
-/** `timeout` then stops the shell and its commands, so that a command that never exits leaves no process behind. */
-const scriptSeconds = 180;
+/** After this time, `timeout` kills the shell and its children, so that a hanging command leaves no process behind. */
+const scriptTimeoutSeconds = 180;
 const taskNameLabel = "com.docker.swarm.task.name";
 const defaultCompose = "services:\n  web:\n    image: busybox\n";
-/** Runs the remote command on this machine. The docker CLI puts "--" before the host. */
+/** A fake `ssh` that runs the remote command locally. The docker CLI passes "--" before the hostname. */
 const fakeSsh = `#!/bin/sh
 case " $* " in *" -- "*) while [ "$1" != -- ]; do shift; done; shift ;; esac
 shift
 DOCKER_HOST=unix://$SOCKET exec sh -c "$*"
 `;
 
-/** Real managers and workers in this process, with engines in memory. The real docker and skein commands run against them. */
+/** An in-process cluster of real managers and workers with in-memory engines. Examples run the real docker and skein CLIs against it. */
 export class ExampleCluster {
   readonly world = new TestCluster((name, description) => ({
     ...description,
     hostname: name,
     engineLabels: { ...description.engineLabels, ...(name === "m1" && { [apiLabel]: `tcp://${this.apiAddress}` }) },
-    // No data plane runs here, so the kernel needs no IPv6.
+    // This cluster has no data plane, so it can report IPv6 support even if the kernel has none.
     hasIpv6: true,
   }));
-  /** The address of m1's API over TLS. */
+  /** The address of m1's TLS API endpoint. */
   apiAddress = "";
   readonly #machines = new Map<string, TestNode>();
   readonly #cleanups = new AsyncDisposableStack();
@@ -48,7 +48,7 @@ export class ExampleCluster {
 
   machine(name: string): TestNode {
     const machine = this.#machines.get(name);
-    if (machine === undefined) throw new Error(`there is no node ${name}`);
+    if (machine === undefined) throw new Error(`unknown node ${name}`);
     return machine;
   }
 
@@ -88,7 +88,7 @@ export class ExampleCluster {
       `control() { node -e 'fetch(process.argv[1]).then(({ ok }) => process.exit(ok ? 0 : 1))' "$WEBHOOK/$1"; }`,
       "restart_m1() { control restart; }",
       "has_output() { control print; test -s followed; }",
-      // Runs a command that follows logs until it has printed a line. `kill` fails if the command has exited.
+      // Runs a log-following command until it prints a line. `kill` fails if the command has already exited.
       'follow() { "$@" >followed & pid=$!; retry has_output; kill $pid; }',
       "set -x",
       ...["{", ":", ...before, "} >&2"],
@@ -102,7 +102,7 @@ export class ExampleCluster {
       "-i",
       ...environment,
       "timeout",
-      `${scriptSeconds}`,
+      `${scriptTimeoutSeconds}`,
       "bash",
       "-e",
       "-o",
@@ -119,7 +119,7 @@ export class ExampleCluster {
     for (const name of ["m1", "w1", "w2", "spare"]) {
       const machine = await this.world.start(name);
       this.#machines.set(name, machine);
-      machine.engine.registry.has = () => true; // Examples name any image.
+      machine.engine.registry.has = () => true; // Examples can use any image name.
       const engine = new FakeEngine();
       engine.networks = [];
       engine.replyTo = () => ({ status: 404, value: { message: "this engine has no registry and no containers" } });
@@ -139,7 +139,7 @@ export class ExampleCluster {
     );
   }
 
-  /** Accepts alerts. The path /restart restarts m1, and /print makes every container write a log line. */
+  /** Starts a webhook server for alerts. A request to /restart restarts m1, and a request to /print makes every container log a line. */
   async #serveWebhook(): Promise<string> {
     const restart = async (): Promise<void> => {
       await this.machine("m1").stop();
@@ -161,6 +161,6 @@ export class ExampleCluster {
     }).listen(0, "127.0.0.1");
     await once(server, "listening");
     this.#cleanups.defer(() => server.close().closeAllConnections());
-    return `http://127.0.0.1:${(server.address() as AddressInfo).port}`; // It listens on a port, not on a path.
+    return `http://127.0.0.1:${(server.address() as AddressInfo).port}`; // A TCP server always has an AddressInfo.
   }
 }

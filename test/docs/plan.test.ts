@@ -2,10 +2,10 @@ import { expect, test } from "vitest";
 import { parseCodeBlocks } from "./code-blocks.ts";
 import { planBlock } from "./plan.ts";
 
-const plansOf = (markdown: string) => parseCodeBlocks("page.md", markdown).map(planBlock);
-const fenced = (text: string, language = ""): string => `\`\`\`${language}\n${text}\n\`\`\`\n`;
+const planPage = (markdown: string) => parseCodeBlocks("page.md", markdown).map(planBlock);
+const formatBlock = (text: string, language = ""): string => `\`\`\`${language}\n${text}\n\`\`\`\n`;
 
-test("finds fenced blocks in lists and indented blocks, but not the continuation of a list item", () => {
+test("finds indented blocks and fenced blocks inside lists, and ignores list item continuations", () => {
   const markdown =
     "Run:\n\n    skein node ls\n\n1. Then:\n\n   ```sh\n   skein info\n   ```\n\n- Item\n\n    more text\n";
   expect(parseCodeBlocks("page.md", markdown)).toEqual([
@@ -14,8 +14,8 @@ test("finds fenced blocks in lists and indented blocks, but not the continuation
   ]);
 });
 
-test("runs a new block of docker and skein commands without any entry", () => {
-  expect(plansOf(fenced("docker node ls # all nodes\nskein node inspect \\\n  w1"))).toMatchObject([
+test("runs a block of docker and skein commands without requiring a recipe", () => {
+  expect(planPage(formatBlock("docker node ls # all nodes\nskein node inspect \\\n  w1"))).toMatchObject([
     { kind: "in-process", script: { commands: ["docker node ls", "skein node inspect w1"] } },
   ]);
 });
@@ -28,20 +28,20 @@ test.each([
   "skein swarm init --force-new-cluster --advertise-addr 192.0.2.1",
   "skein swarm backup /var/lib/swarm.age",
   '{ "live-restore": true }',
-])("rejects a new block that is neither runnable nor excluded: %s", (text) => {
-  expect(() => plansOf(fenced(text))).toThrow("page.md:1: no test can run");
+])("rejects a block that is neither runnable nor excluded: %s", (text) => {
+  expect(() => planPage(formatBlock(text))).toThrow("page.md:1: cannot run");
 });
 
-test("excludes a block with a reason above it, and a block of text", () => {
-  const markdown = `<!-- not run: needs systemd -->\n\n${fenced("systemctl restart skeind")}\n${fenced("ID NAME", "text")}`;
-  expect(plansOf(markdown)).toEqual([
+test('excludes blocks that have a "not run" comment or the language "text"', () => {
+  const markdown = `<!-- not run: needs systemd -->\n\n${formatBlock("systemctl restart skeind")}\n${formatBlock("ID NAME", "text")}`;
+  expect(planPage(markdown)).toEqual([
     { kind: "excluded", reason: "needs systemd" },
     { kind: "excluded", reason: "output or a diagram" },
   ]);
 });
 
-test("still runs the other commands of a block with an excluded command", () => {
-  expect(plansOf(fenced("skein dashboard\nskein node ls"))).toMatchObject([
+test("runs the remaining commands of a block when one command is excluded", () => {
+  expect(planPage(formatBlock("skein dashboard\nskein node ls"))).toMatchObject([
     { script: { commands: ["skein node ls"] } },
   ]);
 });

@@ -1,5 +1,5 @@
 import { parse } from "yaml";
-import { type CodeBlock, splitCommands } from "./code-blocks.ts";
+import { type CodeBlock, splitCommands, tutorialPage } from "./code-blocks.ts";
 import { excludedBlocks, excludedCommands } from "./exclusions.ts";
 import { recipes } from "./recipes.ts";
 
@@ -12,42 +12,47 @@ export interface Script {
   readonly compose?: string;
 }
 
-/** How a code block is tested. */
+/** Describes how to test a code block. */
 export type Plan =
   | { readonly kind: "excluded"; readonly reason: string }
   | { readonly kind: "in-process" | "lab"; readonly script: Script }
   | { readonly kind: "daemon settings" | "prometheus" | "scenario" };
 
-/** Throws if the block can neither run nor is excluded with a reason. */
+/** Chooses how to test a code block. Throws if the block is neither runnable nor excluded. */
 export function planBlock(block: CodeBlock): Plan {
   const { language, text } = block;
   const reason = block.skipReason ?? excludedBlocks.find(({ matches }) => matches.test(text))?.reason;
   if (reason !== undefined) return { kind: "excluded", reason };
   if (language === "text") return { kind: "excluded", reason: "output or a diagram" };
+  if (language === "console" && block.location.startsWith(`${tutorialPage}:`))
+    return { kind: "excluded", reason: "getting-started.long.ts runs the tutorial" };
   if (/^(dockerswarm_sd|relabel)_configs:/.test(text)) return { kind: "prometheus" };
   if (/^----$/m.test(text)) return { kind: "scenario" };
-  if (/^services:$/m.test(text)) return { kind: "in-process", script: composeScript(text) };
+  if (/^services:$/m.test(text)) return { kind: "in-process", script: buildComposeScript(text) };
   if (splitCommands(text).every((line) => /^(skeind |SKEIND_\w+=)/.test(line))) return { kind: "daemon settings" };
   return planShell(block);
 }
 
 function planShell(block: CodeBlock): Plan {
-  const written = splitCommands(block.text);
-  const exclusions = written.map((command) => excludedCommands.find(({ matches }) => matches.test(command)));
-  const runnable = written.filter((_, at) => exclusions[at] === undefined);
+  const allCommands = splitCommands(block.text);
+  const exclusions = allCommands.map((command) => excludedCommands.find(({ matches }) => matches.test(command)));
+  const runnable = allCommands.filter((_, index) => exclusions[index] === undefined);
   if (runnable.length === 0) return { kind: "excluded", reason: exclusions[0]?.reason ?? "only comments" };
-  const applied = recipes.filter(({ matches }) => runnable.some((command) => matches.test(command)));
-  const needsLab = applied.some((recipe) => recipe.needsLab === true);
-  const replacements = [...applied.flatMap(({ replace = [] }) => replace), ...(needsLab ? [] : inProcessAddresses)];
+  const matchingRecipes = recipes.filter(({ matches }) => runnable.some((command) => matches.test(command)));
+  const needsLab = matchingRecipes.some((recipe) => recipe.needsLab === true);
+  const replacements = [
+    ...matchingRecipes.flatMap(({ replace = [] }) => replace),
+    ...(needsLab ? [] : inProcessAddresses),
+  ];
   const commands = runnable.map((command) =>
     replacements.reduce((text, [from, to]) => text.replace(from, to), command),
   );
   for (const command of commands) requireSafe(block, command, needsLab);
   const script = {
-    before: applied.flatMap(({ before = [] }) => before),
+    before: matchingRecipes.flatMap(({ before = [] }) => before),
     commands,
-    after: applied.flatMap(({ after = [] }) => after),
-    withoutSwarm: applied.some(({ withoutSwarm }) => withoutSwarm === true),
+    after: matchingRecipes.flatMap(({ after = [] }) => after),
+    withoutSwarm: matchingRecipes.some(({ withoutSwarm }) => withoutSwarm === true),
   };
   return { kind: needsLab ? "lab" : "in-process", script };
 }
@@ -57,41 +62,41 @@ const inProcessAddresses: readonly (readonly [RegExp, string])[] = [
   [/\/run\/skein\/skein\.sock/g, "$SOCKET"],
 ];
 
-/** Programs that change nothing outside the test's cluster and directory. `ssh` is a stand-in that runs the command locally. */
+/** Programs that affect only the test cluster and the working directory. `ssh` is a fake that runs the command locally. */
 const harmlessProgram = /^(on \w+ |follow )?(docker|skein|ssh|age|export|echo|printf|mkdir|gunzip|head|grep)\b/;
-/** URLs and paths outside the test, and commands that connect to an address. */
-const outside =
+/** Matches URLs, paths and addresses that are outside the test cluster. */
+const externalTarget =
   /\b(https?|tcp|unix):\/\/(?!\$)|docker (login|manifest|buildx)|[ >]\/(etc|var|usr|run|root|home|srv|opt)\/|-(advertise|listen)-addr[ =](?!\$|\[?::1\b)|swarm (join|reconnect) (?!.*\$M1)/;
 
-/** In-process examples run on the machine that runs the tests, so an unknown command is never tried. */
+/** Throws unless the command is known to be safe, because in-process examples run directly on the test machine. */
 function requireSafe({ location }: CodeBlock, command: string, isInLab: boolean): void {
   const programs = command.replace(/'[^']*'|"[^"]*"/g, "''").split(/\s*(?:\|\|?|&&|;)\s*/);
   const isHarmless = programs.every((program) => harmlessProgram.test(program) || program === "restart_m1");
-  if (isInLab || (isHarmless && !outside.test(command) && !command.includes("…"))) return;
+  if (isInLab || (isHarmless && !externalTarget.test(command) && !command.includes("…"))) return;
   throw new Error(
-    `${location}: no test can run "${command}". Add a recipe to test/docs/recipes.ts, mark output as \`\`\`text, ` +
+    `${location}: cannot run "${command}". Add a recipe to test/docs/recipes.ts, mark output as \`\`\`text, ` +
       'or put "<!-- not run: REASON -->" above the block.',
   );
 }
 
-type Declared = Readonly<Record<string, { readonly external?: boolean; readonly name?: string } | null>>;
+type ComposeSection = Readonly<Record<string, { readonly external?: boolean; readonly name?: string } | null>>;
 
-/** Creates the file's external objects, and deploys the file. */
-function composeScript(compose: string): Script {
-  const file = parse(compose) as Readonly<Record<string, Declared | undefined>>; // The deploy validates the file.
-  const external = (section: string): readonly string[] =>
+/** Returns a script that creates the compose file's external objects and then deploys the file. */
+function buildComposeScript(compose: string): Script {
+  const file = parse(compose) as Readonly<Record<string, ComposeSection | undefined>>; // The deploy validates the file.
+  const listExternalNames = (section: string): readonly string[] =>
     Object.entries(file[section] ?? {}).flatMap(([key, object]) =>
       object?.external === true ? [object.name ?? key] : [],
     );
   const before = [
     ...["secret", "config"].flatMap((kind) =>
-      external(`${kind}s`).map((name) => `echo x | docker ${kind} create ${name} -`),
+      listExternalNames(`${kind}s`).map((name) => `echo x | docker ${kind} create ${name} -`),
     ),
-    ...external("networks").map((name) => `docker network create --driver overlay ${name}`),
+    ...listExternalNames("networks").map((name) => `docker network create --driver overlay ${name}`),
   ];
   const commands = ["skein stack deploy --detach --resolve-image never -c compose.yml shop"];
   return { before, commands, after: ['test -n "$(docker service ls -q)"'], withoutSwarm: false, compose };
 }
 
-/** Runs a command until it succeeds, for at most a minute or so. */
+/** A shell function that retries a command until it succeeds, for about a minute. */
 export const retryFunction = 'retry() { n=0; until "$@"; do n=$((n+1)); [ $n -lt 300 ] || return 1; sleep 0.2; done; }';

@@ -1,9 +1,9 @@
 /**
- * The context that the examples assume. A recipe applies to every shell block that contains a matching command, and several recipes can
+ * The setup and checks for a documentation example. A recipe applies to every shell block that contains a matching command, and several recipes can
  * apply to one block. An example that works on a healthy cluster with the nodes m1, w1 and w2 needs no recipe.
  *
  * Commands run on m1. They can use `retry COMMAND`, and `on NODE COMMAND` to run on another node. In-process clusters also have the node
- * `spare`, which is in no swarm, and the variables and functions in in-process.ts.
+ * `spare`, which has not joined the swarm, and the shell variables and functions from in-process.ts.
  */
 export interface Recipe {
   readonly matches: RegExp;
@@ -14,27 +14,27 @@ export interface Recipe {
   readonly before?: readonly string[];
   /** Replaces the example's placeholders in each command. */
   readonly replace?: readonly (readonly [RegExp, string])[];
-  /** Checks the result. In-process, the example's standard output is in the file `output`. */
+  /** Commands that check the result. For in-process examples, the file `output` contains the example's standard output. */
   readonly after?: readonly string[];
 }
 
-const create = "docker service create --detach --no-resolve-image --stop-grace-period 0s";
-const idle = "busybox:latest sleep 1d";
-const running = (service: string): string =>
+const createService = "docker service create --detach --no-resolve-image --stop-grace-period 0s";
+const idleContainer = "busybox:latest sleep 1d";
+const waitUntilRunning = (service: string): string =>
   `retry sh -c 'docker service ps ${service} --format "{{.CurrentState}}" | grep -q ^Running'`;
-const backUp = [
+const backupCommands = [
   "age-keygen -o backup.key",
   'skein swarm backup --recipient "$(age-keygen -y backup.key)" swarm.age',
 ] as const;
-const volumeWithData = (node: string, volume: string): string =>
+const createVolumeWithData = (node: string, volume: string): string =>
   `on ${node} docker run --rm --volume ${volume}:/data busybox sh -c 'echo ${node} >/data/origin'`;
-const listed = (volume: string, copies: number): string =>
+const waitForCopies = (volume: string, copies: number): string =>
   `retry sh -c 'test "$(skein volume ls | grep ^${volume} | grep -vc empty)" = ${copies}'`;
 
 export const recipes: readonly Recipe[] = [
   {
     matches: /^(skein|docker) (service (?!create)|exec ).* (web|NAME)\b/,
-    before: [`${create} --name web ${idle}`, running("web")],
+    before: [`${createService} --name web ${idleContainer}`, waitUntilRunning("web")],
     replace: [[/ NAME\b/, " web"]],
   },
   {
@@ -42,9 +42,30 @@ export const recipes: readonly Recipe[] = [
     before: [1, 2, 3].map((number) => `skein service update --detach --no-resolve-image --env-add N=${number} web`),
   },
   { matches: /service logs .*(--follow|-f) /, replace: [[/^.* service logs .*(--follow|-f) .*/, "follow $&"]] },
+  {
+    matches: /^skein service update --force migrate/,
+    before: [`${createService} --name migrate --mode replicated-job ${idleContainer}`],
+  },
+  // In-memory containers never exit on their own, so a job would never complete.
+  { matches: /^skein service (create|update) .*\bmigrate\b/, replace: [[/service (create|update)/, "$& --detach"]] },
+  {
+    matches: /--secret-rm db_password/,
+    before: [
+      "echo old | docker secret create db_password -",
+      `${createService} --name db --secret db_password ${idleContainer}`,
+    ],
+  },
+  {
+    matches: /skein\.affinity=service==db/,
+    before: [`${createService} --name db ${idleContainer}`],
+  },
+  {
+    matches: /^skein stack (ps|services|export|rm) shop/,
+    before: ["skein stack deploy --detach --resolve-image never -c compose.yml shop"],
+  },
   { matches: / NODE$/, replace: [[/ NODE$/, " w1"]] },
   { matches: /^skein node promote w1 w2/, after: ["retry sh -c 'test $(skein node ls | grep -c Reachable) = 2'"] },
-  { matches: /\bstack deploy\b/, after: ['test -n "$(docker service ls -q)"'] },
+  { matches: /\bstack deploy (?!.*--dry-run)/, after: ['test -n "$(docker service ls -q)"'] },
   { matches: /^skein alert add https:/, replace: [[/https:\/\/[^/]+/, "$WEBHOOK"]] },
 
   // Creating, joining and restoring a swarm.
@@ -80,10 +101,10 @@ export const recipes: readonly Recipe[] = [
       [/\/var\/backups\//, ""],
     ],
   },
-  { matches: /^age --decrypt/, before: backUp, after: ["grep -q '\"format\":1' output"] },
+  { matches: /^age --decrypt/, before: backupCommands, after: ["grep -q '\"format\":1' output"] },
   {
     matches: /swarm restore/,
-    before: [...backUp, "use spare", "exec <backup.key"],
+    before: [...backupCommands, "use spare", "exec <backup.key"],
     replace: [[/(restore .*--advertise-addr) \S+/, "$1 $SPARE"]],
   },
   {
@@ -124,43 +145,50 @@ export const recipes: readonly Recipe[] = [
     needsLab: true,
     before: [
       "docker network create --driver overlay --opt encrypted secure",
-      `${create} --name secure --mode global --network secure ${idle}`,
+      `${createService} --name secure --mode global --network secure ${idleContainer}`,
     ],
     replace: [[/^(nsenter --net=)\/var\/lib\/skein(.*)/, "retry sh -c '$1$STATE$2 | grep peer'"]],
   },
   {
     matches: /network create -d macvlan .*parent=eth0/,
     needsLab: true,
-    replace: [[/ IMAGE$/, ` --no-resolve-image --stop-grace-period 0s ${idle}`]],
+    replace: [[/ IMAGE$/, ` --no-resolve-image --stop-grace-period 0s ${idleContainer}`]],
   },
   {
     matches: /network create --config-only/,
     needsLab: true,
     before: ["ip link add eno1 up type veth peer name eno1-peer", "ip link set eno1-peer up"],
-    after: [`${create} --name local --network lan --constraint node.hostname==m1 ${idle}`, running("local")],
+    after: [
+      `${createService} --name local --network lan --constraint node.hostname==m1 ${idleContainer}`,
+      waitUntilRunning("local"),
+    ],
   },
   {
     matches: /^docker network connect .* backend CONTAINER/,
     needsLab: true,
     before: [
       "docker network create --driver overlay --attachable --subnet 10.0.9.0/24 backend",
-      `docker run --detach --name standalone ${idle}`,
+      `docker run --detach --name standalone ${idleContainer}`,
     ],
     replace: [[/CONTAINER/, "standalone"]],
   },
   {
     matches: /^skein volume (ls|\w+ shop_data)/,
     needsLab: true,
-    before: [volumeWithData("w1", "shop_data"), volumeWithData("w2", "shop_data"), listed("shop_data", 2)],
+    before: [
+      createVolumeWithData("w1", "shop_data"),
+      createVolumeWithData("w2", "shop_data"),
+      waitForCopies("shop_data", 2),
+    ],
   },
   {
     matches: /--volume db_data:/,
     needsLab: true,
     before: [
-      volumeWithData("w1", "db_data"),
-      listed("db_data", 1),
-      `${create} --name db --mount src=db_data,dst=/data ${idle}`,
-      running("db"),
+      createVolumeWithData("w1", "db_data"),
+      waitForCopies("db_data", 1),
+      `${createService} --name db --mount src=db_data,dst=/data ${idleContainer}`,
+      waitUntilRunning("db"),
     ],
     replace: [
       [/^docker run .*:\/from .*/, "on w1 $&"],
@@ -170,7 +198,7 @@ export const recipes: readonly Recipe[] = [
   },
 ];
 
-/** The commands of the planner that precede a scenario excerpt in the docs, by the excerpt's first command. */
+/** Setup commands for the planner scenario excerpts in the docs. Each pattern matches the excerpt's first command. */
 export const scenarioPreambles: readonly (readonly [RegExp, readonly string[]])[] = [
   [/^update /, ["nodes w1", "create web replicas=1 constraint=node.role==worker", "work"]],
   [/^availability /, ["nodes w1 w2", "create web replicas=1 order=start-first constraint=node.role==worker", "work"]],
