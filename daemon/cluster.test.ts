@@ -120,7 +120,10 @@ describe("nodes and tasks", () => {
   test("does not immediately mark a worker as down after a graceful stop", async () => {
     const { manager, worker } = await pair();
     await worker.stop();
-    expect((await nodeNamed(manager, worker))?.Status).toMatchObject({ State: "unknown", Message: "skeind restarts" });
+    expect((await nodeNamed(manager, worker))?.Status).toMatchObject({
+      State: "unknown",
+      Message: "skeind is restarting",
+    });
   });
 
   test("marks an unresponsive worker as down when its lease expires, and reschedules its tasks", async () => {

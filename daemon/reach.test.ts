@@ -123,7 +123,7 @@ test("names the node when it is unreachable", async () => {
   await remoteEngine.close();
   expect(await follower.request("GET", "/containers/web.1/json")).toMatchObject({
     status: 503,
-    body: { message: expect.stringMatching(/^the Docker Engine of node \S+ does not answer: connect ENOENT/) },
+    body: { message: expect.stringMatching(/^failed to connect to Docker Engine on node \S+: connect ENOENT/) },
   });
   await worker.stop();
   await until("the session's end", async () => {

@@ -40,7 +40,7 @@ test.each([
   ["node.labels.!=x", false],
   ["node.colour==red", false],
   ["node.colour!=red", false],
-])("%s is %s", (text, expected) => {
+])("evaluates %s as %s", (text, expected) => {
   expect(meets(parseConstraints([text]), node)).toBe(expected);
 });
 
@@ -51,12 +51,12 @@ test.each([
   ["node.ip!=2001:db8:1::/48", true],
   ["node.ip==2001:db8::7::", false],
   ["node.ip==10.0.0.0/8", false],
-])("of an IPv6 node %s is %s", (text, expected) => {
+])("evaluates %s as %s on an IPv6 node", (text, expected) => {
   const other = sampleNode("n2", { status: { state: "ready", message: "", address: "2001:db8::7" } });
   expect(meets(parseConstraints([text]), other)).toBe(expected);
 });
 
-test("all of several have to be met", () => {
+test("requires all constraints to match", () => {
   expect(meets(parseConstraints(["node.id==n1", "node.hostname==alpha"]), node)).toBe(true);
   expect(meets(parseConstraints(["node.id==n1", "node.hostname==beta"]), node)).toBe(false);
 });
@@ -67,6 +67,6 @@ test.each([
   ["1node==x", "key '1node' is invalid"],
   ["node.role==", "value '' is invalid"],
   ["node.role==a,b", "value 'a,b' is invalid"],
-])("%s is refused", (text, message) => {
+])("rejects %s", (text, message) => {
   expect(() => parseConstraints([text])).toThrow(message);
 });

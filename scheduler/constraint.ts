@@ -5,26 +5,30 @@ import type { Node } from "../model/node/node.ts";
 import type { TaskSpec } from "../model/service/spec.ts";
 import { whyAside } from "./stand-in.ts";
 
-/** One `key == value` or `key != value`. */
+/** A placement constraint: `key == value` or `key != value`. */
 export interface Constraint {
   readonly key: string;
   readonly equal: boolean;
   readonly value: string;
   readonly lowerValue: string;
-  /** What the key means, found out once: a reader of nodes, an address, or nothing. */
+  /**
+   * The resolved key: a function that reads the node attribute, "address" for `node.ip`, or undefined for an unknown
+   * key.
+   */
   readonly read: Reader | "address" | undefined;
-  /** The addresses that the value names, where the key means an address. */
+  /** The parsed address range, if the key is `node.ip`. */
   readonly range: IpRange | undefined;
 }
 
 /**
- * Reads a spec's constraints. Throws UNKNOWN with swarmkit's words: clients know these texts without a prefix, as 500.
+ * Parses a spec's constraints. Throws UNKNOWN with swarmkit's messages, which clients expect with status 500 and no
+ * prefix.
  */
 export function parseConstraints(texts: readonly string[]): readonly Constraint[] {
   return texts.map(parseConstraint);
 }
 
-/** A task spec's constraints. Specs never change: their texts are read once. */
+/** Returns a task spec's parsed constraints. Specs are immutable, so the result is cached. */
 export function constraintsOf({ Placement }: TaskSpec): readonly Constraint[] {
   const texts = Placement?.Constraints;
   if (texts === undefined || texts.length === 0) return none;
@@ -37,8 +41,8 @@ const none: readonly Constraint[] = [];
 const parsed = new WeakMap<readonly string[], readonly Constraint[]>();
 
 /**
- * Whether a node meets all of them. A key that nobody knows is never met. Of a node that is set aside nobody can say it: it
- * gets nothing anyway, and what it has stays.
+ * Whether a node satisfies all constraints. An unknown key never matches. A quarantined node always matches: it gets no
+ * new tasks anyway, and must keep its current tasks.
  */
 export function meets(constraints: readonly Constraint[], node: Node): boolean {
   return whyAside(node) !== undefined || constraints.every((constraint) => meetsOne(constraint, node));
@@ -71,10 +75,10 @@ function meetsOne(constraint: Constraint, node: Node): boolean {
   return (read(node).toLowerCase() === lowerValue) === equal;
 }
 
-/** What a node says for a key; "" where it says nothing. */
+/** Reads a node attribute. Returns "" if the node does not have it. */
 type Reader = (node: Node) => string;
 
-/** Undefined where the key means nothing. */
+/** Returns undefined for an unknown key. */
 export function readerOf(key: string): Reader | undefined {
   const lower = key.toLowerCase();
   const simple = readers.get(lower);
@@ -91,7 +95,7 @@ export function readerOf(key: string): Reader | undefined {
   return undefined;
 }
 
-/** Only what somebody wrote there: any object has a "constructor". */
+/** Reads only own properties, because every object inherits keys such as "constructor". */
 function labelOf(labels: Labels, label: string): string {
   return Object.hasOwn(labels, label) ? (labels[label] ?? "") : "";
 }
@@ -106,7 +110,7 @@ const readers: ReadonlyMap<string, Reader> = new Map<string, Reader>([
   ["node.platform.arch", (node) => node.description?.architecture ?? ""],
 ]);
 
-/** What can be read neither as an address nor as a block is never met. */
+/** A value that is neither an IP address nor a CIDR block never matches. */
 function meetsAddress({ equal, range }: Constraint, address: string): boolean {
   return range !== undefined && isInRange(address, range) === equal;
 }

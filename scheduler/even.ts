@@ -1,12 +1,12 @@
-/** A place for tasks, or a group of places between which tasks are spread, such as the nodes of one zone. */
+/** A node, or a group of nodes across which tasks are spread, such as a zone. */
 export interface Bin {
-  /** How many it has. */
+  /** The current number of tasks. */
   readonly count: number;
-  /** How many it can have. */
+  /** The maximum number of tasks. */
   readonly cap: number;
-  /** Of equal bins those with a lower rank get more. */
+  /** Breaks ties: a bin with a lower rank gets more tasks. */
   readonly rank: number;
-  /** None: a place. */
+  /** The child bins. Empty for a node. */
   readonly bins: readonly Bin[];
 }
 
@@ -16,8 +16,8 @@ export function groupOf(bins: readonly Bin[], rank: number): Bin {
 }
 
 /**
- * How many each place should have of `total` tasks: spread evenly between groups, and in each group between its bins, as
- * far as they have room; of all such spreads one that leaves as many tasks as possible where they are.
+ * Distributes `total` tasks evenly across groups, and across the bins in each group, within their capacity. Among all
+ * even distributions, it returns the distribution that moves the fewest tasks.
  */
 export function evenly(bin: Bin, total: number): ReadonlyMap<Bin, number> {
   const targets = new Map<Bin, number>();
@@ -30,7 +30,7 @@ function settle(bin: Bin, total: number, targets: Map<Bin, number>): void {
   for (const [part, amount] of parts(bin, total)) settle(part, amount, targets);
 }
 
-/** Water into vessels: all are filled to one level, except those that are full before; what is left over goes on top. */
+/** Water-filling: fills all bins to the same level, up to their capacity, and then distributes the remainder. */
 function parts({ bins }: Bin, total: number): ReadonlyMap<Bin, number> {
   const level = levelOf(bins, total);
   const even = new Map(bins.map((bin) => [bin, Math.min(bin.cap, level)] as const));
@@ -41,7 +41,7 @@ function parts({ bins }: Bin, total: number): ReadonlyMap<Bin, number> {
   return even;
 }
 
-/** The highest level for which `total` is enough. */
+/** Returns the highest level that `total` tasks can fill. */
 function levelOf(bins: readonly Bin[], total: number): number {
   let [low, high] = [0, total];
   while (low < high) {
@@ -53,7 +53,7 @@ function levelOf(bins: readonly Bin[], total: number): number {
   return low;
 }
 
-/** Whether one more task for this bin is one that may stay. */
+/** Returns 1 if giving this bin one more task lets an existing task stay in place. */
 function gainOf(bin: Bin, level: number): number {
   return keptOf(bin, level + 1) - keptOf(bin, level);
 }

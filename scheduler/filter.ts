@@ -13,40 +13,43 @@ import type { Neighbours } from "./neighbours.ts";
 import { shortages, unavailable, unmet, wrongPlatform } from "./reasons.ts";
 import { whyAside } from "./stand-in.ts";
 
-/** What a group of like tasks asks of a node. */
+/** The requirements that a group of identical tasks has for a node. */
 export interface Ask {
   readonly spec: TaskSpec;
   readonly demand: Demand;
   readonly constraints: readonly Constraint[];
   readonly networkNeeds?: readonly NetworkRequirement[];
-  /** What is asked of other services' tasks, if anything. */
+  /** Affinity rules that refer to other services' tasks, if any. */
   readonly neighbours?: Neighbours;
-  /** What the task's predecessor, if it waits for the end of one, gives up where it is. */
+  /** The resources that the task's predecessor releases on its node, if the task waits for a predecessor. */
   readonly released?: Released;
-  /** Live tasks of the service on a node, those just placed included. */
+  /** Counts the service's live tasks on a node, including tasks that were just placed. */
   ofService(node: NodeId): number;
 }
 
-/** One reason why a node may not take a task. Stateless, so each can be tested, reordered or dropped on its own. */
+/**
+ * A check that can exclude a node for a task. Filters are stateless, so each can be tested, reordered or removed
+ * independently.
+ */
 export interface Filter {
   readonly name: FilterName;
   /**
-   * All that the filter's verdict depends on beside the node's row, as JSON can tell it apart: groups that ask the same are kept
-   * off the same nodes. Absent where other tasks have a say, too.
+   * Returns all of the filter's inputs other than the node row, as a JSON-serializable cache key. Groups with equal
+   * keys are excluded from the same nodes. Absent if the result also depends on other tasks.
    */
   asked?(ask: Ask): unknown;
-  /** Its verdict on a node can change when a task is placed there. */
+  /** True if placing a task on a node can change the filter's result for that node. */
   readonly dependsOnLoad: boolean;
   concerns(ask: Ask): boolean;
   admits(ask: Ask, host: Host): boolean;
   explain(nodes: number): string;
-  /** What it has against this host, with the numbers: empty exactly if it admits it. */
+  /** Returns detailed reasons for rejecting the host. Empty if and only if the filter admits the host. */
   reasons(ask: Ask, host: Host): readonly string[];
 }
 
 /**
- * A filter by the node's row alone. It is shown nothing of the group but what it has `asked`, so that nothing else can change its
- * verdict.
+ * Creates a filter that depends only on the node row. The filter receives only the value of `cacheKey`, so nothing else
+ * can affect its result.
  */
 function byRow<Asked>(filter: {
   readonly name: FilterName;
@@ -70,7 +73,7 @@ function byRow<Asked>(filter: {
 
 const ready = byRow({
   name: "availability",
-  // Whoever starts a container by hand has chosen the node.
+  // The user who starts a standalone container has already chosen the node.
   asked: ({ spec }) => spec.Runtime === "attachment",
   concerns: () => true,
   admits: (isByHand, node) => node.status.state === "ready" && (node.spec.Availability === "active" || isByHand),
@@ -96,7 +99,7 @@ const plugins = byRow({
   reasons: (wanted, node) =>
     wanted
       .filter((plugin) => !hasPlugins(node, [plugin]))
-      .map(({ type, name }) => `there is no ${type.toLowerCase()} plugin ${name}`),
+      .map(({ type, name }) => `${type.toLowerCase()} plugin ${name} is not installed`),
 });
 
 const constraints = byRow({
@@ -136,10 +139,10 @@ const maxReplicas: Filter = {
   reasons: (ask, host) =>
     maxReplicas.admits(ask, host)
       ? []
-      : [`has ${ask.ofService(host.node.id)} tasks of at most ${ask.spec.Placement?.MaxReplicas} per node`],
+      : [`already runs ${ask.ofService(host.node.id)} tasks (maximum per node: ${ask.spec.Placement?.MaxReplicas})`],
 };
 
-/** Ours, not swarmkit's: every task needs an address in its node's slice of the mesh pool. */
+/** Not in swarmkit: every task needs an address in its node's mesh subnet. */
 const address: Filter = {
   name: "address",
   dependsOnLoad: true,
@@ -164,8 +167,9 @@ const together: Filter = {
   dependsOnLoad: false,
   concerns: ({ neighbours }) => (neighbours?.together.length ?? 0) > 0,
   admits: ({ neighbours }, { node }) => neighbours?.together.every((other) => other.placedOn(node.id) > 0) !== false,
-  explain: (nodes) => `no task of a service that it needs beside it on ${count(nodes)}`,
-  reasons: (ask, host) => (together.admits(ask, host) ? [] : ["no task of a service that it needs beside it"]),
+  explain: (nodes) => `affinity rule not satisfied on ${count(nodes)}`,
+  reasons: (ask, host) =>
+    together.admits(ask, host) ? [] : ["affinity rule not satisfied: the required service has no task on this node"],
 };
 
 const apart: Filter = {
@@ -173,8 +177,9 @@ const apart: Filter = {
   dependsOnLoad: true,
   concerns: ({ neighbours }) => (neighbours?.apart.length ?? 0) > 0 || neighbours?.isApartFromItself === true,
   admits: (ask, { node }) => isApart(ask, node.id),
-  explain: (nodes) => `kept apart from another task on ${count(nodes)}`,
-  reasons: (ask, host) => (apart.admits(ask, host) ? [] : ["kept apart from a task that is there"]),
+  explain: (nodes) => `anti-affinity rule not satisfied on ${count(nodes)}`,
+  reasons: (ask, host) =>
+    apart.admits(ask, host) ? [] : ["anti-affinity rule not satisfied: a conflicting task runs on this node"],
 };
 
 function isApart({ neighbours, ofService }: Ask, node: NodeId): boolean {
@@ -182,18 +187,21 @@ function isApart({ neighbours, ofService }: Ask, node: NodeId): boolean {
   return neighbours?.apart.some((other) => other.placedOn(node) > 0) !== true;
 }
 
-/** Former versions do not know the label's value `view`, and would mount the socket that gives root. */
+/**
+ * Older versions do not support the label value `view`, and would mount the full Docker socket, which grants root
+ * access.
+ */
 const viewSocket = byRow({
   name: "viewSocket",
   asked: ({ spec }) => usesReadOnlySocket(spec.ContainerSpec.Labels ?? {}),
   concerns: (isWanted) => isWanted,
   admits: (_, node) => hasViewSocket(node),
-  explain: (nodes) => `no Docker socket that only reads on ${count(nodes)}`,
+  explain: (nodes) => `read-only Docker socket not supported on ${count(nodes)}`,
   reasons: (_, node) =>
-    hasViewSocket(node) ? [] : ["its version of Skein has no Docker socket that only reads: upgrade it"],
+    hasViewSocket(node) ? [] : ["this version of Skein does not support the read-only Docker socket: upgrade the node"],
 });
 
-/** Every version that follows a new root certificate has that socket. */
+/** Every version that supports CA rotation also has the read-only socket. */
 function hasViewSocket({ description }: Node): boolean {
   return description?.followsRoot === true;
 }
@@ -209,7 +217,7 @@ const disk = byRow({
     getExhaustedDirectories(node).map((directory) => `disk full: no space or inodes left in ${directory}`),
 });
 
-/** In swarmkit's order, ours last. */
+/** swarmkit's filters in swarmkit's order, followed by Skein's own filters. */
 export const filters: readonly Filter[] = [
   ready,
   resources,
@@ -227,8 +235,8 @@ export const filters: readonly Filter[] = [
 ];
 
 /**
- * What a group asks of nodes' rows: equal texts, equal verdicts of the filters that do not depend on load. Undefined if other tasks
- * have a say in one of them.
+ * Returns a cache key for the load-independent filters: equal keys give equal results. Returns undefined if any of
+ * those filters depends on other tasks.
  */
 export function askedOfRow(ask: Ask): string | undefined {
   const lasting = filters.filter((filter) => !filter.dependsOnLoad && filter.concerns(ask));
@@ -236,27 +244,27 @@ export function askedOfRow(ask: Ask): string | undefined {
   return JSON.stringify(lasting.map((filter) => [filter.name, filter.asked?.(ask)]));
 }
 
-/** The first filter, of those that matter to this group, that keeps it off the host. */
+/** Returns the first active filter that rejects the host. */
 export function vetoOf(active: readonly Filter[], ask: Ask, host: Host): Filter | undefined {
   for (const filter of active) if (!filter.admits(ask, host)) return filter;
   return undefined;
 }
 
-/** Everything that keeps a task of the group off the host, not only the first. */
+/** Returns all reasons why the host cannot run a task of the group. */
 export function reasonsAgainst(ask: Ask, host: Host): readonly string[] {
   return filters.filter((filter) => filter.concerns(ask)).flatMap((filter) => filter.reasons(ask, host));
 }
 
-/** Why no node takes a task. */
+/** Explains why no node can run a task. */
 export interface Explanation {
-  /** For users. Nothing may depend on its words. */
+  /** A message for users. Code must not match on it. */
   readonly text: string;
   readonly filters: readonly FilterName[];
 }
 
 /**
- * Why tasks stay pending, in swarmkit's words: the filter that kept off most nodes comes first, then in the filters'
- * order.
+ * Builds swarmkit's message for pending tasks. Filters are sorted by the number of nodes that they rejected, then by
+ * filter order.
  */
 export function explain(vetoes: ReadonlyMap<Filter, number>): Explanation {
   const worstFirst = [...vetoes].sort(
@@ -269,10 +277,10 @@ export function explain(vetoes: ReadonlyMap<Filter, number>): Explanation {
   };
 }
 
-/** Where a node has no address for another task, though its load did not say so. */
+/** The explanation for a node that has no free address even though its load suggested otherwise. */
 export const noAddressLeft = explain(new Map([[address, 1]]));
 
-/** Whether the node's platform is one of those that the spec allows; none named means any. */
+/** Whether the spec allows the node's platform. An empty list allows any platform. */
 export function suitsPlatform(spec: TaskSpec, node: Node): boolean {
   return isAllowed(spec.Placement?.Platforms ?? anyPlatform, node);
 }
@@ -321,7 +329,7 @@ function pluginsOf(spec: TaskSpec): readonly Plugin[] {
   return log === "" || log === "none" ? volumes : [...volumes, { type: "Log", name: log }];
 }
 
-/** An engine that lists no plugin of a type has not said anything about it. */
+/** If an engine lists no plugins of a type, its support is unknown, so the check passes. */
 function hasPlugins(node: Node, wanted: readonly Plugin[]): boolean {
   const offered = node.description?.plugins ?? [];
   return wanted.every(({ type, name }) => {

@@ -6,14 +6,14 @@ import { Host } from "./host.ts";
 import { Load } from "./load.ts";
 
 /**
- * The cluster's nodes with their loads, found by id and in the order of their loads. The load of a node that is not a member is kept
- * as long as tasks are counted on it, so that it is right when the node joins or returns.
+ * The cluster's nodes and their loads, indexed by ID and ordered by load. A non-member's load is kept while tasks are
+ * counted on it, so that the load is correct when the node joins or returns.
  */
 export class Fleet {
   readonly #hosts = new Map<NodeId, Host>();
   readonly #records = new Map<NodeId, NodeRecord>();
   readonly #ranking = new Ranking();
-  /** By what services ask of nodes' rows, the hosts that suit. Emptied whenever a node's row is written. */
+  /** Caches the eligible hosts for each requirements key. Cleared whenever a node row is written. */
   readonly #suiting = new Map<string, readonly Host[]>();
   #numbers = 0;
 
@@ -33,12 +33,15 @@ export class Fleet {
     return this.#hosts.size;
   }
 
-  /** One more than the highest number that a host has had. */
+  /** An exclusive upper bound on the host numbers. */
   get numbersEnd(): number {
     return this.#numbers;
   }
 
-  /** The hosts whose rows pass `suits`. The answer is kept under `asked`, which has to say all that `suits` depends on. */
+  /**
+   * Returns the hosts that pass the predicate. The result is cached under `key`, which must capture every input of the
+   * predicate.
+   */
   suiting(asked: string, suits: (host: Host) => boolean): readonly Host[] {
     const known = this.#suiting.get(asked);
     if (known !== undefined) return known;
@@ -48,7 +51,7 @@ export class Fleet {
     return hosts;
   }
 
-  /** Takes over a node's new row; undefined removes the host. Answers whether the set of hosts has changed. */
+  /** Updates a node's row, or removes the host if the row is undefined. Returns whether the set of hosts changed. */
   setNode(id: NodeId, node: Node | undefined): boolean {
     this.#suiting.clear();
     const host = this.#hosts.get(id);
@@ -61,7 +64,7 @@ export class Fleet {
     return true;
   }
 
-  /** Counts a task on its node. Answers the node's host, if the node is a member. */
+  /** Adds a task to its node's load. Returns the host if the node is a member. */
   add(id: NodeId, task: Task): Host | undefined {
     const record = this.#recordOf(id);
     record.load.add(task);
@@ -74,14 +77,20 @@ export class Fleet {
     return this.#moved(id, record);
   }
 
-  /** Counts a task and its successor as one, see Load.pair. `beside` is the successor if it is on the same node. */
+  /**
+   * Counts a task and its successor as one task (see Load.pair). `colocated` is the successor if it is on the same
+   * node.
+   */
   pair(id: NodeId, predecessor: Task, beside: Task | undefined, by: 1 | -1): Host | undefined {
     const record = this.#recordOf(id);
     record.load.pair(predecessor, beside, by);
     return this.#moved(id, record);
   }
 
-  /** Hosts in ascending order of their wanted tasks, ties by id. While iterating, only hosts already returned may get tasks. */
+  /**
+   * Iterates over hosts in ascending order of desired tasks, then by ID. During iteration, only hosts already returned
+   * may receive tasks.
+   */
   fewestFirst(): IterableIterator<Host> {
     return this.#ranking.fewestFirst();
   }
@@ -117,7 +126,7 @@ export class Fleet {
   }
 }
 
-/** Each may be a list of all hosts. */
+/** The cache is small because each entry may list all hosts. */
 const suitingMax = 50;
 
 /** A node's load and, while the node is a member, its entry in the heap. */
@@ -129,14 +138,20 @@ interface NodeRecord {
 interface HeapEntry {
   readonly host: Host;
   readonly id: NodeId;
-  /** The host's wanted tasks when the entry was last put in order: the load changes meanwhile, the heap must not. */
+  /**
+   * The host's desired task count when the entry was last sorted. The load changes in between, but the heap key must
+   * not.
+   */
   wanted: number;
   at: number;
-  /** The load has changed since then, so that the entry has to be put in order before the heap is read. */
+  /** True if the load has changed, so the entry must be re-sorted before the heap is read. */
   hasMoved: boolean;
 }
 
-/** A binary heap of hosts by wanted tasks. Each entry knows its index, so that a single one can be moved when its load changes. */
+/**
+ * A binary heap of hosts, ordered by desired task count. Each entry stores its index, so it can be repositioned when
+ * its load changes.
+ */
 class Ranking {
   readonly #entries: HeapEntry[] = [];
   #moved: HeapEntry[] = [];
@@ -177,7 +192,9 @@ class Ranking {
     }
   }
 
-  /** Puts changed entries in order one by one: sifting is right only while no other entry is out of order. */
+  /**
+   * Re-sorts the changed entries one at a time, because sifting is correct only while all other entries are in order.
+   */
   #reorder(): void {
     for (const entry of this.#moved) {
       entry.hasMoved = false;

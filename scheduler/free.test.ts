@@ -30,7 +30,7 @@ function hostWith(...tasks: readonly (typeof old)[]): Host {
   return host;
 }
 
-test("what a predecessor gives up is free for its successor, on its node only", () => {
+test("makes a predecessor's resources available to its successor, only on the same node", () => {
   const demand = demandOf(old.spec, old.ports);
   const told = (host: Host, node?: string) => {
     const released = node === undefined ? undefined : { node: asId<"node">(node), demand, names: [] };
@@ -44,7 +44,7 @@ test("what a predecessor gives up is free for its successor, on its node only", 
   expect(isPortTaken("tcp/8080", hostWith(old, another), { node: asId("w1"), demand, names: [] })).toBe(true);
 });
 
-test("a full node takes the successor of a task of its own, and of no other", () => {
+test("admits a successor to a full node only if its predecessor runs there", () => {
   const serviceLoad = new ServiceLoad([old]);
   const group = { spec, specVersion: 2, ports: [port] };
   const vetoes = (predecessor?: typeof old) => {
@@ -57,13 +57,13 @@ test("a full node takes the successor of a task of its own, and of no other", ()
     "needs 5722.046 MiB of memory, 1907.348 free",
     "needs 2 gpu, 1 free",
     "host port tcp/8080 is in use",
-    "has 1 tasks of at most 1 per node",
+    "already runs 1 tasks (maximum per node: 1)",
   ];
   expect(vetoes()).toEqual([false, reasons]);
   expect(vetoes(sampleTask("elsewhere", { state: "running", node: "w2", spec }))).toEqual([false, reasons]);
 });
 
-test("what is needed beyond what another has", () => {
+test("computes how much one demand exceeds another", () => {
   const amounts = (nanoCpus: number, memoryBytes: number, gpu: number) => ({
     nanoCpus,
     memoryBytes,
@@ -73,7 +73,7 @@ test("what is needed beyond what another has", () => {
   expect(excessOf(amounts(1, 1, 1), amounts(1, 1, 1))).toEqual(amounts(0, 0, 0));
 });
 
-test("a resource that is asked for by name is there once on each node, and passes from a task to its successor", () => {
+test("assigns a named resource once per node, and passes it from a task to its successor", () => {
   const named = (...names: readonly string[]) =>
     names.map((Value) => ({ NamedResourceSpec: { Kind: "gpu", Value } }) as const);
   const asking = (...names: readonly string[]) =>
@@ -100,7 +100,7 @@ test("a resource that is asked for by name is there once on each node, and passe
   expect(against(asking("u4"))).toEqual(["there is no gpu=u4"]);
 });
 
-test("one given up before it started holds its address, and nothing else", () => {
+test("counts only the address of a task that was stopped before it started", () => {
   const { load } = hostWith({ ...old, desiredState: "shutdown", neverStarted: true });
   expect([load.held, load.wanted, load.nanoCpus, load.ports.size]).toEqual([1, 0, 0, 0]);
 });

@@ -3,24 +3,24 @@ import { countGeneric, namesOf } from "./generic.ts";
 import type { Host } from "./host.ts";
 import type { Demand } from "./load.ts";
 
-/** What a task that is counted on a node gives up there before the one that is to be placed starts. */
+/** The resources that a predecessor releases on its node before the new task starts. */
 export interface Released {
   readonly node: NodeId;
   readonly demand: Demand;
-  /** Resources that it holds by name. */
+  /** The named resources that the predecessor holds. */
   readonly names: readonly string[];
 }
 
-/** What is left of a host's resources; below zero where too much is reserved. */
+/** A host's free resources. Values are negative if the host is overcommitted. */
 export interface Free {
   readonly nanoCpus: number;
   readonly memoryBytes: number;
   generic(kind: string): number;
-  /** Whether a resource is there under that name, "GPU=UUID1", and whether nobody has it. */
+  /** Returns the state of a named resource such as "GPU=UUID1". */
   named(name: string): "free" | "taken" | "absent";
 }
 
-/** What is left for a task, what its predecessor gives up included. */
+/** Returns the resources available to a task, including those that its predecessor releases. */
 export function freeOn({ node, load }: Host, released?: Released): Free {
   const { nanoCpus = 0, memoryBytes = 0, genericResources = [] } = node.description ?? {};
   const isBack = released?.node === node.id;
@@ -39,7 +39,7 @@ export function freeOn({ node, load }: Host, released?: Released): Free {
   };
 }
 
-/** Whether a task other than its predecessor holds a host-mode port. */
+/** Whether a host-mode port is held by a task other than the predecessor. */
 export function isPortTaken(port: string, { node, load }: Host, released?: Released): boolean {
   const own = released?.node === node.id && released.demand.hostPorts.includes(port) ? 1 : 0;
   return (load.ports.get(port) ?? 0) > own;

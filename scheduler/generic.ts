@@ -1,7 +1,7 @@
 import { addToCount } from "../base/count.ts";
 import type { GenericResource } from "../model/service/spec.ts";
 
-/** How many of each kind: a named resource counts one. */
+/** Counts the resources of each kind. A named resource counts as one. */
 export function countGeneric(resources: readonly GenericResource[]): ReadonlyMap<string, number> {
   const counts = new Map<string, number>();
   for (const { NamedResourceSpec: named, DiscreteResourceSpec: discrete } of resources) {
@@ -11,16 +11,16 @@ export function countGeneric(resources: readonly GenericResource[]): ReadonlyMap
   return counts;
 }
 
-/** What a task asks of a node's resources of its own kinds: how many of each, some of them perhaps by name. */
+/** The generic resources that a task requests: a count per kind, and optionally specific names. */
 export interface GenericDemand {
   readonly generic: ReadonlyMap<string, number>;
-  /** "GPU=UUID1": each is one of those that are counted. */
+  /** Names such as "GPU=UUID1". They are included in the counts. */
   readonly names: readonly string[];
 }
 
 /**
- * What a task gets of what a node offers: of a kind that comes by name those that it asks for and then the first that nobody
- * has, of others so many.
+ * Assigns a node's generic resources to a task. For a named kind, it takes the requested names and then the first free
+ * names. For a discrete kind, it takes the requested count.
  */
 export function claimGeneric(
   { generic, names }: GenericDemand,
@@ -36,14 +36,14 @@ export function claimGeneric(
   });
 }
 
-/** The names among some resources, as `nameOf` writes them. */
+/** Returns the names of the named resources, in the format "KIND=NAME". */
 export function namesOf(resources: readonly GenericResource[] | undefined): readonly string[] {
   return resources === undefined ? noNames : resources.flatMap((resource) => nameOf(resource) ?? []);
 }
 
 const noNames: readonly string[] = [];
 
-/** One resource that has a name, among all of a node; undefined for those that are only counted. */
+/** Formats a named resource as "KIND=NAME". Returns undefined for a discrete resource. */
 export function nameOf({ NamedResourceSpec: named }: GenericResource): string | undefined {
   return named === undefined ? undefined : `${named.Kind}=${named.Value}`;
 }

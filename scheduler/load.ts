@@ -3,40 +3,40 @@ import type { GenericResource, PortConfig, TaskSpec } from "../model/service/spe
 import { isLive, isTerminal, type Task } from "../model/task/task.ts";
 import { countGeneric, type GenericDemand, namesOf } from "./generic.ts";
 
-/** What one task takes from its node. Limits do not count, only reservations. */
+/** The resources that a task takes from its node. Only reservations count, not limits. */
 export interface Demand extends GenericDemand {
   readonly nanoCpus: number;
   readonly memoryBytes: number;
-  /** Host-mode ports with a number: "tcp/8080". */
+  /** Fixed host-mode ports, such as "tcp/8080". */
   readonly hostPorts: readonly string[];
 }
 
-/** What the tasks on a node take together. */
+/** The combined demand of all tasks on a node. */
 export class Load {
-  /** Tasks that managers want alive: what the ranking counts. */
+  /** The number of tasks that should be running. Used for ranking. */
   wanted = 0;
-  /** Tasks that have not ended: what holds gateway addresses. */
+  /** The number of non-terminal tasks. Each holds a mesh address. */
   held = 0;
   nanoCpus = 0;
   memoryBytes = 0;
   readonly generic = new Map<string, number>();
-  /** Of the resources that have names, those that tasks hold. */
+  /** The named resources that tasks hold. */
   readonly names = new Map<string, number>();
-  /** How many hold each host-mode port. */
+  /** The number of tasks that hold each host-mode port. */
   readonly ports = new Map<string, number>();
 
   add(task: Task): void {
     this.#count(task, 1);
   }
 
-  /** The same row that was added. */
+  /** Must be called with the same row that was added. */
   remove(task: Task): void {
     this.#count(task, -1);
   }
 
   /**
-   * Of two counted tasks the successor starts when its predecessor has stopped. In the ranking only the successor counts;
-   * where it is `beside` it on this node, the two reserve no more than the larger of them.
+   * Adjusts the load for a successor that starts only after its predecessor stops. Only the successor counts for
+   * ranking. If both are on this node, they reserve only the larger of their two demands.
    */
   pair(predecessor: Task, beside: Task | undefined, by: 1 | -1): void {
     if (isLive(predecessor)) this.wanted -= by;
@@ -64,15 +64,17 @@ export class Load {
   }
 }
 
-/** Whether a task holds resources and ports: one given up before it was to start has but its address for a moment more. */
+/**
+ * Whether a task holds resources and ports. A task that was stopped before it started holds only its address, briefly.
+ */
 export function takesPart(task: Task): boolean {
   return !isTerminal(task) && task.neverStarted !== true;
 }
 
-/** What of a node's resources is reserved. */
+/** Amounts of reserved node resources. */
 export type Amounts = Pick<Demand, "nanoCpus" | "memoryBytes" | "generic">;
 
-/** What a task needs beyond what another, whose place it takes, gives up. */
+/** Returns how much a task needs in addition to the resources released by the task that it replaces. */
 export function excessOf(demand: Amounts, other: Amounts): Amounts {
   const generic = [...demand.generic].map(([kind, count]) => [kind, count - (other.generic.get(kind) ?? 0)] as const);
   return {

@@ -4,7 +4,7 @@ import { Host } from "./host.ts";
 import { reservedShare, unmet } from "./neighbours.ts";
 import { sampleNode, sampleSpec, sampleTask } from "./sample.ts";
 
-test("the share that is reserved is the larger of processor and memory", () => {
+test("uses the larger of the CPU and memory fractions as the reserved share", () => {
   const host = new Host(sampleNode("w1", {}, { nanoCpus: 4e9, memoryBytes: 8e9 }));
   expect(reservedShare(host)).toBe(0);
   const reserve = (NanoCPUs: number, MemoryBytes: number) =>
@@ -15,14 +15,14 @@ test("the share that is reserved is the larger of processor and memory", () => {
   expect(reservedShare(host)).toBe(1 / 2);
 });
 
-test("a node that offers nothing is full as soon as something is reserved", () => {
+test("treats a node with no resources as full once anything is reserved", () => {
   const host = new Host(sampleNode("w1", {}, { nanoCpus: 0, memoryBytes: 0 }));
   const spec = sampleSpec({ Resources: { Reservations: { NanoCPUs: 1e9 } } });
   host.load.add(sampleTask("t", { node: "w1", spec }));
   expect(reservedShare(host)).toBeGreaterThanOrEqual(1);
 });
 
-test("preferences that a node does not meet are counted", () => {
+test("counts the preferences that a node does not satisfy", () => {
   const onW1 = { placedOn: (node: string) => Number(node === "w1") };
   const prefers = [
     { neighbour: onW1, isTogether: true },

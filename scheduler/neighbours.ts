@@ -1,28 +1,28 @@
 import type { NodeId } from "../base/id.ts";
 import type { Host } from "./host.ts";
 
-/** Live tasks of another service by node: those that the node was told of. */
+/** Counts another service's live, assigned tasks per node. */
 export interface Neighbour {
   placedOn(node: NodeId): number;
 }
 
-/** What a group asks of its neighbours on a node, services looked up. */
+/** A group's affinity rules, with the services resolved. */
 export interface Neighbours {
   readonly together: readonly Neighbour[];
-  /** Also those that do not want it beside them. */
+  /** Includes services that have an anti-affinity rule against this service. */
   readonly apart: readonly Neighbour[];
-  /** It may not run beside a task of its own service. */
+  /** True if two tasks of this service must not share a node. */
   readonly isApartFromItself: boolean;
   readonly prefers: readonly { readonly neighbour: Neighbour; readonly isTogether: boolean }[];
   readonly byReserved: boolean;
 }
 
-/** How many of the preferences a node does not meet. */
+/** Counts the preferences that a node does not satisfy. */
 export function unmet({ prefers }: Neighbours, node: NodeId): number {
   return prefers.filter(({ neighbour, isTogether }) => neighbour.placedOn(node) > 0 !== isTogether).length;
 }
 
-/** The larger of the shares of processor and memory that are reserved. */
+/** Returns the larger of the reserved CPU fraction and the reserved memory fraction. */
 export function reservedShare({ node, load }: Host): number {
   const { nanoCpus = 0, memoryBytes = 0 } = node.description ?? {};
   return Math.max(share(load.nanoCpus, nanoCpus), share(load.memoryBytes, memoryBytes));

@@ -27,7 +27,7 @@ function groupOf(count: number, spec: TaskSpec, siblings: readonly Task[] = []):
 
 const hostOf = (node: Node, tasks: readonly Task[] = []): Host => ({ node, tasks });
 
-/** All of a group's tasks, one after the other. */
+/** Places all tasks of a group, one at a time. */
 function place({ spec, waiting, siblings }: Group, all: readonly Host[]) {
   const fleet = new Fleet();
   for (const { node, tasks } of all) {
@@ -66,11 +66,11 @@ const hosts = (ids: readonly string[], tasks: readonly Task[] = []): Host[] =>
     ),
   );
 
-test("tasks of a service are spread evenly, ties going by id", () => {
+test("spreads a service's tasks evenly, and breaks ties by node ID", () => {
   expect(counts(groupOf(7, sampleSpec()), hosts(["c", "b", "a"]))).toEqual({ a: 3, b: 2, c: 2 });
 });
 
-test("few tasks of this service count before few tasks in total", () => {
+test("ranks nodes by this service's task count before the total task count", () => {
   const own = [sampleTask("own", { node: "a", state: "running" })];
   const foreign = ["x", "y", "z"].map((id) =>
     sampleTask(id, { node: "b", state: "running", serviceId: asId("other") }),
@@ -80,7 +80,7 @@ test("few tasks of this service count before few tasks in total", () => {
   expect(counts(groupOf(1, sampleSpec()), hosts(["a", "b"], [...own, ...foreign]))).toEqual({ a: 1, b: 0 });
 });
 
-test("a node where the service failed five times lately comes last", () => {
+test("ranks a node last after five recent failures of the service there", () => {
   const failures = (count: number, timestamp: number) =>
     Array.from({ length: count }, (_, index) =>
       sampleTask(`f${index}`, {
@@ -95,7 +95,7 @@ test("a node where the service failed five times lately comes last", () => {
   expect(place1(failures(5, now - 300_001))).toEqual({ a: 1, b: 0 });
 });
 
-test("reservations fill a node; limits do not", () => {
+test("counts reservations but not limits against a node's capacity", () => {
   const reserving = sampleSpec({ Resources: { Reservations: { NanoCPUs: 1.5e9 } } });
   const limited = sampleSpec({ Resources: { Limits: { NanoCPUs: 64e9 } } });
   const { placed, unplaced, why } = place(groupOf(5, reserving), hosts(["a", "b"]));
@@ -103,7 +103,7 @@ test("reservations fill a node; limits do not", () => {
   expect(place(groupOf(5, limited), hosts(["a"])).placed).toHaveLength(5);
 });
 
-test("generic resources are counted, named or not", () => {
+test("counts both named and discrete generic resources", () => {
   const offer = [
     { DiscreteResourceSpec: { Kind: "disk", Value: 3 } },
     { NamedResourceSpec: { Kind: "gpu", Value: "u1" } },
@@ -116,7 +116,7 @@ test("generic resources are counted, named or not", () => {
   expect([fits(ask("disk", 1)), fits(ask("disk", 2)), fits(ask("gpu", 1)), fits(ask("tpu", 1))]).toEqual([3, 1, 2, 0]);
 });
 
-test("the explanation names what kept off most nodes first, each node counted once", () => {
+test("lists the filter that rejected the most nodes first, and counts each node once", () => {
   const paused = sampleNode("p", { spec: { Labels: {}, Role: "worker", Availability: "pause" } });
   const arm = (id: string) => sampleNode(id, {}, { architecture: "aarch64" });
   const all = [paused, arm("x"), arm("y")].map((node) => hostOf(node));
@@ -132,13 +132,13 @@ test.each([
   ["arm64", "aarch64", true],
   ["", "x86_64", true],
   ["arm64", "x86_64", false],
-])("platform %s on %s: %s", (Architecture, architecture, fits) => {
+])("matches platform %s against a node with %s: %s", (Architecture, architecture, fits) => {
   const spec = sampleSpec({ Placement: { Platforms: [{ Architecture, OS: "linux" }] } });
   const host = hostOf(sampleNode("a", {}, { architecture }), []);
   expect(place(groupOf(1, spec), [host]).placed.length === 1).toBe(fits);
 });
 
-test("a missing volume or log driver keeps tasks off, unless the engine says nothing about that type", () => {
+test("rejects a node without the volume or log driver, unless its engine lists no plugins of that type", () => {
   const spec = sampleSpec({
     LogDriver: { Name: "fluentd" },
     ContainerSpec: {
@@ -155,7 +155,7 @@ test("a missing volume or log driver keeps tasks off, unless the engine says not
   expect(place(groupOf(1, spec), [withPlugins()]).unplaced).toEqual([]);
 });
 
-test("preferences spread over labels level by level", () => {
+test("spreads tasks over preference labels, one level at a time", () => {
   const at = (id: string, zone: string, rack: string) =>
     hostOf(sampleNode(id, { spec: { Labels: { zone, rack }, Role: "worker", Availability: "active" } }), []);
   const all = [at("a", "1", "x"), at("b", "1", "x"), at("c", "1", "y"), at("d", "2", "x")];
@@ -165,7 +165,7 @@ test("preferences spread over labels level by level", () => {
   expect(counts(groupOf(8, sampleSpec({ Placement: { Preferences } })), all)).toEqual({ a: 1, b: 1, c: 2, d: 4 });
 });
 
-test("a full bucket leaves the rest to the others", () => {
+test("places the remaining tasks in other label groups when one group is full", () => {
   const at = (id: string, zone: string) =>
     hostOf(sampleNode(id, { spec: { Labels: { zone }, Role: "worker", Availability: "active" } }), []);
   const Preferences = [{ Spread: { SpreadDescriptor: "node.labels.zone" } }];
@@ -173,7 +173,7 @@ test("a full bucket leaves the rest to the others", () => {
   expect(counts(groupOf(9, spec), [at("a", "1"), at("b", "2"), at("c", "2")])).toEqual({ a: 2, b: 2, c: 2 });
 });
 
-test("what was found out about nodes' rows for one service does not outlast the rows", () => {
+test("invalidates cached filter results when a node changes", () => {
   const spec = sampleSpec({
     Placement: {
       Constraints: ["node.labels.zone==a"],
@@ -194,7 +194,7 @@ test("what was found out about nodes' rows for one service does not outlast the 
   expect(first()).toBeUndefined();
 });
 
-test("services that ask otherwise of a node's row never get each other's nodes", () => {
+test("never shares cached nodes between services with different requirements", () => {
   const fleet = new Fleet();
   const log = { type: "Log", name: "loki" };
   const nodes = [
@@ -207,7 +207,7 @@ test("services that ask otherwise of a node's row never get each other's nodes",
     ),
   ];
   for (const node of nodes) fleet.setNode(node.id, node);
-  // Only those that are spread over labels look at the lists that the fleet keeps.
+  // Only services with spread preferences use the fleet's cached host lists.
   const Preferences = [{ Spread: { SpreadDescriptor: "node.labels.zone" } }];
   const asks: readonly [Partial<TaskSpec>, readonly string[]][] = [
     [{ Placement: { Preferences } }, ["arm", "ssd"]],

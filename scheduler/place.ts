@@ -14,26 +14,31 @@ import { type Neighbours, unmet } from "./neighbours.ts";
 import type { ServiceLoad } from "./service-load.ts";
 import { type Candidate, labelsOf, type Spread, spreadOver } from "./spread.ts";
 
-/** Tasks of one service and spec, placed together so that the filters run once. */
+/** Tasks with the same service and spec. They are placed together, so that the filters run only once. */
 export interface Group {
   readonly spec: TaskSpec;
   readonly specVersion: number;
   readonly ports: readonly PortConfig[];
   readonly networkNeeds?: readonly NetworkRequirement[];
   readonly neighbours?: Neighbours;
-  /** The task whose end the group's only task waits for: what it holds on its node counts as free there. */
+  /** The task that must stop before the group's only task starts. Its resources count as free on its node. */
   readonly predecessor?: Task;
 }
 
-/** Chooses hosts for a group's tasks, one after the other. The caller writes the rows, and updates the loads after each. */
+/**
+ * Selects hosts for a group's tasks, one at a time. The caller writes the rows and updates the loads after each task.
+ */
 export interface Placing {
-  /** The best host for the next task; undefined if none may take it. */
+  /** Returns the best host for the next task, or undefined if no host is eligible. */
   best(): Host | undefined;
-  /** The caller has given the best host a task, and updated the host's load and the service's. */
+  /** Call after assigning a task to the best host and updating the host and service loads. */
   taken(): void;
 }
 
-/** Finds hosts for tasks of a group, best rank first: by recent failures, then tasks of this service, then all tasks. */
+/**
+ * Selects hosts for a group's tasks. Hosts are ranked by recent failures, then by this service's task count, then by
+ * total task count.
+ */
 export function place(group: Group, fleet: Fleet, serviceLoad: ServiceLoad, now: Instant): Placing {
   const ask = askOf(group, serviceLoad);
   const { neighbours } = group;
@@ -45,7 +50,7 @@ export function place(group: Group, fleet: Fleet, serviceLoad: ServiceLoad, now:
     const own = { host, failures: failures.get(id) ?? 0, ofService: serviceLoad.stayingOn(id) };
     return neighbours === undefined ? own : { ...own, unmet: unmet(neighbours, id), byReserved: neighbours.byReserved };
   };
-  // Filters by the node's row run first: they are cheaper than those by its load.
+  // Filters on the node row run first, because they are cheaper than filters on the load.
   const lasting = active.filter(({ dependsOnLoad }) => !dependsOnLoad);
   const moving = active.filter(({ dependsOnLoad }) => dependsOnLoad);
   const suits = (host: Host): boolean => vetoOf(lasting, ask, host) === undefined;
@@ -59,7 +64,7 @@ export function place(group: Group, fleet: Fleet, serviceLoad: ServiceLoad, now:
     return new Settled(spreadOver(labels, candidates), isFull);
   }
   const isFresh = ({ node: { id } }: Host): boolean => serviceLoad.stayingOn(id) === 0 && !failures.has(id);
-  // If the service has a task on every host, there is no host without one to look for.
+  // Skip the search for unused hosts if the service already has a task on every host.
   const fresh = serviceLoad.nodesCount < fleet.size ? fleet.fewestFirst() : [].values();
   return new FreshFirst(
     fresh,
@@ -72,7 +77,7 @@ export function place(group: Group, fleet: Fleet, serviceLoad: ServiceLoad, now:
   );
 }
 
-/** Why a task whose node is given may not run there; undefined if it may. */
+/** Returns why a preassigned task cannot run on its node, or undefined if it can. */
 export function confirm(group: Group, host: Host, ofService: (node: NodeId) => number): Explanation | undefined {
   const ask = { ...askOf(group, noStanding), ofService };
   const veto = vetoOf(activeFilters(ask), ask, host);
@@ -83,7 +88,7 @@ function releasedBy({ spec, ports, genericResources }: Task, node: NodeId): Rele
   return { node, demand: demandOf(spec, ports), names: namesOf(genericResources) };
 }
 
-/** What a group asks of every node. */
+/** Builds a group's node requirements. */
 export function askOf(group: Group, serviceLoad: Pick<ServiceLoad, "liveOn">): Ask {
   const { spec, ports, neighbours, predecessor } = group;
   const node = predecessor?.nodeId;
@@ -98,14 +103,14 @@ export function askOf(group: Group, serviceLoad: Pick<ServiceLoad, "liveOn">): A
   };
 }
 
-/** The filters that might refuse a host to this group: the others need not run. */
+/** Returns the filters that can reject a host for this group. All other filters are skipped. */
 export function activeFilters(ask: Ask): readonly Filter[] {
   return filters.filter((filter) => filter.concerns(ask));
 }
 
 const noStanding = { liveOn: () => 0 };
 
-/** Ranks all hosts that may take the group before the first task is placed. */
+/** Ranks all eligible hosts before the first task is placed. */
 class Settled implements Placing {
   readonly #spread: Spread;
   readonly #isFull: (host: Host) => boolean;
@@ -128,8 +133,8 @@ class Settled implements Placing {
 }
 
 /**
- * Takes hosts without a task of the service first, in the fleet's order of load, so that for few tasks few hosts are filtered. Only when
- * there are no more of them are the others ranked.
+ * Uses hosts without a task of the service first, in order of load, so that placing a few tasks filters only a few
+ * hosts. The remaining hosts are ranked only when those run out.
  */
 class FreshFirst implements Placing {
   readonly #hosts: Iterator<Host>;

@@ -57,7 +57,7 @@ function askFor(spec: TaskSpec, live = 1) {
   return askOf({ spec, specVersion: 1, ports: spec === greedy ? [httpPort] : [] }, { liveOn: () => live });
 }
 
-test("everything that speaks against a node is said, with the numbers", () => {
+test("lists every reason for rejecting a node, with the amounts", () => {
   const [full = new Host(drained)] = hosts();
   expect(reasonsAgainst(askFor(greedy), full)).toEqual([
     "the node is down (heartbeat failure)",
@@ -71,24 +71,24 @@ test("everything that speaks against a node is said, with the numbers", () => {
     'node.role!=worker is not met: the node has "worker"',
     'node.ip==10.0.0.0/8 is not met: the node has "192.168.0.7"',
     "node.color==red is not met: there is no such key",
-    "the image is for linux/arm64, the node is linux/x86_64",
+    "the image supports linux/arm64, but the node is linux/x86_64",
     "host port tcp/8080 is in use",
-    "has 1 tasks of at most 1 per node",
+    "already runs 1 tasks (maximum per node: 1)",
   ]);
 });
 
-test("a node that fits has nothing against it", () => {
+test("returns no reasons for an eligible node", () => {
   expect(reasonsAgainst(askFor(sampleSpec()), new Host(sampleNode("free")))).toEqual([]);
 });
 
-test("what is asked and what is free never look alike", () => {
+test("never rounds the requested and free amounts to the same value", () => {
   const spec = sampleSpec({ Resources: { Reservations: { MemoryBytes: 2 ** 30 + 1 } } });
   const host = new Host(sampleNode("tight", {}, { memoryBytes: 2 ** 30 }));
   expect(reasonsAgainst(askFor(spec), host)).toEqual(["needs 1024.001 MiB of memory, 1024 free"]);
 });
 
 describe.each(filters.map((filter, index) => [index, filter] as const))("filter %i", (_, filter) => {
-  test.each([greedy, sampleSpec()])("has reasons exactly if it does not admit", (spec) => {
+  test.each([greedy, sampleSpec()])("returns reasons if and only if it rejects the node", (spec) => {
     for (const live of [0, 1]) {
       const ask = askFor(spec, live);
       for (const host of hosts().filter(() => filter.concerns(ask))) {
@@ -98,7 +98,7 @@ describe.each(filters.map((filter, index) => [index, filter] as const))("filter 
   });
 });
 
-test("a task with the socket that only reads stays off versions that would give it the whole one", () => {
+test("keeps a task with the read-only socket off versions that would mount the full socket", () => {
   const Mounts = [{ Type: "bind", Source: "/var/run/docker.sock", Target: "/s", ReadOnly: true }] as const;
   const against = (Labels: Readonly<Record<string, string>>, description = {}) =>
     reasonsAgainst(
@@ -106,7 +106,9 @@ test("a task with the socket that only reads stays off versions that would give 
       new Host(sampleNode("n", {}, description)),
     );
   const view = { "skein.docker-socket": "view" };
-  expect(against(view)).toEqual(["its version of Skein has no Docker socket that only reads: upgrade it"]);
+  expect(against(view)).toEqual([
+    "this version of Skein does not support the read-only Docker socket: upgrade the node",
+  ]);
   expect(against(view, { followsRoot: true })).toEqual([]);
   expect(against({})).toEqual([]);
 });

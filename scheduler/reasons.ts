@@ -5,7 +5,7 @@ import type { Free } from "./free.ts";
 import type { Demand } from "./load.ts";
 import { whyAside } from "./stand-in.ts";
 
-/** What a node that may get no tasks says of itself. */
+/** Returns the reasons why a node is unavailable for new tasks. */
 export function unavailable(node: Node): readonly string[] {
   const { status, spec } = node;
   const aside = whyAside(node);
@@ -13,21 +13,21 @@ export function unavailable(node: Node): readonly string[] {
   const message = status.message === "" ? "" : ` (${status.message})`;
   return [
     ...(status.state === "ready" ? [] : [`the node is ${status.state}${message}`]),
-    ...(spec.Availability === "active" ? [] : [`its availability is ${spec.Availability}`]),
+    ...(spec.Availability === "active" ? [] : [`the node's availability is ${spec.Availability}`]),
   ];
 }
 
-/** Every resource of which less is left than is asked. */
+/** Describes each resource for which the request exceeds the free amount. */
 export function shortages(demand: Demand, left: Free): readonly string[] {
   const cpus = { asked: demand.nanoCpus, free: left.nanoCpus };
   const memory = { asked: demand.memoryBytes, free: left.memoryBytes };
   const missing = demand.names.filter((name) => left.named(name) !== "free");
   const named = missing.map((name) =>
-    left.named(name) === "taken" ? `another task has ${name}` : `there is no ${name}`,
+    left.named(name) === "taken" ? `${name} is in use by another task` : `the node does not have ${name}`,
   );
   const generic = [...demand.generic].map(([kind, asked]) => {
     const free = left.generic(kind);
-    // Which one is missing says more than how many.
+    // Naming the missing resource is more useful than giving a count.
     const isSaid = missing.some((name) => name.startsWith(`${kind}=`));
     return asked <= free || isSaid ? "" : `needs ${asked} ${kind}, ${Math.max(0, free)} free`;
   });
@@ -39,28 +39,28 @@ export function shortages(demand: Demand, left: Free): readonly string[] {
   ].filter((reason) => reason !== "");
 }
 
-/** Each constraint that the node does not meet, and what the node has instead. */
+/** Describes each unsatisfied constraint, with the node's actual value. */
 export function unmet(constraints: readonly Constraint[], node: Node): readonly string[] {
   return constraints
     .filter((constraint) => !meets([constraint], node))
     .map((constraint) => {
       const wanted = `${constraint.key}${constraint.equal ? "==" : "!="}${constraint.value}`;
       const has = constraint.read === "address" ? node.status.address : constraint.read?.(node);
-      if (has === undefined) return `${wanted} is not met: there is no such key`;
-      return `${wanted} is not met: the node has ${has === "" ? "none" : `"${has}"`}`;
+      if (has === undefined) return `constraint ${wanted} is not satisfied: unknown key`;
+      return `constraint ${wanted} is not satisfied: the node has ${has === "" ? "no value" : `"${has}"`}`;
     });
 }
 
 type Platforms = NonNullable<NonNullable<TaskSpec["Placement"]>["Platforms"]>;
 
-/** The node's platform beside those that would do. */
+/** Describes the node's platform and the supported platforms. */
 export function wrongPlatform(platforms: Platforms, { description }: Node): string {
   const name = (os: string | undefined, architecture: string | undefined) => `${os || "any"}/${architecture || "any"}`;
   const allowed = platforms.map(({ OS, Architecture }) => name(OS, Architecture));
-  return `the image is for ${allowed.join(", ")}, the node is ${name(description?.os, description?.architecture)}`;
+  return `the image supports ${allowed.join(", ")}, but the node is ${name(description?.os, description?.architecture)}`;
 }
 
-/** What is asked is rounded up and what is free down, so that the two never look alike. */
+/** Rounds the requested amount up and the free amount down, so that they never appear equal. */
 function lacking({ asked, free }: { readonly asked: number; readonly free: number }, unit: number, name: string) {
   const up = Math.ceil((asked / unit) * 1000) / 1000;
   const down = Math.floor((Math.max(0, free) / unit) * 1000) / 1000;

@@ -13,7 +13,7 @@ import { roomFor } from "./room.ts";
 import { sampleNode, sampleSpec, sampleTask } from "./sample.ts";
 import { ServiceLoad } from "./service-load.ts";
 
-/** A node with so many tasks of the service, and others that only make it busy. */
+/** A node with a number of the service's tasks, and unrelated tasks that only add load. */
 interface Spot {
   readonly node: Node;
   readonly own: number;
@@ -74,7 +74,7 @@ function eligibleOf({ spec, spots }: Case): readonly Spot[] {
   );
 }
 
-/** How many each node gets when so many are placed where none of the service is. */
+/** Returns the task count per node when `count` tasks are placed from scratch. */
 function placedAnew({ spec, spots }: Case, count: number): readonly number[] {
   const fleet = fleetOf({ spec, spots }, []);
   const serviceLoad = new ServiceLoad();
@@ -93,7 +93,7 @@ function placedAnew({ spec, spots }: Case, count: number): readonly number[] {
 const sorted = (numbers: readonly number[]) => [...numbers].sort((left, right) => left - right);
 const sumOf = (numbers: readonly number[]) => numbers.reduce((sum, number) => sum + number, 0);
 
-/** Whether counts on eligible nodes are as even as placing anew would have made them. */
+/** Whether the counts on eligible nodes are as even as a fresh placement. */
 function isEven(given: Case, counts: readonly number[]): boolean {
   const spots = eligibleOf(given);
   const spread = (given.spec.Placement?.Preferences ?? []).length > 0;
@@ -153,8 +153,8 @@ const cases: fc.Arbitrary<Case> = fc
 
 const runs = { numRuns: Number(process.env["RUNS"] ?? 300) };
 
-describe("whatever the cluster looks like", () => {
-  test("what comes out is as even as placing anew, and no way there is shorter", () => {
+describe("for any cluster", () => {
+  test("reaches a spread as even as a fresh placement, with the fewest moves", () => {
     fc.assert(
       fc.property(cases, (given) => {
         const moves = movesOf(given);
@@ -168,7 +168,7 @@ describe("whatever the cluster looks like", () => {
     );
   });
 
-  test("every move is allowed at its time, start-first, and afterwards there is nothing to move", () => {
+  test("makes only moves that are valid start-first, and leaves nothing to move", () => {
     fc.assert(
       fc.property(cases, (given) => {
         let tasks = tasksOf(given);
@@ -189,7 +189,7 @@ describe("whatever the cluster looks like", () => {
     );
   });
 
-  test("room is what the filters would admit one by one", () => {
+  test("computes the same capacity as admitting tasks through the filters one at a time", () => {
     fc.assert(
       fc.property(cases, (given) => {
         const tasks = tasksOf(given);
@@ -213,32 +213,32 @@ describe("whatever the cluster looks like", () => {
   });
 });
 
-describe("in particular", () => {
+describe("examples", () => {
   const summary = (given: Case) => movesOf(given).map(({ task, to }) => `${task.id} to ${to}`);
 
-  test("a node that joins gets its share, and no more than that is moved", () => {
+  test("moves only its fair share of tasks to a new node", () => {
     expect(summary({ spec: specOf(), spots: [spot("m", { own: 3 }), spot("n", { own: 3 }), spot("o")] })).toEqual([
       "m2 to o",
       "n2 to o",
     ]);
   });
 
-  test("a difference of one is even", () => {
+  test("treats a difference of one task as balanced", () => {
     expect(summary({ spec: specOf(), spots: [spot("m", { own: 1 }), spot("n")] })).toEqual([]);
   });
 
-  test("zones come before nodes", () => {
+  test("balances zones before nodes", () => {
     const spots = [spot("m", { own: 1 }), spot("n", { own: 1 }), spot("o", { own: 1 }), spot("p", { zone: "b" })];
     expect(summary({ spec: specOf(), spots })).toEqual([]);
     expect(summary({ spec: specOf({ spread: true }), spots })).toEqual(["o0 to p"]);
   });
 
-  test("a node that is full gets nothing", () => {
+  test("moves no tasks to a full node", () => {
     const spots = [spot("m", { own: 4 }), spot("n", { cpus: 0 })];
     expect(summary({ spec: specOf({ reserve: true }), spots })).toEqual([]);
   });
 
-  test("a paused node neither gives nor gets, nor does one where the service failed get any", () => {
+  test("moves no tasks to or from a paused node, or to a node where the service failed", () => {
     expect(summary({ spec: specOf(), spots: [spot("m", { own: 4, availability: "pause" }), spot("n")] })).toEqual([]);
     const given = { spec: specOf(), spots: [spot("m", { own: 4 }), spot("n")] };
     const tasks = tasksOf(given);
@@ -247,7 +247,7 @@ describe("in particular", () => {
     expect(rebalance({ group: groupFor(given.spec), tasks, hosts, failures: failed })).toEqual([]);
   });
 
-  test("only tasks that run are moved, the youngest first", () => {
+  test("moves only running tasks, newest first", () => {
     const given = { spec: specOf(), spots: [spot("m"), spot("n")] };
     const at = (createdAt: number) => ({ meta: { version: 0, createdAt, updatedAt: 0 }, node: "m", spec: given.spec });
     const tasks = [

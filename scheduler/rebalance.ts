@@ -11,12 +11,12 @@ import { roomFor } from "./room.ts";
 import { labelsOf } from "./spread.ts";
 
 /**
- * The fewest moves after which the tasks are spread as evenly as if they were placed anew. Nodes that may not take the
- * group's tasks (not ready, paused, constraints) neither give nor get any; those where it failed lately get none.
+ * Returns the fewest moves that spread the tasks as evenly as a fresh placement would. Ineligible nodes (not ready,
+ * paused, or excluded by constraints) neither lose nor gain tasks. Nodes where the service failed recently gain none.
  */
 export function rebalance(input: {
   readonly group: Group;
-  /** All tasks of the service that have a node. Only those that run are moved. */
+  /** All of the service's tasks that have a node. Only running tasks are moved. */
   readonly tasks: readonly Task[];
   readonly hosts: Iterable<Host>;
   readonly failures: ReadonlyMap<NodeId, number>;
@@ -51,7 +51,7 @@ function* eligible(ask: Ask, hosts: Iterable<Host>): Generator<Host> {
   for (const host of hosts) if (vetoOf(lasting, ask, host) === undefined) yield host;
 }
 
-/** As placing ranks nodes that have equally many of the service's tasks. */
+/** The same order that placement uses for nodes with equal task counts for the service. */
 function byLoad(left: Host, right: Host): number {
   return left.load.wanted - right.load.wanted || (left.node.id < right.node.id ? -1 : 1);
 }

@@ -3,11 +3,13 @@ import type { Fleet } from "./fleet.ts";
 import type { Host } from "./host.ts";
 import { activeFilters } from "./place.ts";
 
-/** Why no host takes a group's task: what each of them has against it, so that a change of one is a look at one. */
+/**
+ * Records which filter rejected each host for a group, so that a change to one host requires rechecking only that host.
+ */
 export class Refusal {
   readonly #ask: Ask;
   readonly #active: readonly Filter[];
-  /** By the hosts' numbers: the place of the veto among all filters, counted from 1. */
+  /** The 1-based position of the rejecting filter, indexed by host number. */
   readonly #vetoes: Uint8Array;
 
   constructor(ask: Ask, fleet: Fleet) {
@@ -26,12 +28,15 @@ export class Refusal {
     return explain(counts);
   }
 
-  /** Tasks of other services have a say in it. */
+  /** Whether the result depends on other services' tasks. */
   get hasNeighbours(): boolean {
     return this.#ask.neighbours !== undefined;
   }
 
-  /** Whether the host says now what it said then. If that cannot be found out, it shows when the group is judged anew. */
+  /**
+   * Whether the host's result is unchanged. On an error it returns false, and the error resurfaces when the group is
+   * re-evaluated.
+   */
   stands(host: Host): boolean {
     try {
       return this.#vetoes[host.number] === this.#vetoOf(host);

@@ -3,8 +3,8 @@ import { freeOn } from "./free.ts";
 import type { Host } from "./host.ts";
 
 /**
- * How many more tasks of a group a host can take, as the filters that depend on load would say one by one. Negative
- * where it has more of them than its maximum.
+ * Returns how many more of a group's tasks fit on a host according to the load-dependent filters. Negative if the host
+ * exceeds the per-node maximum.
  */
 export function roomFor(ask: Ask, host: Host): number {
   const { demand, spec } = ask;
@@ -15,9 +15,9 @@ export function roomFor(ask: Ask, host: Host): number {
     share(free.nanoCpus, demand.nanoCpus),
     share(free.memoryBytes, demand.memoryBytes),
     ...[...demand.generic].map(([kind, asked]) => share(free.generic(kind), asked)),
-    // There is but one of a name on each node.
+    // Each named resource exists only once per node.
     ...demand.names.map((name) => (free.named(name) === "free" ? 1 : 0)),
-    // Two tasks with one host port never share a node.
+    // Two tasks with the same host port cannot share a node.
     ...demand.hostPorts.map((port) => (load.ports.has(port) ? 0 : 1)),
     roomBeside(ask, host),
     addressesPerNode - load.held,
@@ -30,7 +30,10 @@ function share(free: number, asked: number): number {
   return asked <= 0 ? Number.POSITIVE_INFINITY : Math.floor(free / asked);
 }
 
-/** None beside a task that it is kept apart from, one where that may be its own. */
+/**
+ * Returns the capacity under anti-affinity: 0 if a conflicting task is on the node, and 1 if the service conflicts with
+ * itself.
+ */
 function roomBeside({ neighbours, ofService }: Ask, { node }: Host): number {
   if (neighbours?.apart.some((other) => other.placedOn(node.id) > 0) === true) return 0;
   if (neighbours?.isApartFromItself === true) return ofService(node.id) > 0 ? 0 : 1;

@@ -4,7 +4,7 @@ import type { Node, NodeDescription } from "../model/node/node.ts";
 import type { TaskSpec } from "../model/service/spec.ts";
 import type { Task, TaskState } from "../model/task/task.ts";
 
-/** A node that is up, for tests. */
+/** Creates a ready node for tests. */
 export function sampleNode(id: string, part: Partial<Node> = {}, description: Partial<NodeDescription> = {}): Node {
   return {
     id: asId(id),
@@ -29,7 +29,7 @@ export function sampleNode(id: string, part: Partial<Node> = {}, description: Pa
   };
 }
 
-/** A task of service "web", for tests. */
+/** Creates a task of the service "web" for tests. */
 export function sampleTask(
   id: string,
   part: Partial<Task> & { readonly state?: TaskState; readonly node?: string } = {},

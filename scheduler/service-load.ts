@@ -3,13 +3,13 @@ import { addToCount } from "../base/count.ts";
 import type { NodeId, TaskId } from "../base/id.ts";
 import { isAssigned, isAvailable, isLive, type Task } from "../model/task/task.ts";
 
-/** A task that waits for another's end, and that one. */
+/** A task, and the successor that waits for it to stop. */
 export interface Pair {
   readonly predecessor: Task;
   readonly successor: Task;
 }
 
-/** One service's live tasks by node, and the nodes on which its tasks have failed in the last minutes. */
+/** Tracks a service's live tasks per node, and the nodes where its tasks failed recently. */
 export class ServiceLoad {
   readonly #counts = new Map<NodeId, TaskCounts>();
   #nodesCount = 0;
@@ -32,44 +32,47 @@ export class ServiceLoad {
     if (isAvailable(task)) this.#available -= 1;
   }
 
-  /** How many of its tasks run and are to go on. */
+  /** The number of running tasks that are not being stopped. */
   get available(): number {
     return this.#available;
   }
 
-  /** Of two counted tasks the successor starts when its predecessor has stopped: on one node they are one. */
+  /**
+   * Adjusts the counts for a successor that starts only after its predecessor stops. On the same node, the two count as
+   * one task.
+   */
   pair({ predecessor, successor }: Pair, by: 1 | -1): void {
     const { nodeId } = predecessor;
     if (!isLive(predecessor) || nodeId === undefined) return;
     this.#change(nodeId, { live: successor.nodeId === nodeId ? -by : 0, staying: -by, placed: 0 });
   }
 
-  /** A counted task that runs only until its replacement does no longer counts as staying. */
+  /** Excludes a task that is being replaced from its node's `staying` count. */
   leave({ nodeId }: Task, by: 1 | -1): void {
     if (nodeId !== undefined) this.#change(nodeId, { live: 0, staying: -by, placed: 0 });
   }
 
-  /** How many tasks may run there at the same time: what `MaxReplicas` limits. */
+  /** The number of tasks that may run concurrently on the node. `MaxReplicas` limits this count. */
   liveOn(node: NodeId): number {
     return this.#counts.get(node)?.live ?? 0;
   }
 
-  /** How many tasks will be there when those that have a successor have stopped. */
+  /** The number of tasks that remain on the node once the replaced tasks have stopped. */
   stayingOn(node: NodeId): number {
     return this.#counts.get(node)?.staying ?? 0;
   }
 
-  /** How many tasks the node was told of: one of a global service may still wait for its node. */
+  /** The number of tasks assigned to the node. Excludes a global service's task that is still pending. */
   placedOn(node: NodeId): number {
     return this.#counts.get(node)?.placed ?? 0;
   }
 
-  /** Nodes on which some of its tasks stay. */
+  /** The nodes that have staying tasks. */
   *nodes(): Generator<NodeId> {
     for (const [node, { staying }] of this.#counts) if (staying > 0) yield node;
   }
 
-  /** On how many nodes some of its tasks stay. */
+  /** The number of nodes that have staying tasks. */
   get nodesCount(): number {
     return this.#nodesCount;
   }
@@ -91,7 +94,7 @@ export class ServiceLoad {
     else if (known === undefined) this.#counts.set(node, counts);
   }
 
-  /** Failures by node of tasks of this spec; nodes with too few to mean anything are left out. */
+  /** Counts recent failures of this spec per node. Nodes below the failure threshold are omitted. */
   recentFailures(specVersion: number, now: Instant): ReadonlyMap<NodeId, number> {
     if (this.#failed.size === 0) return none;
     const failures = new Map<NodeId, number>();
@@ -107,9 +110,9 @@ export class ServiceLoad {
 /** One service's tasks on one node. */
 interface TaskCounts {
   live: number;
-  /** Without those whose successor is there already: what the next one is ranked by. */
+  /** Live tasks that are not being replaced. Used for ranking. */
   staying: number;
-  /** Of the live ones, those that the node was told of. */
+  /** Live tasks that have been assigned to the node. */
   placed: number;
 }
 

@@ -3,28 +3,28 @@ import { readerOf } from "./constraint.ts";
 import type { Host } from "./host.ts";
 import { reservedShare } from "./neighbours.ts";
 
-/** A host as one group sees it. */
+/** A host with its ranking data for one group. */
 export interface Candidate {
   readonly host: Host;
-  /** Recent failures of this service there, if enough to matter; otherwise 0. */
+  /** The number of recent failures of this service on the host, or 0 if below the threshold. */
   readonly failures: number;
-  /** Preferences for neighbours that the host does not meet. */
+  /** The number of affinity preferences that the host does not satisfy. */
   readonly unmet?: number;
-  /** What is reserved on the host comes before how many tasks it has. */
+  /** If true, the host's reserved resources rank before its total task count. */
   readonly byReserved?: boolean;
-  /** Live tasks of this service there. */
+  /** The number of this service's live tasks on the host. */
   ofService: number;
 }
 
-/** Hands out candidates best first, evenly over the labels that the placement preferences name. */
+/** Returns candidates in rank order, spread evenly over the labels in the placement preferences. */
 export interface Spread {
-  /** The best candidate now. */
+  /** Returns the current best candidate. */
   best(): Candidate | undefined;
-  /** The best one got a task: it goes back in with its new load, or out if it can take no more. */
+  /** Call after the best candidate received a task. Re-ranks the candidate, or removes it if it is full. */
   settle(full: boolean): void;
 }
 
-/** A tree with one level for each label; without labels just a heap. */
+/** Builds a tree with one level per label, or a plain heap if there are no labels. */
 export function spreadOver(labels: readonly string[], candidates: readonly Candidate[]): Spread {
   const [label, ...rest] = labels;
   if (label === undefined) return new Leaf(candidates);
@@ -38,7 +38,7 @@ export function spreadOver(labels: readonly string[], candidates: readonly Candi
   return new Branches(branches);
 }
 
-/** The labels that preferences name: swarmkit spreads over labels only, and passes over everything else. */
+/** Returns the labels in the placement preferences. Like swarmkit, it ignores any descriptor that is not a label. */
 export function labelsOf(preferences: readonly { readonly Spread?: { readonly SpreadDescriptor: string } }[]) {
   const descriptors = preferences.map(({ Spread }) => Spread?.SpreadDescriptor ?? "");
   return descriptors.filter((descriptor) => /^(node|engine)\.labels\../i.test(descriptor));
@@ -96,7 +96,10 @@ class Leaf implements Spread {
   }
 }
 
-/** swarmkit's ranking: recent failures, then tasks of this service, then all tasks. Ties by id. Between them what is ours. */
+/**
+ * swarmkit's ranking (recent failures, this service's tasks, all tasks, ID), with Skein's affinity preferences and
+ * reserved share inserted.
+ */
 function isBetter(left: Candidate, right: Candidate): boolean {
   const order =
     left.failures - right.failures ||

@@ -1,8 +1,8 @@
 import type { Node } from "../model/node/node.ts";
 
 /**
- * What plans see of a node that is set aside: it takes nothing, what it has stays, and nothing else of its row is read.
- * Never stored.
+ * The planner's placeholder for a quarantined node. It accepts no new tasks, keeps its current tasks, and hides the
+ * rest of the row. Never stored.
  */
 interface StandIn extends Node {
   readonly whyAside: string;
@@ -10,7 +10,7 @@ interface StandIn extends Node {
 
 export function standInFor(node: Node, whyAside: string): Node {
   const { id, meta, slice, status, spec } = node;
-  const isDown = status?.state === "down"; // Its row may lack anything.
+  const isDown = status?.state === "down"; // A corrupt row may lack any field.
   const standIn: StandIn = {
     id,
     meta,
@@ -18,7 +18,7 @@ export function standInFor(node: Node, whyAside: string): Node {
     whyAside,
     role: "worker",
     dataPathAddress: "",
-    // Whoever drains it gets its tasks away.
+    // Draining a quarantined node must still move its tasks.
     spec: { Labels: {}, Role: "worker", Availability: spec?.Availability === "drain" ? "drain" : "pause" },
     status: {
       state: isDown ? "down" : "unknown",
@@ -30,7 +30,7 @@ export function standInFor(node: Node, whyAside: string): Node {
   return standIn;
 }
 
-/** Undefined for a node that is not set aside. */
+/** Returns undefined if the node is not quarantined. */
 export function whyAside(node: Node): string | undefined {
-  return (node as Partial<StandIn>).whyAside; // Only a stand-in has it.
+  return (node as Partial<StandIn>).whyAside; // Only a placeholder has this field.
 }

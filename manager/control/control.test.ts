@@ -185,7 +185,8 @@ test("a port on which processes of the hosts listen is not taken from them unask
     } as const;
     return outcome(world, { ...call, spec: serviceSpec(name, words) });
   };
-  const refusal = "port '22' belongs to a process of the host on w1, w2, w3 and 1 more, which would get no connections";
+  const refusal =
+    "port '22' is in use by a host process on w1, w2, w3 and 1 more, which would stop receiving connections";
   expect(create("git", "port=22:22")).toContain(refusal);
   expect(create("git", "port=22:22", "skein.take-ports=true")).toMatchObject({ warnings: [] });
   expect(create("web", "port=80:80")).toMatchObject({ warnings: [] });

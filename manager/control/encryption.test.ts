@@ -123,7 +123,7 @@ test.each([
 
 test("WireGuard's port and a published one exclude each other", () => {
   expect(() => swarm().publishUdp(4790).network("secret")).toThrow("--encryption-port");
-  expect(() => swarm().set({ "skein.encrypt": "true" }).publishUdp(4790)).toThrow("the cluster's own");
+  expect(() => swarm().set({ "skein.encrypt": "true" }).publishUdp(4790)).toThrow("reserved for cluster communication");
 });
 
 test.each(["ingress", "host"] as const)("a port that is left open in mode %s is not WireGuard's", (PublishMode) => {

@@ -75,9 +75,12 @@ test("sends no alert for a problem that is resolved within 30 seconds", async ()
 
 test("retries an unresponsive webhook with backoff, and shows the error in the webhook list", async () => {
   const alerts = new Alerts(port);
-  refusal = new Error("the webhook answered 500");
+  refusal = new Error("the webhook returned HTTP status 500");
   await watch(alerts, 300);
-  expect(manager.tables.alert.get("a")).toMatchObject({ isGreeted: false, failure: "the webhook answered 500" });
+  expect(manager.tables.alert.get("a")).toMatchObject({
+    isGreeted: false,
+    failure: "the webhook returned HTTP status 500",
+  });
   refusal = undefined;
   await watch(alerts, 600);
   expect(texts()).toHaveLength(1);
@@ -87,7 +90,7 @@ test("retries an unresponsive webhook with backoff, and shows the error in the w
 test("delivers all messages to a rate-limited webhook without increasing the backoff", async () => {
   let takenAt = 0;
   const post = async (request: WebhookRequest) => {
-    if (takenAt === now) throw new Error("the webhook answered 429");
+    if (takenAt === now) throw new Error("the webhook returned HTTP status 429");
     takenAt = now;
     sent.push(request);
   };

@@ -28,10 +28,10 @@ test("rejects a query when the node returns an error, is too old or disconnects"
     silent: () => new Promise(() => undefined),
   });
   await expect(questions.ask("broken", {}, signal)).rejects.toThrow("no disk");
-  await expect(questions.ask("news", {}, signal)).rejects.toThrow("upgrade its skeind");
+  await expect(questions.ask("news", {}, signal)).rejects.toThrow("upgrade skeind on that node");
   const asked = questions.ask("silent", {}, signal);
   questions.close();
-  await expect(asked).rejects.toThrow("not reachable");
+  await expect(asked).rejects.toThrow("no longer reachable");
 });
 
 test("returns an error for a reply that exceeds the message size limit", async () => {

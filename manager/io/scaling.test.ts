@@ -64,6 +64,6 @@ test("leaves a service unchanged and logs the cause when its tasks cannot be mea
   await look(2);
   expect(replicas()).toBe(1);
   expect(logged[0]).toMatch(
-    /^a service is not scaled now \{"service":"web","error":"node \w+ is not reachable now"\}$/,
+    /^failed to autoscale service \{"service":"web","error":"node \w+ is not reachable now"\}$/,
   );
 });

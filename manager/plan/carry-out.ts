@@ -25,15 +25,15 @@ import { taskSpecOf } from "./reconcile/outdated.ts";
 import { isStopping, overAt, waitsForAll } from "./reconcile/stopping.ts";
 
 /**
- * Writes a reconciler's actions to the draft. False if the turn's budget ended first: the next turn looks at the
- * service again and finds the rest.
+ * Writes a reconciler's actions to the draft. Returns false if the cycle's budget ran out. The next cycle then
+ * reconciles the service again.
  */
 export function carryOut(draft: Draft, service: Service, actions: readonly Action[], turn: PlanTurn): boolean {
   if (actions.length === 0) return true;
   const rollback = actions.find((action) => action.kind === "rollBack");
   if (rollback !== undefined) {
     if (!turn.budget.spendService(service)) return false;
-    rollBack(draft, service, rollback, turn.now); // The other actions were decided for the spec that is given up.
+    rollBack(draft, service, rollback, turn.now); // The other actions were based on the spec that is being rolled back.
     return true;
   }
   const places = new PlaceTasks(draft, service, turn.clusterIndex);
@@ -76,7 +76,10 @@ function perform(draft: Draft, service: Service, action: Action, turn: Performin
       want(draft, action.task.id, action.desired, turn.now);
       return;
     case "away":
-      draft.put("task", { ...assertPresent(draft.task(action.task.id), "a task that is away"), away: action.since });
+      draft.put("task", {
+        ...assertPresent(draft.task(action.task.id), "the task on the down node"),
+        away: action.since,
+      });
       return;
     case "updateStatus": {
       const current = draft.service(service.id) ?? service;
@@ -124,7 +127,8 @@ function start(draft: Draft, service: Service, action: StartAction, turn: Perfor
     spec: turn.spec,
     specVersion: service.specVersion,
     ...(service.jobIteration === undefined ? {} : { jobIteration: service.jobIteration }),
-    // If an older task of the slot may still run, the new one begins as `ready`: `promote` decides when it may start.
+    // If an older task in the slot may still be running, the new task is created as `ready`, and `promote` decides when
+    // it starts.
     desiredState: isFenced(service) || stopping !== undefined ? "ready" : action.desired,
     status: { state: "new", timestamp: now, message: "created" },
     attachments: [],
@@ -139,14 +143,14 @@ function start(draft: Draft, service: Service, action: StartAction, turn: Perfor
   draft.put("task", withAttachments(draft, service, task, clusterIndex.full));
 }
 
-/** The last task of the slot that is still stopping, if the new task has to wait for its end. */
+/** Returns the slot's latest task that is still stopping, if the new task must wait for it. */
 function stillStopping(
   draft: Draft,
   service: Service,
   { slot, nodeId, desired }: StartAction,
   { now, places }: Performing,
 ): TaskId | undefined {
-  // Tasks that begin as `ready` are checked by `promote` before they start.
+  // `promote` checks tasks that are created as `ready` before they start.
   if (desired === "ready" || isFenced(service) || !waitsForAll(service)) return undefined;
   const { kind } = getMode(service.spec.Mode);
   const isByNode = kind === "global" || kind === "global-job";
@@ -155,7 +159,7 @@ function stillStopping(
   return stopping.findLast((task) => overAt(task, scene) > now)?.id;
 }
 
-/** Adds the cluster's default log driver to a spec that names none. */
+/** Adds the cluster's default log driver to a spec that has none. */
 function withDefaults(draft: Draft, spec: TaskSpec): TaskSpec {
   const LogDriver = draft.cluster()?.spec.TaskDefaults.LogDriver;
   return spec.LogDriver !== undefined || LogDriver === undefined ? spec : { ...spec, LogDriver };
@@ -168,14 +172,14 @@ function want(draft: Draft, id: TaskId, desired: DesiredState, now: Instant): vo
   draft.put("task", wanted(task, desired, now));
 }
 
-/** The task's row with another desired state. To stop a task that no node was told of also ends it. */
+/** Returns the task with a new desired state. Stopping an unassigned task also marks it as shut down. */
 export function wanted(task: Task, desired: DesiredState, now: Instant): Task {
   if (desired !== "shutdown" && desired !== "remove") return { ...task, desiredState: desired };
   const { stoppingSince = now } = task;
   const neverStarted = task.desiredState === "ready" ? { neverStarted: true } : {};
   const stopping = { ...task, ...neverStarted, stoppingSince, desiredState: desired };
   if (isAssigned(task)) return stopping;
-  // No node was told of this task, so none will ever report its end: the manager writes that itself.
+  // The task was never assigned, so no node will report its termination. The manager records it instead.
   return { ...stopping, status: { ...task.status, state: "shutdown", timestamp: now, message: "shutdown" } };
 }
 
@@ -190,7 +194,7 @@ function rollBack(
   const target = keepCurrentReplicas(previousSpec, service);
   const obstacle = obstacleTo(draft, target, service);
   if (obstacle !== undefined) {
-    const updateStatus = { ...paused, message: `${paused.message}; it cannot be rolled back: ${obstacle}` };
+    const updateStatus = { ...paused, message: `${paused.message}; failed to roll back: ${obstacle}` };
     draft.put("service", { ...service, updateStatus });
     return;
   }
@@ -203,8 +207,8 @@ function rollBack(
 }
 
 /**
- * Why the service cannot have its old spec again: since then another service may have taken its ports, or a user may
- * have removed a secret, a config or a network.
+ * Returns why the previous spec cannot be restored: another service may have taken its ports, or a user may have
+ * removed a secret, config or network.
  */
 function obstacleTo(draft: Draft, spec: ServiceSpec, service: Service): string | undefined {
   try {

@@ -11,23 +11,23 @@ import { wanted } from "./carry-out.ts";
 import type { PlanTurn } from "./index/plan-turn.ts";
 
 /**
- * When a node offers fewer resources than before, its oldest tasks stay. Tasks whose reservations no longer fit beside
- * them are stopped, and their slots filled elsewhere. They are only marked as `crowded` if their service moves tasks
- * start-first or wants a minimum of available tasks. Returns when to look again.
+ * Handles a node whose resources have shrunk. The oldest tasks stay, and tasks whose reservations no longer fit are
+ * stopped and rescheduled. A task is only marked `crowded` if its service moves tasks start-first or has a minimum
+ * availability. Returns the time of the next check.
  */
 export function enforceReservations(draft: Draft, nodeId: NodeId, turn: PlanTurn): Instant {
   const node = draft.node(nodeId);
   if (node?.description === undefined || node.status.state === "down" || node.spec.Availability !== "active")
     return never;
   const host = turn.clusterIndex.fleet.get(nodeId);
-  // The load includes tasks that are stopping. If all of them fit, so do the tasks that stay.
+  // The load includes stopping tasks. If the whole load fits, the remaining tasks fit too.
   const isEnough = host !== undefined && new Room(node.description).fits(host.load);
   if (isEnough && !turn.clusterIndex.crowds.has(nodeId)) return never;
   const live = draft.tasksOfNode(nodeId).filter((task) => isLive(task) && isAssigned(task));
   const room = new Room(node.description);
   const kept = new Map<TaskId, Demand>();
   for (const task of isEnough ? live.filter(({ crowded }) => crowded) : live.toSorted(byAge)) {
-    // A running task that was marked as `crowded` keeps the mark until there is room for all tasks.
+    // A running task stays `crowded` until all tasks fit on the node.
     const isKept = isEnough || (task.crowded === true && isRunning(task)) || takesRoom(task, room, kept);
     const next = isEnough ? uncrowded(task) : isKept ? task : crowded(draft, task, turn.now);
     if (next === task) continue;
@@ -44,7 +44,7 @@ function uncrowded(task: Task): Task {
 
 function takesRoom(task: Task, room: Room, kept: Map<TaskId, Demand>): boolean {
   const demand = demandOf(task.spec, []);
-  // A task that waits for another task's end on this node takes over what that task has reserved.
+  // A successor on the same node inherits its predecessor's reservation.
   const before = isSuccessor(task) ? kept.get(task.startAfterTask) : undefined;
   const more = before === undefined ? demand : excessOf(demand, before);
   if (!room.fits(more)) return false;
@@ -62,7 +62,7 @@ function crowded(draft: Draft, task: Task, now: Instant): Task {
   return mayStay ? { ...task, crowded: true } : wanted(task, "shutdown", now);
 }
 
-/** The resources of a node that no task has taken yet. */
+/** A node's unreserved resources. */
 class Room {
   #nanoCpus: number;
   #memoryBytes: number;
@@ -75,7 +75,7 @@ class Room {
   }
 
   fits({ nanoCpus, memoryBytes, generic }: Amounts): boolean {
-    // A task that reserves nothing of a resource fits even where that resource is overbooked.
+    // A task that reserves none of a resource fits even if that resource is overcommitted.
     if (nanoCpus > 0 && nanoCpus > this.#nanoCpus) return false;
     if (memoryBytes > 0 && memoryBytes > this.#memoryBytes) return false;
     return [...generic].every(([kind, count]) => count <= (this.#generic.get(kind) ?? 0));

@@ -20,8 +20,8 @@ import { keepingText, slotsAwaitingHome, volumeWaitReasons } from "./place/home.
 import { taskSpecOf } from "./reconcile/outdated.ts";
 
 /**
- * Tells for every node why it would not take the service's next task, or the successor that waits for a node. Counts
- * all loads from rows, which is slow: it answers a user's question and is not a part of any turn.
+ * Explains, for every node, why it would reject the service's next task or pending successor. It recomputes all loads
+ * from the rows, which is slow, so it runs only on user request and never in a planning cycle.
  */
 export function explainService(view: View, service: Service): readonly NodeVerdict[] {
   const told = [...view.tasksOfService(service.id)].map((task) => asideIn(task.status?.error));
@@ -37,7 +37,7 @@ export function explainService(view: View, service: Service): readonly NodeVerdi
       judge ??= judgeOf(view, service);
       return judge(node);
     } catch (error) {
-      return refused(`cannot be judged: ${findSchemaViolation(node) ?? getErrorMessage(error)}`); // Plans cannot judge this node either.
+      return refused(`failed to evaluate the node: ${findSchemaViolation(node) ?? getErrorMessage(error)}`); // The planner cannot evaluate this node either.
     }
   });
 }
@@ -72,21 +72,21 @@ function judgeOf(view: View, service: Service): (node: Node) => NodeVerdict {
       ...undecided,
       ...elsewhere.map(([home, slots]) => keepingText(slots, view.node(home))),
     ];
-    // The home node itself gets this text only if something keeps the task off it.
+    // Add this reason for the volume's own node only if that node also rejects the task.
     const slots = awaiting.get(node.id);
     if (slots !== undefined && reasons.length > 0) reasons.push(keepingText(slots, node));
     const hostname = node.description?.hostname ?? "";
-    const served = isGlobal && tasks > 0 ? ["has its task of this global service"] : [];
+    const served = isGlobal && tasks > 0 ? ["already runs a task of this global service"] : [];
     const leaving = [...view.tasksOfNode(node.id)].filter((task) => task.serviceId === service.id && isAvailable(task));
     return { nodeId: node.id, hostname, tasks, reasons: [...served, ...reasons, ...whyStill(service, node, leaving)] };
   };
 }
 
-/** Why the service's tasks on a drained node still run. */
+/** Explains why the service's tasks are still running on a drained node. */
 function whyStill({ spec }: Service, node: Node, running: readonly Task[]): readonly string[] {
   const waits = node.spec.Availability === "drain" && node.status.state !== "down" && !isImmediateDrain(node);
   if (!waits || running.length === 0) return [];
-  const who = running.length === 1 ? "its task goes on" : `its ${running.length} tasks go on`;
-  if (startsReplacementFirst(spec)) return [`${who} until others run in their place`];
-  return [`${who} until more run than ${minAvailableLabel}=${spec.Labels[minAvailableLabel] ?? ""} asks for`];
+  const who = running.length === 1 ? "the task keeps running" : `${running.length} tasks keep running`;
+  if (startsReplacementFirst(spec)) return [`${who} until replacement tasks are running`];
+  return [`${who} until the running replicas exceed ${minAvailableLabel}=${spec.Labels[minAvailableLabel] ?? ""}`];
 }

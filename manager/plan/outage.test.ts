@@ -13,7 +13,7 @@ test.each([
   "replicas=3 volume=data:/data",
   "replicas=3 port=80:80:host",
   "constraint=node.hostname==w1",
-])("the plan of a drain moves as many tasks as the drain does: %s", (words) => {
+])("predicts the same number of moves as the actual drain: %s", (words) => {
   const script = new Script();
   for (const line of ["nodes w1 w2", `create web ${words}`, "work"]) script.run(line);
   const { state, now } = script.world;

@@ -15,12 +15,12 @@ import { Aside } from "./aside/aside.ts";
 import { blame } from "./fault/blame.ts";
 import { plan } from "./plan.ts";
 
-/** Turns of a large cluster's plan; each looks at thousands of tasks. */
+/** The maximum number of simulated planning cycles. Each cycle processes thousands of tasks. */
 const turnsMax = 20;
 
 /**
- * Finds out where the tasks of a node would start if it failed or were drained, by planning that on rows that nobody else sees.
- * Like `explainService` it answers a user's question and is not a part of any turn.
+ * Predicts where a node's tasks would be rescheduled if it failed or were drained, by planning on a throwaway draft.
+ * Like `explainService`, it runs only on user request.
  */
 export function outageOf(
   view: IndexedView,
@@ -34,18 +34,19 @@ export function outageOf(
   return [...Map.groupBy(lost, ({ serviceId }) => serviceId)].map(([serviceId, tasks]) => {
     const { spec } = assertPresent(view.service(serviceId), "the task's service");
     const outage = { serviceId, tasks: tasks.length, moves: new Map<NodeId, number>() };
-    if (getMode(spec.Mode).kind.startsWith("global")) return { ...outage, reasons: ["one runs on each node"] };
+    if (getMode(spec.Mode).kind.startsWith("global"))
+      return { ...outage, reasons: ["global tasks are not rescheduled"] };
     const reasons = new Set<string>();
     for (const heir of heirsOf(tasks, after)) {
       if (heir === undefined) reasons.add(whyNone(spec, cause));
-      else if (heir.nodeId === undefined || !isAssigned(heir)) reasons.add(heir.status.error ?? "no node yet");
+      else if (heir.nodeId === undefined || !isAssigned(heir)) reasons.add(heir.status.error ?? "not scheduled yet");
       else addToCount(outage.moves, heir.nodeId, 1);
     }
     return { ...outage, reasons: [...reasons] };
   });
 }
 
-/** Successors that still wait, and containers that somebody has started by hand, are no loss of a service. */
+/** Waiting successors and standalone containers do not count as lost service tasks. */
 function isServing(task: Task, view: IndexedView): boolean {
   if (!isLive(task) || !isAssigned(task) || task.desiredState === "ready") return false;
   const service = view.service(task.serviceId);
@@ -53,17 +54,17 @@ function isServing(task: Task, view: IndexedView): boolean {
 }
 
 function withdrawn(node: Node, cause: OutageCause, now: Instant): Node {
-  // After a day its tasks would be given up for good, even those that have to wait for its return.
+  // Stay just under a day, after which even tasks that wait for the node's return would be orphaned.
   if (cause === "failure")
     return { ...node, status: { ...node.status, state: "down", downSince: now - times.orphanMs + 1 } };
-  // A drain in waves needs the same places as one of all tasks at once, which a single plan shows.
+  // A gradual drain needs the same capacity as an immediate drain, which a single plan can simulate.
   return {
     ...node,
     spec: { ...node.spec, Availability: "drain", Labels: { ...node.spec.Labels, "skein.drain": "now" } },
   };
 }
 
-/** The rows as they would be once all services have given the node up. */
+/** Returns the state as it would be after all services have left the node. */
 function planned(view: IndexedView, node: Node, now: Instant): Draft {
   const aside = new Aside();
   for (;;) {
@@ -90,7 +91,7 @@ function settle(draft: Draft, now: Instant): void {
   }
 }
 
-/** For each lost task of a service the one that fills its slot, if there is any. */
+/** Returns each lost task's replacement in the same slot, if any. */
 function heirsOf(lost: readonly Task[], after: IndexedView): readonly (Task | undefined)[] {
   const isGone = new Set(lost.map(({ id }) => id));
   const others = lost.slice(0, 1).flatMap(({ serviceId }) => after.tasksOfService(serviceId));
@@ -101,6 +102,6 @@ function heirsOf(lost: readonly Task[], after: IndexedView): readonly (Task | un
 function whyNone(spec: ServiceSpec, cause: OutageCause): string {
   const { onLost } = getServiceSettings(spec);
   return cause === "drain" || onLost.kind === "replace"
-    ? "nothing takes its place"
+    ? "no replacement task would be started"
     : `waits for the node (label skein.on-lost=${onLost.kind})`;
 }

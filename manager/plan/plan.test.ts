@@ -6,7 +6,7 @@ import { isLive, type Task } from "../../model/task/task.ts";
 import { networkSpec, serviceSpec } from "./scenario/spec.ts";
 import { joining, nodeStatus, versionOf, World } from "./scenario/world.ts";
 
-/** A cluster of `count` workers that are up. */
+/** Creates a cluster of `count` ready workers. */
 function cluster(count: number): World {
   const world = new World();
   const names = Array.from({ length: count }, (_, index) => `w${index + 1}`);
@@ -15,7 +15,7 @@ function cluster(count: number): World {
   return world;
 }
 
-/** Runs turns without input as long as the plan asks for another one at once. Returns how many. */
+/** Runs cycles without inputs while the plan requests another immediately. Returns the number of cycles. */
 function finish(world: World): number {
   let turns = 0;
   for (; world.wakeAt <= world.now; turns += 1) {
@@ -29,7 +29,7 @@ function countOf(world: World, what: (task: ReturnType<World["state"]["tasksOfNo
   return [...world.state.tasks()].filter(what).length;
 }
 
-test("a service of thousands of tasks is made, moved and removed in entries that are not too large", () => {
+test("creates, moves and removes thousands of tasks within the entry size limit", () => {
   const world = cluster(20);
   world.must({ kind: "createService", spec: serviceSpec("web", ["replicas=4500"]) });
   expect(finish(world)).toBeGreaterThan(1);
@@ -50,7 +50,7 @@ test("a service of thousands of tasks is made, moved and removed in entries that
   expect(world.largestEntry).toBeLessThanOrEqual(limits.entryBytesMax);
 });
 
-test("tasks that publish many ports have larger rows, and fewer of them go into an entry", () => {
+test("puts fewer tasks into an entry when they publish many ports", () => {
   const world = cluster(20);
   const ports = Array.from({ length: 20 }, (_, at) => `port=${8_000 + at}:${at + 1}`);
   world.must({ kind: "createService", spec: serviceSpec("web", ["replicas=2000", ...ports]) });
@@ -59,7 +59,7 @@ test("tasks that publish many ports have larger rows, and fewer of them go into 
   expect(world.largestEntry).toBeLessThanOrEqual(limits.entryBytesMax);
 });
 
-test("thousands of tasks that waited for a node are placed in entries that are not too large", () => {
+test("places thousands of pending tasks within the entry size limit", () => {
   const world = cluster(0);
   world.must({ kind: "createService", spec: serviceSpec("web", ["replicas=2000", "constraint=node.role==worker"]) });
   finish(world);
@@ -72,7 +72,7 @@ test("thousands of tasks that waited for a node are placed in entries that are n
   expect(world.largestEntry).toBeLessThanOrEqual(limits.entryBytesMax);
 });
 
-test("tasks that waited for an address get theirs in entries that are not too large, however many become free at once", () => {
+test("allocates addresses within the entry size limit when many are freed at once", () => {
   const world = cluster(10);
   world.must({ kind: "createNetwork", spec: networkSpec("net", ["subnet=10.9.0.0/22"]) });
   const ports = Array.from({ length: 20 }, (_, at) => `port=${8_000 + at}:${at + 1}`);
@@ -89,7 +89,7 @@ test("tasks that waited for an address get theirs in entries that are not too la
   expect(world.largestEntry).toBeLessThanOrEqual(limits.entryBytesMax);
 });
 
-test("scheduled jobs with long histories that are all due at midnight begin in entries that are not too large", () => {
+test("starts many scheduled jobs with long histories at midnight within the entry size limit", () => {
   const world = cluster(1);
   const names = Array.from({ length: 40 }, (_, at) => `job${at}`);
   for (const release of "0123456") {
@@ -109,7 +109,7 @@ test("scheduled jobs with long histories that are all due at midnight begin in e
   expect(world.largestEntry).toBeLessThanOrEqual(limits.entryBytesMax);
 });
 
-test("a service of as many tasks as there may be fills one turn after the other", () => {
+test("creates a service of the maximum size over consecutive cycles", () => {
   const world = cluster(1);
   const most = limits.serviceTasksMax;
   for (const mode of [`replicas=${most}`, `job=${most}:${most}`]) {
@@ -120,14 +120,14 @@ test("a service of as many tasks as there may be fills one turn after the other"
   }
 });
 
-test("a turn that changes one service writes to no other", () => {
+test("writes no other service when one service changes", () => {
   const world = cluster(3);
   for (const name of ["a", "b", "c"]) world.must({ kind: "createService", spec: serviceSpec(name, ["replicas=2"]) });
   const { changes } = world.must({ kind: "createService", spec: serviceSpec("d", ["replicas=2"]) });
   expect(changes.map(({ change }) => change.table).sort()).toEqual(["service", "task", "task"]);
 });
 
-test("a node takes as many tasks as its slice has addresses, and says so", () => {
+test("limits a node's tasks to the size of its mesh subnet, and reports that reason", () => {
   const world = cluster(1);
   world.must({ kind: "createService", spec: serviceSpec("web", ["replicas=255", "constraint=node.role==worker"]) });
   finish(world);
@@ -139,7 +139,7 @@ test("a node takes as many tasks as its slice has addresses, and says so", () =>
   ]);
 });
 
-test("a task's address on the mesh is not given to its successor, nor to theirs, while there are others", () => {
+test("does not reuse a task's mesh address for its successors while other addresses are free", () => {
   const few = livesOf(60, 3);
   expect(few.all).toHaveLength(240);
   expect(new Set(few.all).size).toBe(240);
@@ -148,7 +148,7 @@ test("a task's address on the mesh is not given to its successor, nor to theirs,
   expect(new Set(many.living).size).toBe(150);
 });
 
-/** Mesh addresses on one node after all of `replicas` tasks have failed and been replaced `times` times. */
+/** Returns the mesh addresses on one node after all `replicas` tasks have failed and been replaced `times` times. */
 function livesOf(replicas: number, times: number) {
   const world = cluster(1);
   const words = [`replicas=${replicas}`, "restart=any:0", "constraint=node.role==worker"];
@@ -162,7 +162,7 @@ function livesOf(replicas: number, times: number) {
   return { all: [...world.state.tasks()].map(addressOf), living: living().map(addressOf) };
 }
 
-test("many tasks that are replaced at once are placed over several turns, each beside what it takes over", () => {
+test("places many simultaneous replacements over several cycles, each on its predecessor's node", () => {
   const world = cluster(200);
   const words = ["replicas=200", "cpus=3", "constraint=node.role==worker", "parallel=0"];
   world.must({ kind: "createService", spec: serviceSpec("web", words) });
@@ -189,7 +189,7 @@ function updateImage(world: World): void {
   world.must({ kind: "updateService", id, version, spec: next, registryAuthFrom: "spec", rollback: false });
 }
 
-/** Has the nodes report this state for all their tasks. */
+/** Makes the nodes report this state for all their tasks. */
 function report(world: World, state: "running" | "complete"): void {
   const reports = [...world.state.tasks()].flatMap(({ id, nodeId }) => {
     if (nodeId === undefined) return [];
@@ -198,7 +198,7 @@ function report(world: World, state: "running" | "complete"): void {
   world.observe(...reports);
 }
 
-test("on a node without another address an old task stops before its successor has one", () => {
+test("stops the old task first when its node has no free address for the successor", () => {
   const world = cluster(0);
   world.must({ kind: "createService", spec: serviceSpec("web", ["replicas=253"]) });
   finish(world);
@@ -213,7 +213,7 @@ test("on a node without another address an old task stops before its successor h
   expect(successor).toMatchObject({ nodeId: "m1", desiredState: "running", status: { state: "assigned" } });
 });
 
-test("a service without a log driver gets the cluster's, and another one there replaces no task", () => {
+test("applies the cluster's default log driver, and replaces no tasks when that default changes", () => {
   const world = new World();
   const useDriver = (Name: string) => {
     const { spec, meta } = assertPresent(world.state.cluster(), "the cluster");
@@ -241,7 +241,7 @@ test("a service without a log driver gets the cluster's, and another one there r
   expect(world.state.serviceByName("web")?.spec.TaskTemplate.LogDriver).toBeUndefined();
 });
 
-test("no label is read again for the tasks of a node that is lost", () => {
+test("does not parse labels again for the tasks of a failed node", () => {
   const world = cluster(2);
   const read: string[] = [];
   const Labels = new Proxy({}, { get: (_, name) => void read.push(String(name)) });

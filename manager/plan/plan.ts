@@ -31,22 +31,20 @@ import { reconcileHalt } from "./reconcile/stop.ts";
 import { findReplacedIds } from "./standalone-containers.ts";
 import { trackVolumes } from "./track-volumes.ts";
 
-/**
- * What to look at besides the rows that this turn's draft has already changed: "everything" when a leadership begins.
- */
+/** The objects to reconcile in addition to the rows changed in this cycle's draft. A new leader passes "everything". */
 export type Dirty = "everything" | { readonly services: ReadonlySet<ServiceId>; readonly nodes: ReadonlySet<NodeId> };
 
 export interface PlanOptions {
   readonly now: Instant;
   mint<Kind extends string>(): Id<Kind>;
   readonly dirty: Dirty;
-  /** What earlier turns have counted; one cache per leadership. Without it the turn looks at everything. */
+  /** State cached from earlier cycles of this leader. Without it, the cycle reconciles everything. */
   readonly cache?: PlanCache;
 }
 
 /**
- * Reconciles and schedules: writes to the draft everything that follows from its rows. Returns when to plan again if
- * nothing happens before. Throws UnplannableError, which names the nodes and services whose rows could not be planned.
+ * Reconciles services and schedules tasks, writing the results to the draft. Returns the time of the next plan if
+ * nothing else changes. Throws UnplannableError, which identifies the nodes and services that could not be planned.
  */
 export function plan(draft: Draft, options: PlanOptions): { readonly wakeAt: Instant } {
   const cache = options.cache ?? new PlanCache();
@@ -91,12 +89,14 @@ export function plan(draft: Draft, options: PlanOptions): { readonly wakeAt: Ins
   }
   mistakes.check();
   reapNetworks(draft);
-  // The rows that were dropped just now may have held addresses that tasks or services wait for.
+  // The rows just deleted may have held addresses that tasks or services are waiting for.
   if (clusterIndex.isAddressDue) cache.schedule("place", "", options.now);
   return { wakeAt: cache.dueTimes.earliest() };
 }
 
-/** Services whose new tasks were refused a node or an address in this turn: their old tasks may have to stop first. */
+/**
+ * Returns the services whose new tasks got no node or address in this cycle. Their old tasks may have to stop first.
+ */
 function withNewRefusals(draft: Draft): readonly ServiceId[] {
   return draft.changes().flatMap((change) => {
     if (change.table !== "task" || change.row === undefined) return [];
@@ -108,33 +108,31 @@ function withNewRefusals(draft: Draft): readonly ServiceId[] {
 }
 
 /**
- * How often one turn reconciles a service. Each pass may leave something for the next (a rollback, a promotion); a
- * handful is enough for all known cases.
+ * The maximum reconciliation passes per service and cycle. A pass may leave work for the next pass (a rollback, a
+ * promotion), and a few passes cover all known cases.
  */
 const passesMax = 6;
-/**
- * If the last pass over a service still had something to do in more turns in a row than this, the service would never
- * come to rest: that is a bug.
- */
+/** A service that fails to converge for more consecutive cycles than this indicates a bug. */
 const restlessMax = 20;
 
-/** The result of reconciling one service in this turn. */
+/** The result of reconciling one service in this cycle. */
 interface Settled {
-  /** When to look again. */
+  /** When to reconcile the service again. */
   readonly wakeAt: Instant;
-  /** False if the turn's budget had ended before the service's rows were read. */
+  /** False if the cycle's budget ran out before the service was read. */
   readonly isSeen: boolean;
   /**
-   * The slots to look at again, because a task in them could not be stopped yet. Undefined if there is more to decide.
+   * The slots to reconcile again, because they have a task that could not be stopped yet. Undefined if the service has
+   * not converged.
    */
   readonly rest?: Iterable<SlotKey>;
 }
 
-/** Reconciles one service until nothing is left to decide. */
+/** Reconciles one service until it converges. */
 function settle(draft: Draft, id: ServiceId, turn: PlanTurn): Settled {
   const cut = { wakeAt: turn.now, isSeen: true };
-  // Checked before any of the service's rows are read. Otherwise a turn whose budget has ended would still read all the
-  // services that it leaves to the next turn.
+  // Check before reading any rows. Otherwise a cycle with an exhausted budget would still read every service that it
+  // defers.
   if (!turn.budget.mayVisit()) return { ...cut, isSeen: false };
   for (let pass = 0; pass < passesMax; pass += 1) {
     const row = draft.service(id);
@@ -157,7 +155,7 @@ function settle(draft: Draft, id: ServiceId, turn: PlanTurn): Settled {
     return { wakeAt: Math.min(verdict.wakeAt, moves.wakeAt), isSeen: true, rest: allowance.held };
   }
   addToCount(turn.clusterIndex.restless, id, 1);
-  assert((turn.clusterIndex.restless.get(id) ?? 0) <= restlessMax, "a service comes to rest");
+  assert((turn.clusterIndex.restless.get(id) ?? 0) <= restlessMax, "reconciling a service converges");
   return cut;
 }
 
@@ -207,7 +205,7 @@ function reap(
 }
 
 /**
- * Marks the slots that a change of these nodes concerns: those of their tasks, and every global service's slot on them.
+ * Marks the slots affected by changes to these nodes: the slots of their tasks, and each global service's slot on them.
  */
 function touchSlots(draft: Draft, clusterIndex: ClusterIndex, nodes: readonly NodeId[]): void {
   const everywhere = nodes.length === 0 ? [] : draft.find("service", "trait", "everywhere");
@@ -224,8 +222,8 @@ interface Scope {
 }
 
 /**
- * The services and nodes to look at: those that this turn's changes concern, those that are due, and those that the
- * caller names.
+ * Returns the services and nodes to reconcile: those affected by this cycle's changes, those that are due, and those in
+ * `dirty`.
  */
 function scopeOf(
   draft: Draft,
@@ -243,7 +241,7 @@ function scopeOf(
     if (change.table === "service") services.add(asId(change.id));
     if (change.table === "task" && change.row !== undefined) services.add(change.row.serviceId);
     if (change.table === "node") for (const id of [change.id, ...findReplacedIds(draft, change)]) nodes.add(asId(id));
-    // A task that ends makes room for the `crowded` tasks on its node.
+    // A terminated task frees capacity for the `crowded` tasks on its node.
     const nodeId = change.table === "task" ? change.row?.nodeId : undefined;
     if (nodeId !== undefined && clusterIndex.crowds.has(nodeId)) nodes.add(nodeId);
   }
@@ -258,8 +256,8 @@ function scopeOf(
 }
 
 /**
- * Whether all services have to be looked at. They depend on the cluster's spec, but not on its join tokens or removed
- * nodes.
+ * Whether the change requires reconciling all services. Services depend on the cluster spec, but not on join tokens or
+ * removed nodes.
  */
 function concernsEverybody(draft: Draft, change: Change): boolean {
   if (change.table !== "cluster") return false;

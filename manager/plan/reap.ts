@@ -12,8 +12,9 @@ import { isGivenUpInTime } from "./reconcile/away.ts";
 import { releaseStandaloneContainers } from "./standalone-containers.ts";
 
 /**
- * Drops the rows that a service no longer needs: tasks to be removed that have ended, tasks beyond the history limit,
- * and at last the row of a removed service. `tasks` are whole slots. False if the next turn has to continue.
+ * Deletes the rows that a service no longer needs: terminated tasks marked for removal, tasks beyond the history limit,
+ * and finally the removed service itself. `tasks` must contain complete slots. Returns false if the next cycle must
+ * continue.
  */
 export function reapService(draft: Draft, service: Service, tasks: readonly Task[], turn: PlanTurn): boolean {
   if (!orphanOnRemovedNodes(draft, tasks, turn)) return false;
@@ -28,7 +29,7 @@ export function reapService(draft: Draft, service: Service, tasks: readonly Task
   return gone.length === due.length;
 }
 
-/** Orphans the tasks that did not fit into the entry that removed their node. True if there are none. */
+/** Orphans the tasks that did not fit into the entry that removed their node. Returns true if there are none. */
 function orphanOnRemovedNodes(draft: Draft, tasks: readonly Task[], { budget, now, clusterIndex }: PlanTurn): boolean {
   // The index is checked first, so that the usual case reads no node.
   const isOnRemovedNode = ({ nodeId }: Task): boolean =>
@@ -38,7 +39,7 @@ function orphanOnRemovedNodes(draft: Draft, tasks: readonly Task[], { budget, no
   return left.length === 0;
 }
 
-/** Drops networks that a user has removed, once no task or service holds an address on them. */
+/** Deletes removed networks once no task or service has an address on them. */
 export function reapNetworks(draft: Draft): void {
   for (const network of draft.find("network", "removed", "yes")) {
     const held = draft.find("task", "network", network.id).some((task) => !isTerminal(task));
@@ -47,8 +48,8 @@ export function reapNetworks(draft: Draft): void {
 }
 
 /**
- * Gives up the tasks of a node that has been down for a day, because it will not report any more. Returns when to look
- * again.
+ * Orphans the tasks of a node that has been down for a day, because it is unlikely to report again. Returns the time of
+ * the next check.
  */
 export function orphanTasks(draft: Draft, nodeId: NodeId, { now, budget }: Pick<PlanTurn, "now" | "budget">): Instant {
   const node = draft.node(nodeId);
@@ -88,15 +89,15 @@ function pastHistory(draft: Draft, service: Service, tasks: readonly Task[]): re
   return [...Map.groupBy(dead, slotOf)].flatMap(([slot, history]) => {
     const spare = history.sort(byEnd).slice(0, Math.max(0, history.length - limit));
     const witness = witnessOf(service, history);
-    // In a slot without a wanted task the last dead one stays: it shows that the slot has had its task.
+    // In a slot without a desired task, keep the last terminated task as evidence that the slot already ran.
     const last = filled.has(slot) ? undefined : history.at(-1);
     return spare.filter((task) => task !== witness && task !== last);
   });
 }
 
 /**
- * The dead task that has to stay because decisions depend on it: the one that completed a job's slot or, while an
- * update runs, the last one that the update made in the slot.
+ * Returns the terminated task that must be kept because reconciliation depends on it: the task that completed a job's
+ * slot or, during an update, the slot's last task created by that update.
  */
 function witnessOf(service: Service, history: readonly Task[]): Task | undefined {
   const { updateStatus, jobIteration } = service;

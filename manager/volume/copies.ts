@@ -18,7 +18,10 @@ export function followsVolumes({ spec }: Pick<Service, "spec">): boolean {
   return keepsVolumes(spec) && !getMode(spec.Mode).kind.startsWith("global");
 }
 
-/** The volume name for a mount's source, which may be a template. Undefined if the template fails, as the task will. */
+/**
+ * Expands a mount's source, which may be a template, into a volume name. Returns undefined if the template fails, in
+ * which case the task will fail too.
+ */
 export function expandVolumeName(source: string, task: TemplateTask, node: TemplateNode): string | undefined {
   if (!source.includes("{{")) return source;
   try {
@@ -40,7 +43,7 @@ export function volumeNamesOf(task: TemplateTask & Pick<Task, "spec">, node: Tem
   return getNodeVolumeSources(task.spec).flatMap((source) => expandVolumeName(source, task, node) ?? []);
 }
 
-/** Whether the task mounts this copy, or did so. */
+/** Whether the task mounts or has mounted this copy. */
 function mountsCopy(view: View, task: Task, copy: Volume): boolean {
   if (task.nodeId !== copy.nodeId) return false;
   const node = templateNodeOf(copy.nodeId, view.node(copy.nodeId), copy.hostname);
@@ -85,13 +88,16 @@ export function availabilityOf(view: View, copy: Volume): "available" | "unreach
   return node.status.state === "ready" ? "available" : "unreachable";
 }
 
-/** Whether the copy can only return under another node id, or with another disk. */
+/**
+ * Whether the copy is on a removed node or a replaced disk, so that it cannot return unless the host rejoins or the
+ * disk is restored.
+ */
 export function isDetached(view: View, copy: Volume): boolean {
   const availability = availabilityOf(view, copy);
   return availability === "removed" || availability === "missing";
 }
 
-/** The rows for the volumes that a task must have created on a node, and that have no row yet. */
+/** Returns new rows for the volumes that the task must have created on a node and that are not tracked yet. */
 export function assumeCopies(
   view: View,
   task: TemplateTask & Pick<Task, "spec">,
@@ -114,8 +120,8 @@ export function assumeCopies(
 }
 
 /**
- * The copies that only the service's tasks and `homes` show, because an older version placed the tasks and their nodes do
- * not report volumes. `findNode` may also return a node that is just being removed.
+ * Infers volume copies from the service's tasks and `homes`, for tasks that an older version placed on nodes that do
+ * not report volumes. `findNode` may also return a node that is being removed.
  */
 export function assumeUnreportedCopies(
   view: View,
@@ -135,7 +141,7 @@ export function assumeUnreportedCopies(
   });
 }
 
-/** The fields that templates can use of a slot's next task. No volume is named after its id. */
+/** Returns the template context of a slot's next task. Volumes are never named after the task ID. */
 export function nextTaskOf({ id, spec }: Service, slot: number): TemplateTask & Pick<Task, "spec"> {
   const taskId = "next" as Task["id"]; // A placeholder.
   return {
@@ -148,7 +154,7 @@ export function nextTaskOf({ id, spec }: Service, slot: number): TemplateTask & 
   };
 }
 
-/** All copies: the stored rows, and the copies of `assumeUnreportedCopies`. */
+/** Returns all copies: the stored rows plus the copies inferred by `assumeUnreportedCopies`. */
 export function listCopies(view: View, now: Instant): readonly Volume[] {
   const findNode = (id: NodeId) => view.node(id);
   const assumed = [...view.services()].flatMap((service) => assumeUnreportedCopies(view, service, { now, findNode }));
@@ -160,7 +166,10 @@ export function abandonHint(names: readonly string[], hostname: string): string 
   return `to abandon the data and start empty, run "skein volume forget ${names.join(" ")} --node ${hostname}"`;
 }
 
-/** The field that ties a task on that node to the node's reported volume store; empty if placement ignores the task's volumes. */
+/**
+ * Returns the field that binds a task to the node's reported volume store. Empty if placement ignores the task's
+ * volumes.
+ */
 export function volumeStoreFor(view: View, task: Task, nodeId: NodeId): Pick<Task, "volumeStoreId"> {
   const service = hasNodeVolumes(task.spec) ? view.service(task.serviceId) : undefined;
   const report = service !== undefined && followsVolumes(service) ? view.volumeReport(nodeId) : undefined;

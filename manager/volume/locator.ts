@@ -25,13 +25,16 @@ export type VolumeLocation =
   /** There is no data. The `preferred` nodes have an empty volume of that name. */
   | { readonly kind: "anywhere"; readonly preferred: readonly NodeId[] }
   | { readonly kind: "node"; readonly nodeId: NodeId }
-  /** `isBrief`: the wait ends without a decision of the user. */
+  /** `isBrief` is true if the wait will end without user action. */
   | { readonly kind: "wait"; readonly reason: string; readonly isBrief?: boolean };
 
 /** One mount of a slot, with the copies that are not stale. */
 interface MountedVolume {
   readonly source: string;
-  /** No other slot of the service mounts the volume, so a second copy is a conflict and not another replica's data. */
+  /**
+   * True if no other slot of the service mounts the volume, so a second copy is a conflict rather than another
+   * replica's data.
+   */
   readonly isExclusive: boolean;
   readonly copies: readonly Volume[];
   /** The copies that placement follows. */
@@ -51,7 +54,7 @@ export class VolumeLocator {
   readonly #slotCount: number;
   readonly #mounted = new Map<string, MountedVolume>();
   #unreported: readonly string[] | undefined;
-  /** For volumes with one copy per node, a copy on each node that no slot has yet, best first. */
+  /** For volumes with one copy per node: one copy on each node that no slot has claimed yet, best first. */
   #unclaimed: Volume[] | undefined;
 
   constructor(view: View, service: Service, spec: TaskSpec) {
@@ -77,13 +80,13 @@ export class VolumeLocator {
     return this.#claimCopy(volumes, slot);
   }
 
-  /** The copies that the slot does not follow, because they belong to another service of the stack. */
+  /** Returns the copies that the slot ignores because they belong to another service in the stack. */
   foreignCopies(slot: number): readonly Volume[] {
     const copies = getNodeVolumeSources(this.#spec).flatMap((source) => this.#copiesOf(source, slot));
     return copies.filter((copy) => holdsData(copy) && this.#isForeign(copy));
   }
 
-  /** Undefined if the data is not at the slot's home. */
+  /** Returns undefined if the data is not on the node where the slot last ran. */
   #locateAtHome(volumes: readonly MountedVolume[], slot: number, home: NodeId): VolumeLocation | undefined {
     const isAtHome = (copy: Volume): boolean => copy.nodeId === home || copy.formerNodeIds?.includes(home) === true;
     const found = volumes.flatMap(({ copies }) => copies.filter(isAtHome));
@@ -97,7 +100,7 @@ export class VolumeLocator {
     return volumes.some(isElsewhere) ? undefined : this.#locateCopies(found);
   }
 
-  /** Whether the node may have the slot's volumes although no row says so. */
+  /** Whether the node may have the slot's volumes even though it has not reported them. */
   #mayHoldUnreported(nodeId: NodeId, slot: number): boolean {
     const node = this.#view.node(nodeId);
     if (node === undefined) return false;
@@ -147,7 +150,10 @@ export class VolumeLocator {
     return { kind: "wait", reason: `volume ${names} has data on several nodes (${hosts}); ${fix}` };
   }
 
-  /** There is no data yet. The task joins a task of another service that is about to create one of the volumes. */
+  /**
+   * Handles volumes with no data yet. The task is placed with any other service's task that is about to create one of
+   * the volumes.
+   */
   #locateNew(volumes: readonly MountedVolume[]): VolumeLocation {
     const sources = volumes.map(({ source }) => source).filter((source) => !source.includes("{{"));
     const others = sources
@@ -164,7 +170,9 @@ export class VolumeLocator {
     return { kind: "anywhere", preferred: empty.map((copy) => copy.nodeId) };
   }
 
-  /** Replicas with one volume per node: each copy gets a slot before any slot starts empty. */
+  /**
+   * Handles replicas with one volume per node. Every existing copy is claimed by a slot before any slot starts empty.
+   */
   #claimCopy(volumes: readonly MountedVolume[], slot: number): VolumeLocation {
     const copies = volumes.flatMap(({ withData }) => withData);
     if (copies.length === 0) return anywhere;
@@ -191,7 +199,7 @@ export class VolumeLocator {
     return [...byNode.values()].sort((left, right) => rank(left) - rank(right));
   }
 
-  /** The node that has these copies, or the reason why no task can go there. */
+  /** Returns the node that has these copies, or the reason why no task can be placed there. */
   #locateCopies(copies: readonly Volume[]): VolumeLocation {
     const detached = copies.filter((copy) => isDetached(this.#view, copy));
     const copy = detached[0] ?? copies[0];
@@ -207,8 +215,8 @@ export class VolumeLocator {
     const cause =
       availabilityOf(this.#view, copy) === "removed"
         ? `is on ${hostname}, which was removed from the swarm; join that host again`
-        : `was on ${hostname}, but that node now has another host or Docker data directory; bring the volume back`;
-    return { kind: "wait", reason: `volume ${names.join(", ")} ${cause}, or, ${abandonHint(names, hostname)}` };
+        : `was on ${hostname}, but that node now has a different host or Docker data directory; restore the volume`;
+    return { kind: "wait", reason: `volume ${names.join(", ")} ${cause}; or ${abandonHint(names, hostname)}` };
   }
 
   /** A removed database may still be shutting down when its successor is created. The two must not share the files. */
@@ -242,7 +250,8 @@ export class VolumeLocator {
 
   #selectWithData(copies: readonly Volume[], isExclusive: boolean): readonly Volume[] {
     const possible = copies.filter(holdsData);
-    // A reachable node would have reported files. Such a copy is mounted by a global backup agent, for example.
+    // A reachable node would have reported any files in the copy. Such an empty copy may be mounted by a global backup
+    // agent, for example.
     const isUnwritten = (copy: Volume): boolean =>
       copy.content === "mounted" &&
       copy.isChosen !== true &&
@@ -296,7 +305,7 @@ export class VolumeLocator {
 /** For templates that do not use the node. */
 const placeholder = "node" as NodeId;
 
-/** The node whose copy belongs to the task's slot. */
+/** Returns the node whose copy the task's slot has claimed. */
 function claimOf(task: Task, isKept: (slot: number) => boolean): readonly NodeId[] {
   const hasClaim = isLive(task) || (isKept(task.slot) && task.status.runningAt !== undefined);
   const nodeId = task.nodeId ?? task.homeId;

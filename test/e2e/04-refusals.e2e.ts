@@ -7,7 +7,7 @@ test("nobody publishes the port that managers listen on", async () => {
   await healthy();
   const refused = await dockerTry("m1", "service", "create", "--detach", "--publish", "2377:80", "busybox");
   expect(refused.code).toBe(1);
-  expect(refused.stderr).toContain("port '2377' is the cluster's own");
+  expect(refused.stderr).toContain("port '2377' is reserved for cluster communication");
 });
 
 describe("a node that joins with something wrong is refused, with the reason, and keeps nothing", () => {

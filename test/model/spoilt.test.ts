@@ -78,7 +78,7 @@ function checkOthers(one: number): void {
   });
   expect(served, `${story}\n${log.join("\n")}`).toEqual([4, 2]);
   expect(
-    log.filter((line) => line.includes("nothing is planned")),
+    log.filter((line) => line.includes("scheduling is suspended")),
     story,
   ).toEqual([]);
 }

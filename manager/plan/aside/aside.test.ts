@@ -7,7 +7,8 @@ import { Script } from "../scenario/script.ts";
 import { Aside } from "./aside.ts";
 
 /**
- * A service with a task on each of two nodes and a third task that waits. `sees` tells whether plans see the service.
+ * Creates a service with a task on each of two nodes and a third, pending task, and a check for whether the planner
+ * sees the service.
  */
 function scene() {
   const script = new Script();
@@ -20,7 +21,7 @@ function scene() {
   return { state, service, aside, culprit, sees };
 }
 
-test("who is set aside is tried again after a while, then after twice as long, and said once", () => {
+test("retries a quarantined row with exponential backoff, and logs the reason once", () => {
   const { state, aside, culprit, sees } = scene();
   expect(aside.add([culprit("odd")], state, 0)).toEqual(["service web is set aside: odd"]);
   expect([sees(), aside.next]).toEqual([false, 10_000]);
@@ -31,7 +32,7 @@ test("who is set aside is tried again after a while, then after twice as long, a
   expect(aside.add([culprit("odd")], state, 10_000)).toBe(undefined);
 });
 
-test("another row is tried at once, but not a second time in the turn in which it failed", () => {
+test("retries a modified row immediately, but not in the cycle in which it failed", () => {
   const { state, service, aside, culprit, sees } = scene();
   const changes = [{ table: "service", id: service.id, row: service }] as const;
   aside.add([culprit("odd")], state, 0);
@@ -40,7 +41,7 @@ test("another row is tried at once, but not a second time in the turn in which i
   expect([aside.retry(changes, 0), sees()]).toEqual([true, true]);
 });
 
-test("of a service that is set aside only what its tasks hold is seen, and nothing of it is written", () => {
+test("exposes only the resources of a quarantined service's tasks, and ignores writes to the service", () => {
   const { state, service, aside, culprit } = scene();
   aside.add([culprit("odd")], state, 0);
   const draft = draftOf(state);

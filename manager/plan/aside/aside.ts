@@ -17,33 +17,36 @@ import { heldBy } from "./held.ts";
 interface Entry {
   readonly why: string;
   /**
-   * How long the last wait was. It doubles each time, because on a large cluster every attempt is slow: it looks at
-   * everything.
+   * The last retry delay. It doubles each time, because every retry replans the whole cluster, which is slow on a large
+   * cluster.
    */
   readonly delayMs: number;
-  /** While it is covered: when it is tried again. After that: when this entry is forgotten. */
+  /** While the row is quarantined, the time of the next retry. Afterwards, the time at which this entry expires. */
   until: Instant;
-  /** False while plans try the row again. */
+  /** False while the planner is retrying the row. */
   isCovered: boolean;
-  /** Set aside in this turn: the row that the turn's inputs have written was tried already. */
+  /** True if quarantined in this cycle, so the version written by the cycle's inputs has already been tried. */
   isNew: boolean;
 }
 
 const [delayMsMin, delayMsMax] = [10_000, 600_000];
-/** How many nodes, and how many tasks, one turn tells why they are left alone. */
+/** The maximum number of nodes, and of tasks, whose quarantine message is updated per cycle. */
 const toldMax = 100;
 
 /**
- * Nodes and services that plans leave alone, because of what is in their rows or because of a bug. Such a node keeps
- * its tasks and gets no new ones. Of such a service plans see only what its tasks hold on their nodes, and the rows of
- * the service and its tasks stay as they are.
+ * Tracks the nodes and services that the planner skips because of a corrupt row or a bug. A quarantined node keeps its
+ * tasks and gets no new tasks. For a quarantined service, the planner sees only the resources that its tasks hold, and
+ * never modifies the service or its tasks.
  */
 export class Aside implements Cover {
   readonly #entries = { node: new Map<string, Entry>(), service: new Map<string, Entry>() };
   readonly #held = new WeakMap<Task, { readonly task: Task | undefined }>();
   #base: { readonly of: IndexedView; readonly view: IndexedView } | undefined;
 
-  /** Lets plans try those again that have waited long enough or have another row now. True if there are any. */
+  /**
+   * Releases the rows whose delay has elapsed or that were modified, so that the planner retries them. Returns true if
+   * any were released.
+   */
   retry(changes: readonly Change[], now: Instant): boolean {
     if (this.#size === 0) return false;
     const due = new Set<Entry>();
@@ -60,24 +63,21 @@ export class Aside implements Cover {
     }
     for (const entry of due) {
       entry.isCovered = false;
-      // The entry is kept for a while: if the row fails again later, it has to wait longer than the last time.
+      // Keep the entry for a while, so that the backoff increases if the row fails again.
       entry.until = now + 2 * entry.delayMs;
     }
     if (due.size > 0) this.#base = undefined;
     return due.size > 0;
   }
 
-  /** The draft as plans see it, without what is set aside. */
+  /** Returns the draft as the planner sees it, with quarantined rows masked. */
   cover(draft: Draft): Draft {
     if (this.#all().every(({ isCovered }) => !isCovered)) return draft;
     if (this.#base?.of !== draft.base) this.#base = { of: draft.base, view: new CoveredView(draft.base, this) };
     return new CoveredDraft(draft, this, this.#base.view);
   }
 
-  /**
-   * Sets nodes and services aside. Returns the reasons that were not known yet; undefined if all culprits are set aside
-   * already.
-   */
+  /** Quarantines nodes and services. Returns the new reasons, or undefined if all of them were already quarantined. */
   add(culprits: readonly Culprit[], view: IndexedView, now: Instant): readonly string[] | undefined {
     const open = culprits.filter(({ table, id }) => !this.#isCovered(table, id));
     if (open.length === 0) return undefined;
@@ -92,17 +92,17 @@ export class Aside implements Cover {
     });
   }
 
-  /** To be called at the end of every turn. */
+  /** Call at the end of every planning cycle. */
   settle(): void {
     for (const entry of this.#all()) entry.isNew = false;
   }
 
-  /** When a node or service is to be tried again next. */
+  /** The time of the next retry. */
   get next(): Instant {
     return minOf(this.#all().map(({ isCovered, until }) => (isCovered ? until : never)));
   }
 
-  /** Writes into the rows that users see what is set aside and why, and removes reasons that no longer hold. */
+  /** Writes the quarantine reasons into the user-visible status fields, and clears outdated reasons. */
   tell(draft: Draft): void {
     const nodes = [...draft.nodes()].filter(({ id, status }) => isNews(status?.message, this.#why("node", id)));
     for (const node of nodes.slice(0, toldMax)) {
@@ -111,7 +111,7 @@ export class Aside implements Cover {
     const tasks = [...draft.tasks()].filter((task) => {
       const { status, desiredState, serviceId } = task;
       if (status?.state === undefined || desiredState === undefined) return false;
-      // A waiting task's former error is replaced: it no longer says why the task waits.
+      // A pending task's previous error is replaced, because it no longer explains why the task is pending.
       return isNews(asideIn(status.error) ?? "", isLive(task) ? this.#why("service", serviceId) : undefined);
     });
     for (const task of tasks.slice(0, toldMax)) {
@@ -123,14 +123,14 @@ export class Aside implements Cover {
 
   seen<Name extends TableName>(table: Name, row: Rows[Name]): Rows[Name] | undefined {
     const why = table === "node" ? this.#why("node", row.id) : undefined;
-    // The casts: TypeScript does not know that a table's name determines the type of its rows.
+    // The casts are needed because TypeScript cannot infer the row type from the table name.
     if (why !== undefined) return standInFor(row as Node, why) as Rows[Name];
     if (!this.isKept(table, row)) return row;
     return table === "task" ? (this.#heldBy(row as Task) as Rows[Name] | undefined) : undefined;
   }
 
   isKept<Name extends TableName>(table: Name, row: Rows[Name]): boolean {
-    if (table === "task") return this.#isCovered("service", (row as Task).serviceId); // Cast as in `seen`.
+    if (table === "task") return this.#isCovered("service", (row as Task).serviceId); // The cast is safe because the table is "task".
     return (table === "node" || table === "service") && this.#isCovered(table, row.id);
   }
 
@@ -158,13 +158,17 @@ export class Aside implements Cover {
   }
 }
 
-/** The text, if it says that something is set aside. */
+/**
+ * Returns the message if it is a quarantine reason. Older versions store this wording, and match it to clear the
+ * message after a downgrade, so "is set aside: " must not change.
+ */
 export function asideIn(text: string | undefined): string | undefined {
   return typeof text === "string" && /^(node|service) .* is set aside: /.test(text) ? text : undefined;
 }
 
 /**
- * Whether a row's text has to be replaced. Texts about anything else stay, and a broken row may have no text at all.
+ * Whether a row's status message must be updated. Unrelated messages are kept, and a corrupt row may have no message at
+ * all.
  */
 function isNews(text: string | undefined, why: string | undefined): boolean {
   const told = asideIn(text);

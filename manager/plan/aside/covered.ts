@@ -3,15 +3,15 @@ import type { Draft, Write } from "../../store/draft.ts";
 import type { IndexName } from "../../store/index.ts";
 import { type IndexedView, type IsHidden, Reads } from "../../store/reads.ts";
 
-/** Decides what plans see instead of a row. Has to return the same object for the same row. */
+/** Masks rows from the planner. It must return the same object each time for the same row. */
 export interface Cover {
-  /** Undefined if plans do not see the row at all. */
+  /** Returns undefined if the row is hidden. */
   seen<Name extends TableName>(table: Name, row: Rows[Name]): Rows[Name] | undefined;
-  /** Whether the row stays as it is, whatever plans write to it. */
+  /** Whether the planner's writes to the row are ignored. */
   isKept<Name extends TableName>(table: Name, row: Rows[Name]): boolean;
 }
 
-/** The rows as a cover shows them. Names, ports and addresses of hidden rows still count as taken. */
+/** A view with masked rows. The names, ports and addresses of hidden rows still count as taken. */
 export class CoveredView extends Reads {
   readonly #under: IndexedView;
   readonly #cover: Cover;
@@ -45,16 +45,13 @@ export class CoveredView extends Reads {
   }
 }
 
-/**
- * A draft for plans that see the rows through a cover. What they write goes to the draft below, except for rows that
- * the cover keeps as they are.
- */
+/** A draft with masked rows. Writes go to the underlying draft, except writes to read-only rows, which are ignored. */
 export class CoveredDraft extends CoveredView implements Draft {
   readonly base: IndexedView;
   readonly #draft: Draft;
   readonly #cover: Cover;
 
-  /** `base` is the base of `draft` as the cover shows it: the same object as long as neither of them changes. */
+  /** `base` is the masked base of `draft`. It must be the same object until the base or the mask changes. */
   constructor(draft: Draft, cover: Cover, base: IndexedView) {
     super(draft, cover);
     this.#draft = draft;
@@ -82,7 +79,7 @@ export class CoveredDraft extends CoveredView implements Draft {
   changes(): readonly Change[] {
     return this.#draft.changes().flatMap(({ table, id, row }) => {
       const seen = row === undefined ? undefined : this.#cover.seen(table, row);
-      // The cast: the row comes from the table that is named beside it, which TypeScript cannot see.
+      // The cast is needed because TypeScript cannot infer that the row matches the table.
       return row !== undefined && seen === undefined ? [] : [{ table, id, row: seen } as Change];
     });
   }
@@ -99,7 +96,7 @@ export class CoveredDraft extends CoveredView implements Draft {
     const seen = <Name extends TableName>(table: Name, row: Rows[Name] | undefined): Rows[Name] | undefined =>
       row === undefined ? undefined : this.#cover.seen(table, row);
     this.#draft.onWrite(({ table, id, before, after }) => {
-      listener({ table, id, before: seen(table, before), after: seen(table, after) } as Write); // As above.
+      listener({ table, id, before: seen(table, before), after: seen(table, after) } as Write); // TypeScript cannot infer that the rows match the table.
     });
   }
 }

@@ -8,14 +8,14 @@ import { SlotIndex } from "../index/slot-index.ts";
 const nobody = createState();
 
 /**
- * What the planner has to count of a task on its node, even if the task's row is broken. Undefined if the task has no
- * place on a node.
+ * Returns the task as the planner must count it on its node, even if its row is corrupt. Returns undefined if the task
+ * is not assigned to a node.
  */
 export function heldBy(task: Task): Task | undefined {
   const { nodeId } = task;
   if (nodeId === undefined) return undefined;
   try {
-    // Tries everything by which the planner ever counts a task.
+    // Check that every planner index can count the task without throwing.
     new ClusterIndex(nobody).changeTask(undefined, task);
     new ServiceLoad([task]);
     new MeshAddresses([task]);
@@ -26,7 +26,10 @@ export function heldBy(task: Task): Task | undefined {
   }
 }
 
-/** Stands for a task whose row is broken: it counts as running on its node and keeps its address from other tasks. */
+/**
+ * Builds a placeholder for a task with a corrupt row. It counts as running on its node and keeps its mesh address
+ * reserved.
+ */
 function unreadable({ id, serviceId, gatewayAddress }: Task, nodeId: NonNullable<Task["nodeId"]>): Task {
   return {
     id,

@@ -4,8 +4,8 @@ import type { Draft } from "../../store/draft.ts";
 import { type Culprit, UnplannableError } from "./unplannable.ts";
 
 /**
- * Finds the rows that made a plan over this draft fail. Nodes whose rows do not match their type come first: such a row
- * is read for many services, and none of them is to blame.
+ * Finds the rows that made planning fail. Node rows that violate their schema are checked first, because one bad node
+ * row makes many healthy services fail.
  */
 export function blame(error: unknown, draft: Draft): UnplannableError {
   const nodes = [...draft.nodes()].filter((node) => whyAside(node) === undefined);

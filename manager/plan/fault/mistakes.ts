@@ -1,6 +1,6 @@
 import { type Culprit, UnplannableError } from "./unplannable.ts";
 
-/** Collects the errors of single nodes and services, so that one turn finds all those that have to be set aside. */
+/** Collects per-node and per-service errors, so that a single cycle finds all rows to quarantine. */
 export class Mistakes {
   readonly #culprits = new Map<string, Culprit>();
 
@@ -10,7 +10,7 @@ export class Mistakes {
     if (!this.#culprits.has(key)) this.#culprits.set(key, { table, id, cause });
   }
 
-  /** Throws UnplannableError if there are any. */
+  /** Throws UnplannableError if any errors were collected. */
   check(): void {
     const [first, ...others] = this.#culprits.values();
     if (first !== undefined) throw new UnplannableError([first, ...others], { cause: first.cause });

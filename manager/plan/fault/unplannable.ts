@@ -1,28 +1,28 @@
 import { getErrorMessage } from "../../../base/error.ts";
 
-/** A row for which planning fails, because of a bug or of what is in the row. */
+/** A row that makes planning fail, because it is corrupt or because of a bug. */
 export interface Culprit {
   readonly table: "service" | "node";
   readonly id: string;
   readonly cause: unknown;
-  /** To try again is useless until the row changes. */
+  /** True if retrying is pointless until the row changes. */
   readonly isLasting?: boolean;
 }
 
 /**
- * Thrown when rows cannot be planned. The draft is void then, and has to be planned again without these rows, so that
- * all others are served.
+ * Thrown when rows cannot be planned. The draft must then be discarded and replanned without these rows, so that the
+ * rest of the cluster keeps working.
  */
 export class UnplannableError extends Error {
   override readonly name = "UnplannableError";
-  /** Empty if nobody knows which rows are to blame. */
+  /** Empty if the faulty rows are unknown. */
   readonly culprits: readonly Culprit[];
-  /** The rows were committed like this before this turn, so that none of its inputs is to blame. */
+  /** True if the rows were already faulty before this cycle, so none of its inputs is the cause. */
   readonly isOld: boolean;
 
   constructor(culprits: readonly Culprit[], { cause, isOld = false }: { cause: unknown; isOld?: boolean }) {
     super(
-      `${culprits.map(({ table, id }) => `${table} ${id}`).join(", ") || "the cluster"} cannot be planned: ${getErrorMessage(cause)}`,
+      `failed to schedule ${culprits.map(({ table, id }) => `${table} ${id}`).join(", ") || "the cluster"}: ${getErrorMessage(cause)}`,
       {
         cause,
       },

@@ -3,15 +3,15 @@ import { getAntiAffinityNames } from "../../../model/labels/affinity.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import type { Service } from "../../../model/service/service.ts";
 
-/** Which services have affinity rules, so that all others can be placed without a look at their neighbours. */
+/** Tracks the services with affinity rules, so that placement can skip affinity checks for all other services. */
 export class AffinityIndex {
   readonly #asking = new Set<ServiceId>();
-  /** By service name, the services that do not want to run beside it. */
+  /** Maps a service name to the services that have an anti-affinity rule against it. */
   readonly #apart = new Map<string, Set<ServiceId>>();
 
   /**
-   * To be called when a service's row was written, with `undefined` where there is no row. Returns what has changed for
-   * the placing of tasks: nothing, which services there are, or what one asks of its neighbours.
+   * Call when a service row is written. `undefined` means that the row does not exist. Returns what changed for
+   * placement: nothing, the set of services, or a service's affinity rules.
    */
   change(before: Service | undefined, after: Service | undefined): "no" | "presence" | "asked" {
     if (isThere(before) !== isThere(after)) {
@@ -31,8 +31,8 @@ export class AffinityIndex {
   }
 
   /**
-   * Services that may not want to run beside one of that name. The caller has to check: in a stack a name can mean
-   * another service.
+   * Returns the services that may have an anti-affinity rule against this name. The caller must verify them, because a
+   * name in a stack can refer to a different service.
    */
   against(name: string): Iterable<ServiceId> {
     return this.#apart.get(name) ?? [];

@@ -5,33 +5,33 @@ import type { Service } from "../../../model/service/service.ts";
 import { EntrySize, jsonBytes, type SizedTask } from "../../store/entry-size.ts";
 
 /**
- * How much one turn may still write and read, so that the size of its entry and its duration stay bounded. The next
- * turn does the rest.
+ * Limits how much a planning cycle reads and writes, which bounds its entry size and its duration. The next cycle does
+ * the rest.
  */
 export interface Budget {
   /**
-   * Whether one more task row like this may be written. If so, it is deducted from the budget, and so are the networks whose rows the
-   * allocation of its addresses rewrites.
+   * Returns whether another task row of this size may be written. If so, deducts the task, and the network rows that
+   * its address allocation rewrites.
    */
   spend(task: SizedTask, networks?: readonly Network[]): boolean;
   /**
-   * The same for a service's row, which also holds the service's former specs. It is deducted once, however often it is
-   * written.
+   * Like `spend`, for a service row, which includes previous specs. Each service is deducted once, even if it is
+   * written several times.
    */
   spendService(service: Service): boolean;
-  /** Whether one more service may be looked at. */
+  /** Whether another service may be reconciled. */
   mayVisit(): boolean;
-  /** Deducts a service that was looked at, with so many tasks. */
+  /** Deducts the cost of reconciling a service with this many tasks. */
   visited(tasks: number): void;
 }
 
-/** A full budget, less what the turn's inputs have written already. */
+/** Creates a budget, minus the rows that the cycle's inputs have already written. */
 export function createBudget(written: readonly Change[]): Budget {
-  /** Computed when the first row is to be written: most turns write none. */
+  /** Computed lazily, because most cycles write no rows. */
   let size: EntrySize | undefined;
   let visits = visitsMax;
   const rows = new Set<string>();
-  /** Undefined if the budget has ended. */
+  /** Returns undefined if the budget is exhausted. */
   const unlessFull = (): EntrySize | undefined => {
     size ??= sizeOf(written);
     return size.bytes < limits.entryBytesMax * share ? size : undefined;
@@ -51,7 +51,8 @@ export function createBudget(written: readonly Change[]): Budget {
     spend(task, networks = []) {
       const open = unlessFull();
       if (open === undefined) return false;
-      // The task is granted together with its networks. Otherwise large networks alone would end the budget of every turn.
+      // Allow the task together with its networks. Otherwise large networks alone would exhaust the budget in every
+      // cycle.
       spendRows(networks);
       open.addTask(task);
       return true;
@@ -70,7 +71,7 @@ function sizeOf(changes: readonly Change[]): EntrySize {
   return size;
 }
 
-/** The budget's share of an entry. The rest is for writes that are not deducted: status changes and removals. */
+/** The budget's share of an entry. The rest is reserved for uncounted writes: status changes and deletions. */
 const share = 0.75;
-/** So many tasks are looked at in about ten milliseconds. */
+/** Visiting this many tasks takes about ten milliseconds. */
 const visitsMax = 20_000;

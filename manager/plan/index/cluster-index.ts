@@ -24,33 +24,33 @@ interface ClusterIndexOptions {
 }
 
 /**
- * What the planner needs to know of the whole cluster: the load of each node, each service's tasks by node, the tasks
- * that wait. It is counted from the rows once, and then updated with every row that is written.
+ * The planner's cluster-wide index: node loads, each service's tasks per node, and pending tasks. It is built from the
+ * rows once, and then updated incrementally on every write.
  */
 export class ClusterIndex {
   readonly fleet = new Fleet();
   readonly queue = new Queue();
   readonly affinities = new AffinityIndex();
-  /** By node, how many of its tasks are `crowded`: the node offers less than they reserve. */
+  /** The number of `crowded` tasks per node. A node has such tasks when it is overcommitted. */
   readonly crowds = new Map<NodeId, number>();
   readonly unaddressed = new Unaddressed();
-  /** An address may have been freed since tasks and services last looked for one in vain. */
+  /** True if an address may have been freed since the last failed allocation. */
   mayAddress = true;
   /**
-   * Networks that had no free address when last searched. They are not searched again, which is slow, until an address
-   * is freed.
+   * Networks that had no free address at the last search. Searching is slow, so they are skipped until an address is
+   * freed.
    */
   readonly full = new Set<NetworkId>();
-  /** By service, the number of turns in a row in which its reconciler still had something to do at the end. */
+  /** For each service, the number of consecutive cycles in which its reconciler did not converge. */
   readonly restless = new Map<ServiceId, number>();
-  /** The rows in which a task's predecessor and removed networks are looked up. */
+  /** The view used to look up predecessors and removed networks. */
   rows: Pick<View, "task" | "networks">;
   /**
-   * Services with at most this many tasks are always reconciled as a whole: for them that is faster than keeping a slot
+   * Services with at most this many tasks are always fully reconciled, which is faster for them than maintaining a slot
    * index.
    */
   readonly wholeMax: number;
-  /** Counted when first asked for, as are the addresses: most services and nodes get no new task for a long time. */
+  /** Service loads and mesh addresses are computed lazily, because most services and nodes rarely get new tasks. */
   readonly #serviceLoads = new Map<ServiceId, ServiceLoad>();
   readonly #addresses = new Map<NodeId, MeshAddresses>();
   readonly #slotIndexes = new Map<ServiceId, SlotIndex>();
@@ -59,8 +59,8 @@ export class ClusterIndex {
   #hasMoved = true;
 
   /**
-   * Rows that cannot be counted are added to `mistakes`. What was counted may then be enough to answer a user's
-   * question, but never for a plan.
+   * Rows that cannot be indexed are added to `errors`. The incomplete index can still serve a user's query, but must
+   * not be used for planning.
    */
   constructor(view: View, { wholeMax = 128, mistakes = new Mistakes() }: ClusterIndexOptions = {}) {
     this.wholeMax = wholeMax;
@@ -83,7 +83,7 @@ export class ClusterIndex {
     }
   }
 
-  /** To be called when a task's row was written, with `undefined` where there is no row. Both rows have the same id. */
+  /** Call when a task row is written. `undefined` means that the row does not exist. Both rows have the same ID. */
   changeTask(before: Task | undefined, after: Task | undefined): void {
     const task = after ?? before;
     if (task === undefined) return;
@@ -113,7 +113,7 @@ export class ClusterIndex {
     else this.#touch(this.fleet.get(id));
   }
 
-  /** To be called when a service's row was written. Waiting tasks with affinity rules may then get a node. */
+  /** Call when a service row is written. Pending tasks with affinity rules may then become schedulable. */
   changeService(before: Service | undefined, after: Service | undefined): void {
     this.unaddressed.change(before, after);
     if (before !== undefined && (givesUp(before, after) || asksElsewhere(before, after))) this.addressFreed();
@@ -132,12 +132,12 @@ export class ClusterIndex {
     return serviceLoad;
   }
 
-  /** Where affinity rules look up services and their tasks. */
+  /** Returns the lookups that affinity rules need for services and their tasks. */
   around(view: View): Neighbourhood {
     return { view, serviceLoad: (id) => this.serviceLoad(view, id), against: (name) => this.affinities.against(name) };
   }
 
-  /** The task that has to stop before this one starts, if it holds resources or ports on a node. */
+  /** Returns the task that must stop before this task starts, if it holds resources or ports on a node. */
   predecessorOf(task: Task): Task | undefined {
     const pair = this.#successors.of(task).find(({ successor }) => successor.id === task.id);
     const predecessor = pair?.predecessor;
@@ -153,7 +153,7 @@ export class ClusterIndex {
     return addresses;
   }
 
-  /** The service's slot index. It is made when first asked for, and kept up to date from then on. */
+  /** Returns the service's slot index. It is built on first use and maintained from then on. */
   slotIndex(view: View, id: ServiceId): SlotIndex {
     const known = this.#slotIndexes.get(id);
     if (known !== undefined) return known;
@@ -166,7 +166,7 @@ export class ClusterIndex {
     return this.#slotIndexes.get(id);
   }
 
-  /** Has all slots of these services reconciled again. */
+  /** Forces a full reconciliation of these services. */
   forgetOrder(services: Iterable<ServiceId> = this.#slotIndexes.keys()): void {
     for (const id of services) {
       const slotIndex = this.#slotIndexes.get(id);
@@ -174,19 +174,19 @@ export class ClusterIndex {
     }
   }
 
-  /** A task or service waits for an address, and one may have been freed. */
+  /** Whether a task or service is waiting for an address that may now be free. */
   get isAddressDue(): boolean {
     return this.mayAddress && (this.unaddressed.size > 0 || this.queue.hasAddressless);
   }
 
-  /** The service's row is gone. */
+  /** Call after the service's row is deleted. */
   forget(id: ServiceId): void {
     this.#slotIndexes.delete(id);
     this.#serviceLoads.delete(id);
     this.restless.delete(id);
   }
 
-  /** The hosts whose row or load has changed since this was last asked; "all" if some came or went. */
+  /** Returns the hosts whose row or load changed since the last call, or "all" if hosts joined or left. */
   takeTouched(): ReadonlySet<Host> | "all" {
     const touched = this.#hasMoved ? "all" : this.#touched;
     this.#touched = new Set();
@@ -210,7 +210,7 @@ export class ClusterIndex {
     this.#addresses.get(task.nodeId)?.count(task, -1);
   }
 
-  /** Corrects the loads for a task and the successor that waits for its end: the two are not counted twice. */
+  /** Adjusts the loads so that a task and its waiting successor are not counted twice. */
   #pair(pair: Pair, by: 1 | -1): void {
     const { predecessor, successor } = pair;
     this.#serviceLoads.get(predecessor.serviceId)?.pair(pair, by);
@@ -225,12 +225,12 @@ export class ClusterIndex {
   }
 }
 
-/** Throws if the row would later make the plan of another service fail or run for ever. */
+/** Throws if the row would later make planning fail or hang for another service. */
 function refuseUnreadable({ id, status, desiredState, gatewayAddress }: Task): void {
   const isKnown = taskStates[status.state] !== undefined && taskStates[desiredState] !== undefined;
-  if (!isKnown) throw new Error(`task ${id} is in no known state`);
+  if (!isKnown) throw new Error(`task ${id} has an unknown state`);
   if (gatewayAddress !== undefined && typeof gatewayAddress !== "string")
-    throw new Error(`task ${id} has no readable address`);
+    throw new Error(`task ${id} has an invalid mesh address`);
 }
 
 /** Whether the change frees addresses on networks. */
@@ -241,7 +241,7 @@ function frees(before: Task, after: Task | undefined): boolean {
   return after.status.isStopped === true && before.status.isStopped !== true;
 }
 
-/** Whether the change frees a virtual address. */
+/** Whether the change frees a virtual IP. */
 function givesUp(before: Service, after: Service | undefined): boolean {
   const kept = after?.endpoint.virtualIps ?? [];
   return before.endpoint.virtualIps.some(
@@ -249,7 +249,7 @@ function givesUp(before: Service, after: Service | undefined): boolean {
   );
 }
 
-/** Whether the service's tasks want addresses on other networks now. */
+/** Whether the service's networks have changed. */
 function asksElsewhere(before: Service, after: Service | undefined): boolean {
   if (after === undefined || before.spec === after.spec) return false;
   return JSON.stringify(networksOf(before)) !== JSON.stringify(networksOf(after));

@@ -7,12 +7,12 @@ import type { Draft } from "../../store/draft.ts";
 import type { ClusterIndex } from "./cluster-index.ts";
 import type { SlotKey } from "./slot-index.ts";
 
-/** The part of a service that its reconciler has to look at. */
+/** The part of a service that must be reconciled. */
 export interface DirtySlots {
   readonly tasks: readonly Task[];
-  /** For a global service, the nodes to look at. */
+  /** For a global service, the nodes to reconcile. */
   readonly nodes: Iterable<Node>;
-  /** The other slots: each has its task, and nothing has to be done. */
+  /** The remaining slots, which are filled and need no action. */
   readonly others: OtherSlots;
 }
 
@@ -23,7 +23,7 @@ export interface OtherSlots {
 
 const noOthers: OtherSlots = { count: 0, has: () => false };
 
-/** The slots that have changed since the whole service was last reconciled; all slots if that is not known. */
+/** Returns the slots that changed since the last full reconciliation, or all slots if that is unknown. */
 export function dirtySlotsOf(draft: Draft, clusterIndex: ClusterIndex, service: Service): DirtySlots {
   const part = partOf(draft, clusterIndex, service);
   if (part !== undefined) return part;
@@ -31,7 +31,7 @@ export function dirtySlotsOf(draft: Draft, clusterIndex: ClusterIndex, service: 
   return { tasks: draft.tasksOfService(service.id), nodes, others: noOthers };
 }
 
-/** The reconciler's decisions for these slots were written: from now on only slots that change have to be looked at. */
+/** Records that these slots were reconciled, so that only changed slots are reconciled from now on. */
 export function noteOrder(
   draft: Draft,
   clusterIndex: ClusterIndex,
@@ -57,7 +57,7 @@ function partOf(draft: Draft, clusterIndex: ClusterIndex, service: Service): Dir
   const looked = [...slots].filter((slot) => slotIndex.has(slot)).length;
   const others = { count: slotIndex.size - looked, has: (slot: number) => slotIndex.has(slot) && !slots.has(slot) };
   const mode = getMode(service.spec.Mode);
-  // There are more slots than replicas: which of them are removed depends on all of them.
+  // With more slots than replicas, choosing which slots to remove requires all slots.
   if (mode.kind === "replicated" && slotIndex.size > mode.replicas) return undefined;
   return { tasks, nodes: mode.kind === "global" ? nodesOf(draft, slots) : [], others };
 }
@@ -73,7 +73,7 @@ const irrelevant = [
   "rebalance",
 ] as const satisfies readonly (keyof Service)[];
 
-/** All of a service's row that its tasks may depend on. If it has changed, all slots have to be looked at. */
+/** A fingerprint of the service fields that tasks may depend on. If it changes, all slots must be reconciled. */
 function shapeOf(service: Service): string {
   const { spec } = service;
   const rest = omit(service, irrelevant);
@@ -81,7 +81,7 @@ function shapeOf(service: Service): string {
 }
 
 function isInMotion({ updateStatus, removedAt }: Service): boolean {
-  // A service that is being removed has nothing to do but in slots whose tasks have ended.
+  // A service that is being removed needs action only in slots whose tasks have terminated.
   if (removedAt !== undefined) return false;
   return updateStatus?.state === "updating" || updateStatus?.state === "rollback_started";
 }

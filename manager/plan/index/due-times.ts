@@ -2,8 +2,8 @@ import { type Instant, never } from "../../../base/clock.ts";
 import { Heap } from "../../../base/heap.ts";
 
 /**
- * When services, nodes and waiting tasks have to be looked at again even if nothing happens to them. The leader keeps
- * this cache of what the rows say between turns; planning "everything" builds it anew.
+ * Timers for services, nodes and pending tasks that must be reconciled even if nothing changes. The leader caches them
+ * between cycles, and a full plan rebuilds them from the rows.
  */
 export class DueTimes {
   readonly #times = {
@@ -11,12 +11,12 @@ export class DueTimes {
     node: new Map<string, Instant>(),
     place: new Map<string, Instant>(),
   };
-  /** May also hold outdated entries: only the times above count. */
+  /** May contain stale entries. `#times` is authoritative. */
   #line = new Heap<Entry>(isEarlier);
-  /** The entries that `set` has added since the heap was last rebuilt. */
+  /** The number of entries added since the heap was last rebuilt. */
   #added = 0;
 
-  /** Sets when something is due; `never` removes it. Returns the time that was set before. */
+  /** Sets a due time, or clears it if the time is `never`. Returns the previous due time. */
   set(kind: DueKind, id: string, at: Instant): Instant {
     const times = this.#times[kind];
     const before = times.get(id) ?? never;
@@ -27,7 +27,7 @@ export class DueTimes {
     return before;
   }
 
-  /** An outdated entry stays in the heap until its time, which may be months away. So the heap is rebuilt now and then. */
+  /** A stale entry stays in the heap until it is due, which may take months, so the heap is rebuilt periodically. */
   #add(entry: Entry): void {
     this.#line.push(entry);
     this.#added += 1;
@@ -39,7 +39,7 @@ export class DueTimes {
     }
   }
 
-  /** The ids that are due, by kind. They stay in until they are set anew. */
+  /** Returns the due IDs by kind. They remain due until their time is set again. */
   due(now: Instant): { readonly [Kind in DueKind]: readonly string[] } {
     const due = { service: [] as string[], node: [] as string[], place: [] as string[] };
     const entries = new Map<string, Entry>();
@@ -58,7 +58,7 @@ export class DueTimes {
     return this.#first()?.at ?? never;
   }
 
-  /** The earliest entry that is not outdated. */
+  /** Returns the earliest entry that is not stale. */
   #first(): Entry | undefined {
     for (let entry = this.#line.first(); entry !== undefined; entry = this.#line.first()) {
       if (this.#times[entry.kind].get(entry.id) === entry.at) return entry;
@@ -69,7 +69,7 @@ export class DueTimes {
 }
 
 /**
- * "place" stands for the waiting tasks: the last turn's budget ended before all were placed, or it has freed an
+ * "place" is for pending tasks. It is due when the last cycle ran out of budget before placing them all, or freed an
  * address.
  */
 export type DueKind = "service" | "node" | "place";

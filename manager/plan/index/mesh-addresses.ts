@@ -1,14 +1,16 @@
 import { isTerminal, type Task } from "../../../model/task/task.ts";
 import { freeGatewayHost, sliceGateway } from "../../../overlay-net/slice.ts";
 
-/** The mesh addresses that tasks on one node hold, by their last byte. */
+/** Tracks the mesh addresses of one node's tasks by their last byte. */
 export class MeshAddresses {
-  /** For each last byte two counts side by side: how many live tasks hold it, and how many live and dead ones. */
+  /**
+   * Two adjacent counters per last byte: the live tasks that hold it, and all tasks (live or terminated) that hold it.
+   */
   readonly #counts = new Uint16Array(2 * 256);
 
-  /** What the addresses begin with. Computed once, because the pool and the node's slice hardly ever change. */
+  /** The cached address prefix. The pool and the node index rarely change. */
   #net = { meshPool: "", slice: 0, text: "" };
-  /** The address that was found last, and its last byte: it is mostly the next one to be counted. */
+  /** The last allocated address and its last byte. It is usually the next address to be counted. */
   #found = { address: "", host: 0 };
 
   constructor(tasks: Iterable<Task>) {
@@ -26,12 +28,12 @@ export class MeshAddresses {
   }
 
   /**
-   * A free address for the task. Addresses that dead tasks had are given only if there are no others, so that each of
-   * them rests before it is used again.
+   * Returns a free address for the task. Addresses of terminated tasks are used only as a last resort, to delay their
+   * reuse.
    */
   free(meshPool: string, slice: number, taskId: string): string | undefined {
-    // The search starts at a byte that depends on the task's id. If it started at the lowest, an address would be used
-    // again as soon as the row of its last task is gone.
+    // Start the search at a hash of the task ID. Starting at the lowest byte would reuse an address as soon as its last
+    // task is deleted.
     const start = 2 + (sumOf(taskId) % 253);
     const host =
       freeGatewayHost((candidate) => this.#counts[2 * candidate + 1] !== 0, start) ??

@@ -5,15 +5,15 @@ import { getServiceSettings } from "../../../model/labels/settings.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { Neighbour, Neighbours } from "../../../scheduler/neighbours.ts";
 
-/** Where services and their tasks are looked up. */
+/** The lookups that affinity rules need for services and their tasks. */
 export interface Neighbourhood {
   readonly view: View;
   serviceLoad(id: ServiceId): Neighbour;
-  /** Services that may not want to run beside one of that name. */
+  /** Returns the services that may have an anti-affinity rule against this name. */
   against(name: string): Iterable<ServiceId>;
 }
 
-/** The affinity rules of a service, and those of other services against it; undefined if there are none. */
+/** Returns a service's affinity rules and other services' rules against it, or undefined if there are none. */
 export function neighboursOf(service: Service, around: Neighbourhood): Neighbours | undefined {
   const { view } = around;
   const { affinity } = getServiceSettings(service.spec);

@@ -5,7 +5,7 @@ import type { ClusterIndex } from "./cluster-index.ts";
 import { placeOf } from "./slot.ts";
 import type { SlotKey } from "./slot-index.ts";
 
-/** The tasks of one service by the place (slot or node) that they fill, grouped on first use. */
+/** A service's tasks grouped by slot (or by node, for a global service). The grouping is computed on first use. */
 export class PlaceTasks {
   readonly #draft: Draft;
   readonly #service: Service;
@@ -18,13 +18,13 @@ export class PlaceTasks {
     this.#clusterIndex = clusterIndex;
   }
 
-  /** The tasks of a place, as their rows are now. */
+  /** Returns the current rows of a slot's tasks. */
   in(place: SlotKey): readonly Task[] {
     return this.#idsIn(place).flatMap((id) => this.#draft.task(id) ?? []);
   }
 
   #idsIn(place: SlotKey): readonly Task["id"][] {
-    // The slot index does not know a job's first place by its number, which is 0, but by the node of each task.
+    // The slot index keys tasks in slot 0 by their node, so it cannot look up a job's first slot.
     const slotIndex = place === 0 ? undefined : this.#clusterIndex.knownSlotIndex(this.#service.id);
     if (slotIndex !== undefined) return slotIndex.tasksIn([place]);
     this.#byPlace ??= Map.groupBy(this.#draft.tasksOfService(this.#service.id), (task) => placeOf(this.#service, task));

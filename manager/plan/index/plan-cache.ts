@@ -8,29 +8,27 @@ import { ClusterIndex } from "./cluster-index.ts";
 import { type DueKind, DueTimes } from "./due-times.ts";
 
 /**
- * What a leader keeps between turns so that a turn looks only at what changed. It is only a cache of the rows. Each
- * leadership has its own, and builds it anew when it is unknown whether a turn was committed.
+ * Planner state that the leader caches between cycles, so that a cycle processes only changes. Each leader has its own
+ * cache, and rebuilds it when the outcome of a cycle is unknown.
  */
 export class PlanCache {
   readonly dueTimes = new DueTimes();
   readonly #wholeMax: number | undefined;
   #clusterIndex: ClusterIndex | undefined;
   #base: IndexedView | undefined;
-  /** The rows that this turn has written, so that the index can be taken back to the rows before. */
+  /** This cycle's writes, kept so that the index can be rolled back. */
   #written: Write[] = [];
   #planned: { readonly kind: DueKind; readonly id: string; readonly before: Instant }[] = [];
-  /**
-   * An update of the index failed half-way: it fits neither the rows before nor the new ones, and has to be made anew.
-   */
+  /** True if an index update failed partway. The index is then inconsistent and must be rebuilt. */
   #isTorn = false;
 
   constructor(options: { readonly wholeMax?: number } = {}) {
     this.#wholeMax = options.wholeMax;
   }
 
-  /** Begins a turn: the index is brought up to the draft, and follows every write to it. Throws UnplannableError. */
+  /** Starts a cycle: syncs the index with the draft and subscribes to its writes. Throws UnplannableError. */
   begin(draft: Draft): ClusterIndex {
-    // After a snapshot was restored the rows are others than those that were counted.
+    // Restoring a snapshot replaces the state that the index was built from.
     if (this.#base !== draft.base || this.#isTorn) this.#clusterIndex = undefined;
     this.#base = draft.base;
     this.#isTorn = true;
@@ -42,7 +40,7 @@ export class PlanCache {
     mistakes.check();
     clusterIndex.rows = draft;
     for (const { table, id, row: after } of draft.changes()) {
-      // The cast: both rows come from the table that is named beside them, which TypeScript cannot see.
+      // The cast is needed because TypeScript cannot infer that both rows match the table.
       const write = { table, id, before: draft.before(table, id), after } as Write;
       try {
         this.#take(clusterIndex, write);
@@ -57,22 +55,22 @@ export class PlanCache {
     return clusterIndex;
   }
 
-  /** Has a service, a node or the waiting tasks looked at again at that time. */
+  /** Schedules a service, a node or the pending tasks for reconciliation at the given time. */
   schedule(kind: DueKind, id: string, at: Instant): void {
     this.#planned.push({ kind, id, before: this.dueTimes.set(kind, id, at) });
   }
 
-  /** The turn's entry was not committed: takes the index and the due times back to what they were before it. */
+  /** Rolls back the index and the due times after the cycle's entry was not committed. */
   undo(): void {
     const clusterIndex = this.#clusterIndex;
     for (const { kind, id, before } of this.#planned.reverse()) this.dueTimes.set(kind, id, before);
     if (clusterIndex !== undefined && !this.#isTorn) {
       if (this.#base !== undefined) clusterIndex.rows = this.#base;
       for (const write of this.#written.reverse()) follow(clusterIndex, reversed(write));
-      // An address that was given away in this turn is free again.
+      // Addresses allocated in this cycle are free again.
       clusterIndex.addressFreed();
-      // The turn has unmarked the slots that it reconciled. Reconciling all slots again is simpler than remembering
-      // which.
+      // The cycle cleared the dirty marks of the slots that it reconciled. A full reconciliation is simpler than
+      // tracking those slots.
       clusterIndex.forgetOrder(this.#planned.filter(({ kind }) => kind === "service").map(({ id }) => asId(id)));
     }
     this.#written = [];

@@ -4,12 +4,12 @@ import type { Mistakes } from "../fault/mistakes.ts";
 import type { Budget } from "./budget.ts";
 import type { ClusterIndex } from "./cluster-index.ts";
 
-/** What all parts of the planner share during one turn. */
+/** The context that all parts of the planner share during one planning cycle. */
 export interface PlanTurn {
   readonly now: Instant;
   mint<Kind extends string>(): Id<Kind>;
   readonly budget: Budget;
-  /** Follows every write to the draft. */
+  /** Updated on every write to the draft. */
   readonly clusterIndex: ClusterIndex;
   readonly mistakes: Mistakes;
 }

@@ -6,25 +6,28 @@ import type { Refusal } from "../../../scheduler/refusal.ts";
 import { byAge, groupKeyOf, isSameGroup, WaitingGroup, type WaitingTask, waitingTaskOf } from "./waiting-group.ts";
 
 /**
- * Tasks that wait for a node, in groups for which the scheduler's filters run once, the group with the oldest task
- * first. A group that no host takes is skipped until its tasks change, or until a host would answer it otherwise.
+ * The queue of pending tasks, grouped so that the scheduler's filters run once per group. The group with the oldest
+ * task comes first. An unschedulable group is skipped until its tasks change or a host's filter result changes.
  */
 export class Queue {
-  /** The groups of each service: one for each of its spec versions, mostly. */
+  /** The groups of each service, usually one per spec version. */
   readonly #groups = new Map<ServiceId, WaitingGroup[]>();
   readonly #line = new Heap<Entry>((left, right) => byAge(left.first, right.first) < 0);
-  /** Each group's latest entry in the line. Older ones are still in the heap, and are skipped. */
+  /** Each group's latest heap entry. Older entries remain in the heap and are skipped. */
   readonly #entries = new Map<WaitingGroup, Entry>();
   readonly #refused = new Set<WaitingGroup>();
-  /** The groups that are out of the line and depend on volumes. */
+  /** The groups that are not queued and depend on volumes. */
   readonly #parked = new Set<WaitingGroup>();
-  /** By node, the tasks that have to run on it, each with its group. */
+  /** The preassigned tasks of each node, with their groups. */
   readonly #expectedOn = new Map<NodeId, Map<TaskId, WaitingGroup>>();
-  /** Tasks that have no address on one of their networks yet: they wait for that before they wait for a node. */
+  /**
+   * Tasks that still need an address on one of their networks. They are queued for a node only after they have their
+   * addresses.
+   */
   readonly #addressless = new Map<TaskId, WaitingTask>();
   #judged: WaitingGroup[] = [];
 
-  /** To be called when a task's row was written, with `undefined` where there is no row. */
+  /** Call when a task row is written. `undefined` means that the row does not exist. */
   change(before: Task | undefined, after: Task | undefined): void {
     const then = waitsFor(before);
     const now = waitsFor(after);
@@ -39,7 +42,7 @@ export class Queue {
     if (serviceId !== undefined) for (const group of this.#groups.get(serviceId) ?? []) this.reopen(group);
   }
 
-  /** Tasks that wait for an address before they can wait for a node, oldest first. */
+  /** Returns the tasks that are waiting for an address, oldest first. */
   addressless(): readonly TaskId[] {
     return [...this.#addressless.values()].sort(byAge).map(({ id }) => id);
   }
@@ -48,7 +51,7 @@ export class Queue {
     return this.#addressless.size > 0;
   }
 
-  /** All tasks that wait for a node, by the names of their groups. */
+  /** Returns all tasks that are waiting for a node, by group name. */
   waiting(): readonly (readonly [string, readonly TaskId[]])[] {
     const named = [...this.#groups.values()].flat().map((group) => [group.name, group] as const);
     named.sort(([left], [right]) => (left < right ? -1 : 1));
@@ -56,11 +59,11 @@ export class Queue {
   }
 
   /**
-   * Puts back the refused groups that might get a node now that these hosts have changed; "all" if hosts joined or
-   * left. True if there are any.
+   * Requeues the unschedulable groups that may fit now that these hosts have changed. Pass "all" if hosts joined or
+   * left. Returns true if any group was requeued.
    */
   wake(hosts: ReadonlySet<Host> | "all"): boolean {
-    // Most changes touch no host, and must not cost time for each waiting service.
+    // Most changes affect no host, and must not cost time per pending service.
     if (hosts !== "all" && hosts.size === 0) return false;
     const changed = hosts === "all" ? [] : [...hosts];
     let isWoken = false;
@@ -75,22 +78,24 @@ export class Queue {
     return isWoken;
   }
 
-  /** Puts back the refused groups with affinity rules, because a service was added, removed, or has other rules now. */
+  /**
+   * Requeues the unschedulable groups with affinity rules, after a service was added or removed or changed its rules.
+   */
   wakeNeighbours(): void {
     for (const group of [...this.#refused]) if (group.refusal?.hasNeighbours === true) this.reopen(group);
   }
 
-  /** Puts back the groups that depend on volumes, because volumes, nodes or services have changed. */
+  /** Requeues the groups that depend on volumes, after volumes, nodes or services have changed. */
   wakeVolumeUsers(): void {
     for (const group of [...this.#parked]) this.reopen(group);
   }
 
-  /** The services with a task that waits for a given node. */
+  /** Returns the services that have a pending preassigned task. */
   preassignedServices(): readonly ServiceId[] {
     return [...this.#groups].flatMap(([id, groups]) => (groups.some(({ isPreassigned }) => isPreassigned) ? [id] : []));
   }
 
-  /** Takes the next group out of the line, for the scheduler to place. `rest` puts back what has to wait. */
+  /** Dequeues the next group to place. `finishRound` requeues the groups that still have tasks. */
   next(): WaitingGroup | undefined {
     for (let entry = this.#line.pop(); entry !== undefined; entry = this.#line.pop()) {
       const { group, first } = entry;
@@ -101,14 +106,13 @@ export class Queue {
         this.#judged.push(group);
         return group;
       }
-      this.#push(group); // The group's first task has left it meanwhile.
+      this.#push(group); // The group's first task has left the group since it was queued.
     }
     return undefined;
   }
 
   /**
-   * Ends this turn's placing. Groups with a refusal wait until that changes; other groups with tasks left go back into
-   * the line.
+   * Ends a placement round. Unschedulable groups wait for a change, and other groups with remaining tasks are requeued.
    */
   rest(refusals: ReadonlyMap<WaitingGroup, Refusal>): void {
     for (const group of this.#judged) {
@@ -174,7 +178,7 @@ export class Queue {
     return group;
   }
 
-  /** Puts a group back into the line, but not one that is being placed: then the change was made by placing it. */
+  /** Requeues a group, unless it is being placed, in which case its own placement caused the change. */
   reopen(group: WaitingGroup): void {
     if (group.isBeingJudged) return;
     this.#refused.delete(group);
@@ -185,7 +189,7 @@ export class Queue {
     if (hasWork && !this.#entries.has(group)) this.#push(group);
   }
 
-  /** Has the scheduler look again at the tasks that have to run on this node. True if there are any. */
+  /** Requeues the tasks that are preassigned to this node. Returns true if there are any. */
   #expect(nodeId: NodeId): boolean {
     const expected = this.#expectedOn.get(nodeId);
     for (const [id, group] of expected ?? []) {
@@ -206,13 +210,13 @@ export class Queue {
 
 interface Entry {
   readonly group: WaitingGroup;
-  /** The group's oldest task when the group went into the line. */
+  /** The group's oldest task when the group was queued. */
   readonly first: WaitingTask;
 }
 
 type Waited = "address" | "node";
 
-/** What a task waits for; undefined if it does not wait. */
+/** Returns what a task is waiting for, or undefined if it is not pending. */
 function waitsFor(task: Task | undefined): Waited | undefined {
   if (task === undefined || !isLive(task) || isAssigned(task)) return undefined;
   return task.status.state === "new" ? "address" : "node";

@@ -1,22 +1,19 @@
 import type { NodeId, TaskId } from "../../../base/id.ts";
 import { isLive, isTerminal, type Task } from "../../../model/task/task.ts";
 
-/** A slot's number, or for global services its node. */
+/** A slot number, or the node ID for a global service. */
 export type SlotKey = number | NodeId;
 
 /**
- * The slots of one large service, and which of them have to be reconciled. After the whole service was reconciled,
- * these are only the slots in which something has changed since or a task waits.
+ * Tracks which slots of a large service need reconciling. After a full reconciliation, these are only the slots that
+ * changed or that have a waiting task.
  */
 export class SlotIndex {
-  /** What the service's row said when all slots were last reconciled; undefined if all have to be reconciled again. */
+  /** The service's fingerprint at the last full reconciliation. Undefined if a full reconciliation is needed. */
   orderedBy: string | undefined;
   readonly #slots = new Map<SlotKey, Members>();
   readonly #touched = new Set<SlotKey>();
-  /**
-   * Slots in which a task waits for its start time or for its node: they are reconciled in every turn that looks at the
-   * service.
-   */
+  /** Slots with a task that waits for its start time or its node. They are reconciled whenever the service is. */
   readonly #waiting = new Set<SlotKey>();
   #filled = 0;
 
@@ -31,7 +28,7 @@ export class SlotIndex {
     for (const task of [before, after]) if (task !== undefined) this.touch(slotOf(task));
   }
 
-  /** Has the slot reconciled again. */
+  /** Marks the slot as dirty. */
   touch(slot: SlotKey): void {
     this.#touched.add(slot);
   }
@@ -40,15 +37,13 @@ export class SlotIndex {
     for (const slot of this.#slots.keys()) this.#touched.add(slot);
   }
 
-  /**
-   * All touched slots were reconciled. Those `held` are to be looked at again: a task in them could not be stopped yet.
-   */
+  /** Clears the dirty slots, except for the `held` slots, which have a task that could not be stopped yet. */
   rest(held: Iterable<SlotKey>): void {
     this.#touched.clear();
     for (const slot of held) this.#touched.add(slot);
   }
 
-  /** The slots to look at. */
+  /** Returns the slots to reconcile. */
   toLookAt(): ReadonlySet<SlotKey> {
     return new Set([...this.#touched, ...this.#waiting]);
   }
@@ -57,7 +52,7 @@ export class SlotIndex {
     return (this.#slots.get(slot)?.staying ?? 0) > 0;
   }
 
-  /** How many slots have a task that is not to be removed. */
+  /** The number of slots with a task that is not marked for removal. */
   get size(): number {
     return this.#filled;
   }
@@ -87,18 +82,18 @@ export class SlotIndex {
 /** Whether a task waits for its start time or for its node. */
 function waits(task: Task): boolean {
   const { desiredState, nodeId, status, away, evacuates, startAfter } = task;
-  if (isTerminal(task)) return desiredState === "ready" && startAfter !== undefined; // The slot is tried again then.
-  if (away !== undefined && evacuates === true) return true; // The task that it replaces waits with it.
+  if (isTerminal(task)) return desiredState === "ready" && startAfter !== undefined; // The slot is retried at that time.
+  if (away !== undefined && evacuates === true) return true; // The task that it replaces is waiting too.
   return desiredState === "ready" || (nodeId !== undefined && status.state === "pending");
 }
 
-/** The tasks of one slot, and how many of them are of each kind. */
+/** A slot's tasks, with counts by category. */
 interface Members {
   readonly ids: Set<TaskId>;
-  /** Tasks that are not to be removed. */
+  /** Tasks that are not marked for removal. */
   staying: number;
   ready: number;
-  /** Live tasks on nodes that are down. If the slot has no other live task, one may have to be replaced later. */
+  /** Live tasks on down nodes. If the slot has no other live task, it may need a replacement later. */
   away: number;
   /** Live tasks on nodes that are not down. */
   here: number;

@@ -3,25 +3,25 @@ import { limits } from "../../../base/limit.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isDesiredAlive, type Task } from "../../../model/task/task.ts";
 
-/** The place that one task of a service fills: a number, or for global services a node. */
+/** The position that one task of a service fills: a number, or a node for a global service. */
 export interface Slot {
   readonly number: number;
   readonly nodeId?: NodeId;
-  /** The slot's tasks, oldest first, without those to be removed. */
+  /** The slot's tasks, oldest first, excluding tasks marked for removal. */
   readonly tasks: readonly Task[];
-  /** Those of the tasks that managers want to run, whether they are dead or not. */
+  /** The tasks that are desired to run, including those that have terminated. */
   readonly wanted: readonly Task[];
 }
 
 /**
- * The place that a task fills in its service: a slot or, for global services, a node. Slot 0 alone does not mean a
- * global service, because it is also a job's first slot.
+ * Returns the task's slot number, or its node for a global service. Slot 0 does not imply a global service, because it
+ * is also a job's first slot.
  */
 export function placeOf({ spec }: Pick<Service, "spec">, task: Task): number | NodeId | undefined {
   return spec.Mode.Global === undefined && spec.Mode.GlobalJob === undefined ? task.slot : task.nodeId;
 }
 
-/** Slots by number. */
+/** Groups tasks into slots by slot number. */
 export function slotsByNumber(tasks: readonly Task[]): readonly Slot[] {
   return [...Map.groupBy(remaining(tasks), (task) => task.slot)].map(([number, members]) => {
     const ordered = members.length > 1 ? members.sort(byAge) : members;
@@ -30,8 +30,8 @@ export function slotsByNumber(tasks: readonly Task[]): readonly Slot[] {
 }
 
 /**
- * The `count` lowest numbers from `first` on that are not in use, but never more than one turn can fill: the next turn
- * continues from there.
+ * Returns the `count` lowest unused numbers starting at `first`, capped at the number that one cycle can place. The
+ * next cycle continues from there.
  */
 export function lowestUnused(first: number, count: number, isUsed: (number: number) => boolean): readonly number[] {
   const wanted = Math.min(count, limits.placementsPerTurnMax);
@@ -40,7 +40,7 @@ export function lowestUnused(first: number, count: number, isUsed: (number: numb
   return numbers;
 }
 
-/** Slots by node; a task without a node cannot belong to a global service. */
+/** Groups tasks into slots by node. A task without a node cannot belong to a global service. */
 export function slotsByNode(tasks: readonly Task[]): readonly Slot[] {
   const placed = remaining(tasks).flatMap((task) => (task.nodeId === undefined ? [] : [{ task, nodeId: task.nodeId }]));
   return [...Map.groupBy(placed, ({ nodeId }) => nodeId)].map(([nodeId, entries]) => {
@@ -49,7 +49,7 @@ export function slotsByNode(tasks: readonly Task[]): readonly Slot[] {
   });
 }
 
-/** Oldest first; ids break ties, so that every manager would decide alike. */
+/** Oldest first. IDs break ties, so that the order is deterministic. */
 function byAge(left: Task, right: Task): number {
   return left.meta.createdAt - right.meta.createdAt || (left.id < right.id ? -1 : 1);
 }

@@ -18,8 +18,8 @@ function successor(id: string, part: Parameters<typeof sampleTask>[1] = {}): Tas
 }
 
 /**
- * What a new cluster index counts after these rows were written in this order. The other task of a pair is looked up
- * among all the rows.
+ * Returns the counts of a new cluster index after these rows are written in order. The other task of a pair is looked
+ * up among all the rows.
  */
 function counted(...rows: readonly Task[]) {
   const clusterIndex = new ClusterIndex(createState());
@@ -44,7 +44,7 @@ function counted(...rows: readonly Task[]) {
   return { clusterIndex, w1: of("w1"), w2: of("w2") };
 }
 
-test("one that has no place yet: the old task counts for limits, and not for where others go", () => {
+test("counts the predecessor for limits but not for ranking while its successor is unplaced", () => {
   const { clusterIndex, w1 } = counted(old, next);
   expect(w1).toEqual({ cpus: 2, wanted: 0, live: 1, staying: 0 });
   expect(clusterIndex.predecessorOf(next)).toBe(old);
@@ -53,20 +53,20 @@ test("one that has no place yet: the old task counts for limits, and not for whe
 test.each([
   ["smaller", 1, 2],
   ["larger", 3, 3],
-])("beside the old task the two are one, and as large as the larger: %s", (_, cpus, together) => {
+])("counts a pair on the same node as one task with the larger reservation: %s", (_, cpus, together) => {
   const beside = successor("next", { state: "assigned", node: "w1", spec: reserving(cpus) });
   const once = { cpus: together, wanted: 1, live: 1, staying: 1 };
   expect(counted(old, next, beside).w1).toEqual(once);
   expect(counted(beside, old).w1).toEqual(once);
 });
 
-test("on another node each counts where it is", () => {
+test("counts each task on its own node when the pair is on different nodes", () => {
   const { w1, w2 } = counted(old, next, successor("next", { state: "assigned", node: "w2", spec: reserving(3) }));
   expect(w1).toEqual({ cpus: 2, wanted: 0, live: 1, staying: 0 });
   expect(w2).toEqual({ cpus: 3, wanted: 1, live: 1, staying: 1 });
 });
 
-test("when either has ended, started or is gone, the other counts for itself", () => {
+test("counts the remaining task separately once the other has terminated, started or been deleted", () => {
   const beside = successor("next", { state: "ready", node: "w1", spec: reserving(3) });
   const ended: Task = { ...old, status: { ...old.status, state: "shutdown" } };
   expect(counted(old, beside, ended).w1).toEqual({ cpus: 3, wanted: 1, live: 1, staying: 1 });
@@ -76,7 +76,7 @@ test("when either has ended, started or is gone, the other counts for itself", (
   expect(counted(old, beside, started).w1).toEqual({ cpus: 5, wanted: 2, live: 2, staying: 2 });
 });
 
-test("of two that wait for one task only the first takes its place", () => {
+test("pairs only the first of two tasks that wait for the same predecessor", () => {
   const second = successor("other", { state: "assigned", node: "w1", spec: reserving(2) });
   const { clusterIndex, w1 } = counted(old, next, second);
   expect(w1).toEqual({ cpus: 4, wanted: 1, live: 2, staying: 1 });
@@ -84,7 +84,7 @@ test("of two that wait for one task only the first takes its place", () => {
   expect(clusterIndex.predecessorOf(next)).toBe(old);
 });
 
-test("a task is found from both sides, until nobody waits for it", () => {
+test("finds a pair from either task until the successor stops waiting", () => {
   const successors = new SuccessorIndex();
   const rowOf = () => old;
   successors.change(undefined, next, rowOf);

@@ -3,13 +3,13 @@ import { isSuccessor, isTerminal, type Task } from "../../../model/task/task.ts"
 import type { Pair } from "../../../scheduler/service-load.ts";
 
 /**
- * Which tasks wait for the end of which other task. Such a pair never runs at the same time and counts as one task on
- * its node, so each change of one has to find the other.
+ * Links tasks to the successors that wait for them to stop. A pair never runs concurrently and counts as one task on
+ * its node, so a change to either task must find the other.
  */
 export class SuccessorIndex {
   readonly #byPredecessor = new Map<TaskId, Succession>();
 
-  /** To be called when a task's row was written. `rowOf` finds the task that this one waits for. */
+  /** Call when a task row is written. `rowOf` looks up the predecessor. */
   change(before: Task | undefined, after: Task | undefined, rowOf: (id: TaskId) => Task | undefined): void {
     const id = (after ?? before)?.id;
     const own = id === undefined ? undefined : this.#byPredecessor.get(id);
@@ -22,7 +22,7 @@ export class SuccessorIndex {
     return this.#byPredecessor.size === 0;
   }
 
-  /** The pairs that a task is in, on either side. */
+  /** Returns the pairs that contain the task, as predecessor or successor. */
   of(task: Task): readonly Pair[] {
     if (this.#byPredecessor.size === 0) return [];
     const { id, startAfterTask } = task;
@@ -37,7 +37,7 @@ export class SuccessorIndex {
       .filter(({ predecessor }) => predecessor.serviceId === id);
   }
 
-  /** If several tasks wait for the same one, only the first of them by id counts as its successor. */
+  /** If several tasks wait for the same predecessor, only the task with the lowest ID counts as its successor. */
   #pairOf(id: TaskId): Pair | undefined {
     const succession = this.#byPredecessor.get(id);
     if (succession?.predecessor === undefined || isTerminal(succession.predecessor)) return undefined;

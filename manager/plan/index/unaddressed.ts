@@ -2,19 +2,19 @@ import type { ServiceId } from "../../../base/id.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { networksOf } from "../../store/index.ts";
 
-/** Services that lack a virtual address on one of their networks, mostly because it was full. */
+/** Tracks services that lack a virtual IP on one of their networks, usually because the network was full. */
 export class Unaddressed {
   readonly #services = new Map<ServiceId, number>();
 
-  /** To be called when a service's row was written, with `undefined` where there is no row. */
+  /** Call when a service row is written. `undefined` means that the row does not exist. */
   change(before: Service | undefined, after: Service | undefined): void {
     if (after !== undefined && lackedBy(after).length > 0) this.#services.set(after.id, after.meta.createdAt);
     else if (before !== undefined) this.#services.delete(before.id);
   }
 
   /**
-   * For services that only lack addresses on networks that give none to services: not looked at until their row is
-   * written again.
+   * Ignores a service until its row is written again. Used when its only missing virtual IPs are on networks that have
+   * none.
    */
   forget(id: ServiceId): void {
     this.#services.delete(id);
@@ -31,7 +31,7 @@ export class Unaddressed {
   }
 }
 
-/** The networks on which a service is to have a virtual address and has none. */
+/** Returns the networks on which the service needs a virtual IP but has none. */
 export function lackedBy(service: Service): readonly string[] {
   const { spec, endpoint, removedAt } = service;
   if (removedAt !== undefined || spec.EndpointSpec?.Mode === "dnsrr") return [];

@@ -2,32 +2,38 @@ import type { NodeId, ServiceId, TaskId } from "../../../base/id.ts";
 import { isSuccessor, type Task } from "../../../model/task/task.ts";
 import type { Refusal } from "../../../scheduler/refusal.ts";
 
-/** What the order of waiting tasks depends on. The rest of a task's row may be written anew while the task waits. */
+/** The fields that determine the order of pending tasks. Other task fields may change while the task is pending. */
 export interface WaitingTask {
   readonly id: TaskId;
   readonly createdAt: number;
   readonly slot: number;
 }
 
-/** Tasks of one service and spec that wait for a node. The scheduler's filters run once for all of them. */
+/** Pending tasks with the same service and spec. The scheduler's filters run once for the whole group. */
 export class WaitingGroup {
-  /** Each task's node is given, as for global services: the scheduler confirms or refuses it task by task. */
+  /**
+   * True if each task already has a node, as in a global service. The scheduler then accepts or rejects each task
+   * individually.
+   */
   readonly isPreassigned: boolean;
   /**
-   * Of a preassigned group, the tasks to look at: new ones, and those whose node has changed since they were refused.
+   * In a preassigned group, the tasks to evaluate: new tasks, and tasks whose node changed since they were rejected.
    */
   readonly open = new Set<TaskId>();
-  /** Why no node takes the group's tasks. The scheduler skips the group until this may have changed. */
+  /** Why no node can run the group's tasks. The scheduler skips the group until this may have changed. */
   refusal: Refusal | undefined;
-  /** The group's placement has read volume rows, so it is repeated when volumes, nodes or services change. */
+  /** True if the group's placement read volume rows, so it must be retried when volumes, nodes or services change. */
   dependsOnVolumes = false;
-  /** All tasks of the group wait for their volumes. The scheduler skips the group until that may have changed. */
+  /**
+   * True if all tasks in the group are waiting for their volumes. The scheduler skips the group until that may have
+   * changed.
+   */
   isAwaitingVolumes = false;
   isBeingJudged = false;
   readonly #tasks = new Map<TaskId, WaitingTask>();
   /**
-   * The tasks from `#next` on, oldest first. Tasks that have left the group are still in it, and are skipped when it is
-   * read.
+   * The tasks from index `#next` onwards, oldest first. Tasks that left the group remain in the array and are skipped
+   * on read.
    */
   #ordered: WaitingTask[] = [];
   #next = 0;
@@ -35,7 +41,7 @@ export class WaitingGroup {
 
   readonly #key: GroupKey;
 
-  /** Makes an empty group for tasks with this key. */
+  /** Creates an empty group for tasks with this key. */
   constructor(key: GroupKey) {
     this.#key = key;
     this.isPreassigned = key.nodeId !== undefined;
@@ -80,7 +86,7 @@ export class WaitingGroup {
     return undefined;
   }
 
-  /** Tasks, oldest first. Removing one while iterating is safe; adding one is not. */
+  /** Iterates over the tasks, oldest first. Removing a task during iteration is safe, but adding a task is not. */
   *inOrder(): Generator<WaitingTask> {
     this.first();
     const ordered = this.#ordered;
@@ -98,12 +104,12 @@ export class WaitingGroup {
   }
 }
 
-/** What the tasks of a group have in common. Their nodes may differ, but all have one or none has. */
+/** The fields that a group's tasks share. Their nodes may differ, but either all tasks have a node or none do. */
 interface GroupKey {
   readonly serviceId: ServiceId;
   readonly specVersion: number;
   readonly nodeId: NodeId | undefined;
-  /** The task whose end this one waits for, if that makes it a group of its own: see isPlacedAlone. */
+  /** The task's predecessor, if the task forms its own group (see isPlacedAlone). */
   readonly predecessor: TaskId | undefined;
 }
 
@@ -112,10 +118,7 @@ export function groupKeyOf(task: Task): GroupKey {
   return { serviceId, specVersion, nodeId, predecessor: isPlacedAlone(task) ? startAfterTask : undefined };
 }
 
-/**
- * Whether a task is a group of its own: its predecessor still runs, and what that holds on its node is free for this
- * task and for no other.
- */
+/** Whether a task forms its own group, because its running predecessor's resources are available only to this task. */
 export function isPlacedAlone(task: Task): boolean {
   return task.byUpdate === true && task.nodeId === undefined && isSuccessor(task);
 }
@@ -130,7 +133,7 @@ export function waitingTaskOf({ id, meta, slot }: Task): WaitingTask {
   return { id, createdAt: meta.createdAt, slot };
 }
 
-/** Oldest first; of one age by slot, then by id. */
+/** Orders by age (oldest first), then by slot, then by ID. */
 export function byAge(left: WaitingTask, right: WaitingTask): number {
   return left.createdAt - right.createdAt || left.slot - right.slot || (left.id < right.id ? -1 : 1);
 }

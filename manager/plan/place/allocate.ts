@@ -17,8 +17,8 @@ import { withBlocked } from "./blocked.ts";
 import { findNetworkReuseWait } from "./network-reuse.ts";
 
 /**
- * Gives a service the ports and virtual addresses that its spec asks for, and keeps those it has. Returns the service's
- * new row.
+ * Allocates the ports and virtual IPs that a service's spec requires, keeping existing allocations. Returns the updated
+ * service.
  */
 export function allocateEndpoint(draft: Draft, service: Service): Service {
   const ports = allocatePorts(draft, service);
@@ -30,13 +30,13 @@ export function allocateEndpoint(draft: Draft, service: Service): Service {
   return next;
 }
 
-/** Whether services get virtual addresses on the network. The engines' own networks have none. */
+/** Whether services get virtual IPs on the network. Predefined and local networks have none. */
 export function isAddressed(draft: Draft, id: string): boolean {
   const network = draft.get("network", id);
   return network !== undefined && network.kind !== "predefined" && network.kind !== "local";
 }
 
-/** Addresses for a new task on every network of its service, or the first network that has none left. */
+/** Allocates a new task's addresses on all of its service's networks, or returns the first network that is full. */
 function allocateAttachments(
   draft: Draft,
   service: Service,
@@ -66,14 +66,14 @@ function allocateAttachments(
       ...driver,
     });
   }
-  // Taken only now: a task that finds one of its networks full must not take addresses on the others.
+  // Commit the addresses only now, so that a task takes none if any of its networks is full.
   for (const free of found) take(draft, free);
   return { attachments };
 }
 
 /**
- * Puts the addresses of a task that has none yet into its row, and with it makes the task ready for placing. Networks
- * that are known to be `full` are not searched, and those that turn out to be are added.
+ * Allocates a new task's addresses, which makes it ready for placement. Networks in `full` are skipped, and networks
+ * found to be full are added to it.
  */
 export function withAttachments(draft: Draft, service: Service, task: Task, full: Set<NetworkId>): Task {
   const wait = findNetworkReuseWait(draft, service);
@@ -93,7 +93,7 @@ function allocatePorts(draft: Draft, service: Service): readonly PortConfig[] {
   const before = service.endpoint.ports;
   const chosen = new Set<string>();
   return (service.spec.EndpointSpec?.Ports ?? []).flatMap((port) => {
-    // Host-mode ports belong to the tasks: a port that the user left open is chosen when a task gets its node.
+    // Host-mode ports belong to tasks. An unspecified port is chosen when the task is assigned to a node.
     if (port.PublishMode === "host") return [port];
     const findKept = () => before.find((old) => isSameEntry(old, port) && !chosen.has(portKey(old)));
     const asked = (port.PublishedPort ?? 0) > 0 ? port.PublishedPort : undefined;
@@ -113,7 +113,7 @@ function freePort(draft: Draft, protocol: string, chosen: ReadonlySet<string>): 
   try {
     return allocatePort(protocol, (key) => chosen.has(key) || isPortTaken(draft, key));
   } catch (error) {
-    if (error instanceof SkeinError) return undefined; // No port is left: it stays unpublished, as in Swarm.
+    if (error instanceof SkeinError) return undefined; // No free port remains, so the port stays unpublished, as in Swarm.
     throw error;
   }
 }
@@ -135,11 +135,14 @@ function allocateVirtualIps(draft: Draft, service: Service): readonly VirtualIp[
 interface FreeAddress {
   readonly network: Network;
   readonly address: string;
-  /** Where the next search begins. */
+  /** Where the next search starts. */
   readonly nextHost: number;
 }
 
-/** The next free address of a network, or the wanted one if that is free. On a full network, a stopped container gives up its address. */
+/**
+ * Returns the network's next free address, or the requested address if it is free. On a full network, it reclaims the
+ * address of a stopped container.
+ */
 function freeAddress(draft: Draft, given: Network, wanted?: string, forTask?: Task): FreeAddress | undefined {
   const network = draft.network(given.id) ?? given;
   if (wanted !== undefined)
@@ -150,9 +153,9 @@ function freeAddress(draft: Draft, given: Network, wanted?: string, forTask?: Ta
 }
 
 /**
- * On a full network of the machines, the address of the slot's task that was lost with its node. A range of
- * one address is how users give a service a fixed one, and it would otherwise stay away for as long as that node.
- * Only within a slot, because there one of the two tasks is stopped when the node returns.
+ * On a full local network, returns the address of the slot's task on a down node. Users give a service a fixed address
+ * with a single-address range, and that address would otherwise be unavailable until the node returns. Reuse is limited
+ * to the same slot, where one of the two tasks is stopped when the node returns.
  */
 function lostAddress(draft: Draft, { serviceId, slot }: Task, network: Network): FreeAddress | undefined {
   if (network.kind !== "local" || network.subnet === "" || slot === 0) return undefined;
@@ -168,9 +171,7 @@ function placed(network: Network, address: string): Pick<FreeAddress, "address" 
   return { address: `${address}/${parseSubnet(poolAt(network, address).subnet).prefix}`, nextHost: network.nextHost };
 }
 
-/**
- * Has the next search begin after this address. That the address is taken is known from the row of its task or service.
- */
+/** Advances the search position past this address. The task or service row records that the address is taken. */
 function take(draft: Draft, { network, nextHost }: FreeAddress): void {
   draft.put("network", { ...network, nextHost });
 }

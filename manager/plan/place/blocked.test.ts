@@ -28,7 +28,7 @@ test.each<[string, Pick<TaskStatus, "error" | "blocked">, boolean]>([
     false,
   ],
   ["a task that waits for nothing", {}, false],
-])("a host port that is taken, by %s", (_, status, want) => {
+])("detects a host port conflict from %s", (_, status, want) => {
   expect(isKeptOffBy("hostPort", waiting(status))).toBe(want);
 });
 
@@ -43,6 +43,6 @@ test.each<[string, Pick<TaskStatus, "error" | "blocked">, boolean]>([
   ["of another network", { error: "full", blocked: { ...full, networkId: asId("n2"), error: "full" } }, false],
   ["in a former version's row", { error: "no address left on network net" }, true],
   ["of another network in a former version's row", { error: "no address left on network net2" }, false],
-])("a network without an address, %s", (_, status, want) => {
+])("detects a full network: %s", (_, status, want) => {
   expect(lacksAddressOn(network, waiting(status))).toBe(want);
 });

@@ -3,8 +3,8 @@ import { isSame } from "../../../model/service/spec-equality.ts";
 import type { BlockedReason, Task } from "../../../model/task/task.ts";
 
 /**
- * The task with the reason why it waits. The row stays as it is if it says so already, even if a former version wrote
- * it.
+ * Returns the task with the reason why it is pending. Returns the same row if it already has that reason, even if an
+ * older version wrote it.
  */
 export function withBlocked(task: Task, blocked: BlockedReason): Task {
   const { status } = task;
@@ -12,7 +12,7 @@ export function withBlocked(task: Task, blocked: BlockedReason): Task {
   return isSaid ? task : { ...task, status: { ...status, error: blocked.error, blocked } };
 }
 
-/** Whether a task waits because of this filter on at least one node. */
+/** Whether this filter rejected the pending task on at least one node. */
 export function isKeptOffBy(filter: keyof typeof formerTexts, { status }: Task): boolean {
   const { error, blocked } = status;
   if (error === undefined) return false;
@@ -29,8 +29,8 @@ export function lacksAddressOn({ id, spec }: Network, { status }: Task): boolean
 }
 
 /*
- * Former versions did not write `blocked`: their rows are recognized by these texts, which never change. The texts that
- * users see today are elsewhere and may change.
+ * Older versions did not write `blocked`, so their rows are recognized by these strings, which must never change. Those
+ * versions also match them after a downgrade, so the current messages must still contain them.
  */
 const formerTexts = {
   hostPort: "host-mode port already in use",

@@ -6,8 +6,8 @@ import { networksOf } from "../../store/index.ts";
 import { withAttachments } from "./allocate.ts";
 
 /**
- * Puts a running task on the networks of its service, and on no others. It keeps the addresses that it has. If a new
- * network is full, the service gets the task's networks back.
+ * Updates a running task's attachments to match its service's networks, keeping existing addresses. If a new network is
+ * full, the service is reverted to the task's networks.
  */
 export function connect(draft: Draft, service: Service, task: Task): void {
   const Networks = networksOf(service);

@@ -1,8 +1,8 @@
 import { isLive, isSuccessor, type Task } from "../../../model/task/task.ts";
 
 /**
- * For start-first updates: the service's old tasks that stop as soon as the new task in their slot runs. Old tasks for
- * whose end a successor waits are left out, because they count as gone anyway.
+ * For start-first updates, returns the old tasks that will stop once the new task in their slot is running. Tasks with
+ * a waiting successor are omitted, because they are already discounted.
  */
 export function givingWayTo(next: Task, tasks: readonly Task[]): readonly Task[] {
   const live = tasks.filter(isLive);

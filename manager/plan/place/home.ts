@@ -17,12 +17,12 @@ import type { SlotKey } from "../index/slot-index.ts";
 import { withBlocked } from "./blocked.ts";
 
 /*
- * The home of a slot is the node on which the slot last ran. It is read from the slot's tasks. Before the last of their
- * rows is dropped, the service's row remembers it. The home decides between several copies of a volume, and stands in for
- * the volume rows on nodes that report no volumes.
+ * A slot's home is the node on which the slot last ran. It is derived from the slot's tasks, and is saved in the
+ * service row before the last of those tasks is deleted. The home selects between several copies of a volume, and
+ * substitutes for volume rows on nodes that do not report volumes.
  */
 
-/** Locates the volume data of one service's slots, on first use. */
+/** Lazily locates the volume data of a service's slots. */
 export class Homes {
   readonly #view: View;
   readonly #service: Service;
@@ -35,7 +35,7 @@ export class Homes {
     this.#places = places;
   }
 
-  /** The node on which a new task of the slot has to run. If there is none, the scheduler calls `locate` later. */
+  /** Returns the node on which the slot's new task must run. If there is none, the scheduler calls `locate` later. */
   of(slot: number): NodeId | undefined {
     const { spec, specVersion } = this.#service;
     if (!getServiceSettings(spec).keepsVolumes) return undefined;
@@ -49,28 +49,28 @@ export class Homes {
     const tasks = this.#places.in(slot);
     const location = locator.locate(slot, homeAmong(tasks) ?? this.#service.homes?.[slot]);
     if (location.kind !== "anywhere" || location.preferred.length === 0) return location;
-    // An empty volume that a failed start has left behind must not attract the next attempt.
+    // An empty volume left by a failed start must not attract the next attempt.
     const tried = new Set(tasks.map(({ nodeId }) => nodeId));
     return { ...location, preferred: location.preferred.filter((nodeId) => !tried.has(nodeId)) };
   }
 }
 
-/** The row of a task that is not placed yet, with the node that its volumes require. The same row if nothing changes. */
+/** Pins an unplaced task to the node that its volumes require. Returns the same row if nothing changes. */
 export function withLocation(task: Task, location: VolumeLocation): Task {
   if (location.kind === "node") {
     const { nodeId } = location;
     return task.nodeId === nodeId ? task : { ...task, nodeId, homeId: nodeId };
   }
   if (location.kind === "anywhere") return task.homeId === undefined ? task : omit(task, ["nodeId", "homeId"]);
-  // `homeId` stays, because the task may be the last one that shows the slot's home.
+  // Keep `homeId`, because this task may be the only record of the slot's home.
   const unpinned = task.nodeId === undefined ? task : omit(task, ["nodeId"]);
-  if (task.status.state === "new") return unpinned; // Its error says why it has no address.
+  if (task.status.state === "new") return unpinned; // Keep the error that explains why the task has no address.
   return withBlocked(unpinned, { kind: "noNode", filters: [], error: location.reason });
 }
 
 /**
- * Redirects the tasks that wait for a node which no longer has their data. Returns the number of changed tasks; undefined
- * if the turn's budget ended.
+ * Relocates pending tasks that are pinned to a node which no longer has their data. Returns the number of changed
+ * tasks, or undefined if the cycle's budget ran out.
  */
 export function relocateWaiting(
   draft: Draft,
@@ -93,8 +93,8 @@ export function relocateWaiting(
 }
 
 /**
- * The service's new `homes` if only the tasks that are `gone` know the home of their slot; undefined if there is
- * nothing to remember. `tasks` are whole slots.
+ * Returns the service's updated `homes` if the `gone` tasks are the only record of their slots' homes, or undefined if
+ * there is nothing to save. `tasks` must contain complete slots.
  */
 export function homesLeftBy(
   gone: readonly Task[],
@@ -112,8 +112,8 @@ export function homesLeftBy(
 }
 
 /**
- * Whether the task waits for its home, whatever state that node is in. Only when the node has left the swarm is the
- * task lost.
+ * Whether the task is waiting for its volume's node, regardless of that node's state. The task is lost only if the node
+ * leaves the swarm.
  */
 export function isWaitingAtHome(task: Task, service: Service, view: View): boolean {
   if (task.homeId === undefined || isAssigned(task)) return false;
@@ -125,7 +125,7 @@ export function isAtHome({ spec }: Task, service: Service): boolean {
   return getServiceSettings(service.spec).keepsVolumes && hasNodeVolumes(spec);
 }
 
-/** Why a task waits for its home, for users. */
+/** Builds the user-facing reason why a task is waiting for its volume's node. */
 export function whyAtHome(task: Task, { node }: Host, why: string): string {
   const { status, spec } = node;
   const blame = status.state === "ready" ? availabilities[spec.Availability] : `, which is ${status.state}`;
@@ -133,7 +133,10 @@ export function whyAtHome(task: Task, { node }: Host, why: string): string {
   return `${keepingText([task.slot], node)}${blame ?? `: ${why}`}; ${abandonHint(names, getHostname(node) || node.id)}`;
 }
 
-/** Why the service's tasks wait for a decision about their volumes. Empty if any other task waits for a node as well. */
+/**
+ * Returns why the service's tasks are waiting for a decision about their volumes. Empty if any other task is also
+ * waiting for a node.
+ */
 export function volumeWaitReasons(service: Service, view: View): readonly string[] {
   if (!followsVolumes(service)) return [];
   const bySlot = Map.groupBy(view.tasksOfService(service.id), ({ slot }): SlotKey => slot);
@@ -143,7 +146,7 @@ export function volumeWaitReasons(service: Service, view: View): readonly string
   return reasons.length === waiting.length ? [...new Set(reasons)] : [];
 }
 
-/** By home, the slots whose tasks wait for it. Empty if any other task of the service waits as well. */
+/** Returns the slots that are waiting for each volume node. Empty if any other task of the service is also pending. */
 export function slotsAwaitingHome(service: Service, view: View): ReadonlyMap<NodeId, readonly number[]> {
   const waiting = [...view.tasksOfService(service.id)].filter((task) => isLive(task) && !isAssigned(task));
   const slots = new Map<NodeId, readonly number[]>();
@@ -157,9 +160,9 @@ export function slotsAwaitingHome(service: Service, view: View): ReadonlyMap<Nod
   return slots;
 }
 
-/** `slot 2 keeps volume data on w1`, for users. */
+/** Formats a message such as `slot 2 has volume data on w1`. */
 export function keepingText(slots: readonly number[], node: Node | undefined): string {
-  const who = slots.length === 1 ? `slot ${slots[0]} keeps` : `slots ${slots.join(", ")} keep`;
+  const who = slots.length === 1 ? `slot ${slots[0]} has` : `slots ${slots.join(", ")} have`;
   return `${who} volume data on ${node?.description?.hostname ?? node?.id}`;
 }
 
@@ -172,7 +175,7 @@ function homeAmong(tasks: readonly Task[]): NodeId | undefined {
   return newest === undefined ? undefined : homeOf(newest);
 }
 
-/** The node on which the task has run or, if it never ran, the home that it waited for. */
+/** Returns the node on which the task ran or, if it never ran, the node that it was pinned to. */
 function homeOf(task: Task): NodeId | undefined {
   return task.status.runningAt === undefined ? task.homeId : task.nodeId;
 }

@@ -31,7 +31,7 @@ export function findNetworkReuseWait(draft: Draft, service: Service): string | u
 
 function findSharedResource(network: Network, removed: Network, service: Service): string | undefined {
   if (network.vni !== 0 && getVni(network) === getVni(removed)) return "VXLAN ID";
-  // `docker run` cannot wait, and need not wait on overlays, which are isolated from each other.
+  // `docker run` cannot wait, and does not need to on overlay networks, which are isolated from each other.
   if (service.attachedTo !== undefined && network.kind !== "local") return undefined;
   const subnetsOf = (row: Network) => getIpv4Pools(row).map(({ subnet }) => parseSubnet(subnet));
   const isShared = subnetsOf(network).some((subnet) => subnetsOf(removed).some((other) => overlaps(subnet, other)));

@@ -25,22 +25,19 @@ import { withBlocked } from "./blocked.ts";
 import { givingWayTo } from "./giving-way.ts";
 import { Homes, whyAtHome, withLocation } from "./home.ts";
 
-/**
- * Gives every waiting task a node, or the reason why it has none. False if the turn's budget ended before everything
- * was written.
- */
+/** Assigns each pending task a node, or records why it has none. Returns false if the cycle's budget ran out. */
 export function placeWaiting(draft: Draft, turn: PlanTurn): boolean {
   const { clusterIndex } = turn;
   findAddresses(draft, turn);
   clusterIndex.queue.wake(clusterIndex.takeTouched());
   do {
     if (!placeRound(draft, turn)) return false;
-    // A task that has to run beside another service's task may have a node now that such a task has been placed.
+    // Repeat, because the tasks just placed may satisfy other tasks' affinity rules.
   } while (clusterIndex.queue.wake(clusterIndex.takeTouched()));
   return true;
 }
 
-/** Places each waiting group once. False if the budget ended. */
+/** Places each pending group once. Returns false if the budget ran out. */
 function placeRound(draft: Draft, turn: PlanTurn): boolean {
   const { queue } = turn.clusterIndex;
   const refusals = new Map<WaitingGroup, Refusal>();
@@ -57,8 +54,8 @@ function placeRound(draft: Draft, turn: PlanTurn): boolean {
     }
     if (isDone && placer.refusal !== undefined) refusals.set(group, placer.refusal);
     group.isAwaitingVolumes = isDone && placer.isAwaitingVolumes;
-    // To place a single task all hosts may have been filtered, so it counts as so many visits. Each turn places at
-    // least one such group.
+    // Placing a single task may filter every host, so it costs one visit per host. Each cycle places at least one such
+    // group.
     if (!placer.isAlone) continue;
     isDone &&= turn.budget.mayVisit();
     turn.budget.visited(turn.clusterIndex.fleet.size);
@@ -69,8 +66,8 @@ function placeRound(draft: Draft, turn: PlanTurn): boolean {
 }
 
 /**
- * Looks again for addresses for the services and tasks that found their network full, if one may have been freed. If
- * the turn's budget ends first, the next turn continues.
+ * Retries address allocation for services and tasks on full networks, if an address may have been freed. If the budget
+ * runs out, the next cycle continues.
  */
 function findAddresses(draft: Draft, turn: PlanTurn): void {
   const { clusterIndex } = turn;
@@ -80,7 +77,7 @@ function findAddresses(draft: Draft, turn: PlanTurn): void {
   turn.mistakes.check();
 }
 
-/** False if the budget ended. */
+/** Returns false if the budget ran out. */
 function findTaskAddresses(draft: Draft, turn: PlanTurn): boolean {
   const { clusterIndex } = turn;
   for (const id of clusterIndex.queue.addressless()) {
@@ -97,8 +94,8 @@ function findTaskAddresses(draft: Draft, turn: PlanTurn): boolean {
 }
 
 /**
- * Gives services the virtual addresses that they lack, before any task gets an address: a task whose service has none
- * is not found by name. False if the budget ended.
+ * Allocates missing virtual IPs before any task addresses, because a service without a virtual IP cannot be resolved by
+ * name. Returns false if the budget ran out.
  */
 function findVirtualAddresses(draft: Draft, turn: PlanTurn): boolean {
   const full = new Set<string>();
@@ -127,7 +124,7 @@ function findVirtualAddress(
   return next === service || budget.spendService(next);
 }
 
-/** Writes a waiting task's new row. False if the budget ended, and then nothing is written. */
+/** Writes a pending task's new row. Returns false without writing if the budget ran out. */
 function write(
   draft: Draft,
   turn: PlanTurn,
@@ -136,32 +133,32 @@ function write(
   like: Pick<Task, "spec" | "ports"> = next,
 ): boolean {
   if (next === task) return true;
-  // A row that this turn has written before was deducted from the budget then.
+  // A row already written in this cycle has already been deducted from the budget.
   if (!draft.touched("task", task.id) && !turn.budget.spend(like)) return false;
   draft.replace("task", task, next);
   return true;
 }
 
-/** Places the tasks of one waiting group. */
+/** Places the tasks of one pending group. */
 class Placer {
   readonly #draft: Draft;
   readonly #turn: PlanTurn;
   readonly #group: WaitingGroup;
   readonly #meshPool: string;
   readonly #awaitingVolumes = new Set<TaskId>();
-  /** Why no node takes the rest of the group. */
+  /** Why no node can run the group's remaining tasks. */
   refusal: Refusal | undefined;
-  /** The group is a single task, see isPlacedAlone: every host may have been filtered for it. */
+  /** True if the group is a single task (see isPlacedAlone), for which every host may have been filtered. */
   isAlone = false;
 
   constructor(draft: Draft, turn: PlanTurn, group: WaitingGroup) {
     this.#draft = draft;
     this.#turn = turn;
     this.#group = group;
-    this.#meshPool = assertPresent(draft.cluster(), "the cluster's row").meshPool;
+    this.#meshPool = assertPresent(draft.cluster(), "the cluster object").meshPool;
   }
 
-  /** False if the budget ended. */
+  /** Returns false if the budget ran out. */
   placeAll(): boolean {
     const first = this.#first();
     const serviceLoad = this.#turn.clusterIndex.serviceLoad(this.#draft, first.serviceId);
@@ -176,7 +173,10 @@ class Placer {
     }
   }
 
-  /** Writes task by task, so that each is placed with the load of those before it. False if the budget ended. */
+  /**
+   * Writes one task at a time, so that each placement accounts for the previous placements. Returns false if the budget
+   * ran out.
+   */
   #placeEach(first: Task, serviceLoad: ServiceLoad): boolean {
     const predecessor = this.isAlone ? this.#turn.clusterIndex.predecessorOf(first) : undefined;
     const group = withPredecessor(this.#like(first), predecessor);
@@ -207,7 +207,9 @@ class Placer {
     return new Homes(this.#draft, service, new PlaceTasks(this.#draft, service, this.#turn.clusterIndex));
   }
 
-  /** The task's row with the node that its volumes require or suggest, or with the reason why it waits for them. */
+  /**
+   * Returns the task with the node that its volumes require or prefer, or with the reason why it is waiting for them.
+   */
   #followVolumes(task: Task, homes: Homes, { group, serviceLoad }: { group: Group; serviceLoad: ServiceLoad }): Task {
     const location = homes.locate(task);
     const located = withLocation(task, location);
@@ -220,12 +222,12 @@ class Placer {
     return host === undefined ? located : this.#assigned(located, host, chosen);
   }
 
-  /** Whether all tasks that are left in the group wait for their volumes. */
+  /** Whether all remaining tasks in the group are waiting for their volumes. */
   get isAwaitingVolumes(): boolean {
     return this.#awaitingVolumes.size > 0 && this.#awaitingVolumes.size === this.#group.size;
   }
 
-  /** Assigns the tasks whose node is given and may take them. False if the budget ended. */
+  /** Assigns each preassigned task whose node passes the filters. Returns false if the budget ran out. */
   confirmEach(): boolean {
     const first = this.#first();
     const serviceLoad = this.#turn.clusterIndex.serviceLoad(this.#draft, first.serviceId);
@@ -236,7 +238,7 @@ class Placer {
       const host = task.nodeId === undefined ? undefined : this.#turn.clusterIndex.fleet.get(task.nodeId);
       if (host !== undefined) {
         const asked = withPredecessor(group, this.#turn.clusterIndex.predecessorOf(task));
-        // The task itself is among the service's live tasks on its node.
+        // Exclude the task itself from the service's live tasks on its node.
         const why = confirm(asked, host, (node) => serviceLoad.liveOn(node) - Number(node === task.nodeId));
         const next =
           why === undefined
@@ -251,12 +253,12 @@ class Placer {
 
   #first(): Task {
     return assertPresent(
-      this.#draft.task(assertPresent(this.#group.first(), "a waiting group's first").id),
+      this.#draft.task(assertPresent(this.#group.first(), "the first task of a pending group").id),
       "a waiting task",
     );
   }
 
-  /** What all tasks of the group ask of a node. */
+  /** Builds the placement requirements that all tasks in the group share. */
   #like(task: Task): Group {
     const networkNeeds = getNetworkRequirements(task.spec, this.#draft, task.ports, () =>
       this.#turn.clusterIndex.fleet.nodes(),
@@ -292,8 +294,8 @@ function explained(task: Task, { text: error, filters }: Explanation): Task {
 }
 
 /**
- * The generic resources that a task gets: first those of its predecessor on the node, so that the two together hold no
- * more than the larger of them.
+ * Claims a task's generic resources. It takes its predecessor's resources first, so that the pair holds no more than
+ * the larger of the two.
  */
 function claimed({ spec }: Task, { node, load }: Host, predecessor?: Task): Task["genericResources"] {
   const demand = demandOf(spec, []);
@@ -307,7 +309,7 @@ function claimed({ spec }: Task, { node, load }: Host, predecessor?: Task): Task
   return claimGeneric(demand, ordered, isTaken);
 }
 
-/** Host-mode ports that the user left open are chosen here, free on this node and published by no service. */
+/** Assigns each unspecified host-mode port a port that is free on this node and not published by any service. */
 function boundPorts(draft: Draft, ports: readonly PortConfig[], { load }: Host): readonly PortConfig[] {
   if (ports.every((port) => !isOpen(port))) return ports;
   const own = new Set(hostPortsOf(ports));

@@ -7,8 +7,8 @@ import type { UpdateStatus } from "../../../model/service/service.ts";
 import type { DesiredState, Task, TaskRestart } from "../../../model/task/task.ts";
 
 /**
- * What a reconciler wants done. Reconcilers decide from rows and time alone; `carryOut` mints ids and allocates
- * addresses.
+ * An action that a reconciler requests. Reconcilers are pure functions of the rows and the time. `applyActions`
+ * generates IDs and allocates addresses.
  */
 export type Action =
   | StartAction
@@ -16,20 +16,20 @@ export type Action =
   | { readonly kind: "away"; readonly task: Task; readonly since: Instant }
   | { readonly kind: "updateStatus"; readonly status: UpdateStatus }
   | { readonly kind: "rebalance"; readonly status: RebalanceStatus }
-  /** Gives the task of a container that was started by hand the networks that its service has now. */
+  /** Updates a standalone container's task to match its service's networks. */
   | { readonly kind: "connect"; readonly task: Task }
-  /** Removes the service, as if a user had asked for it. */
+  /** Removes the service, as if a user had removed it. */
   | { readonly kind: "end" }
-  /** Writes the runs of a scheduled job. With an iteration, the job runs again. */
+  /** Updates the runs of a scheduled job. If `iteration` is set, a new run starts. */
   | { readonly kind: "runs"; readonly runs: JobRuns; readonly iteration?: number }
-  /** Goes back to the old spec. If the service cannot have that any more, its update is `paused` instead. */
+  /** Rolls back to the previous spec. If that spec is no longer valid, the update is paused instead. */
   | { readonly kind: "rollBack"; readonly message: string; readonly paused: UpdateStatus };
 
-/** A new task in a slot, with the service's spec of now. */
+/** Starts a new task in a slot, using the service's current spec. */
 export interface StartAction {
   readonly kind: "start";
   readonly slot: number;
-  /** Given for global services (there the node is the slot), and for a task that is moved. */
+  /** Set for global services, where the node is the slot, and for a task that is being moved. */
   readonly nodeId?: NodeId;
   readonly desired: "ready" | "running" | "complete";
   readonly startAfter?: Instant;
@@ -41,7 +41,7 @@ export interface StartAction {
 }
 
 /**
- * Actions in the order in which they must happen, and when to look again even if nothing changes (`never`: no need).
+ * The actions to apply in order, and when to reconcile again even if nothing changes (`never` if that is not needed).
  */
 export interface Verdict {
   readonly actions: readonly Action[];
@@ -57,7 +57,9 @@ export function merge(verdicts: readonly Verdict[]): Verdict {
   };
 }
 
-/** Actions that move the tasks' desired states on to `desired`. Tasks that are that far already are left out. */
+/**
+ * Returns actions that advance the tasks' desired states to `desired`. Tasks already at or past that state are skipped.
+ */
 export function wantAll(tasks: readonly Task[], desired: DesiredState): readonly Action[] {
   return tasks
     .filter((task) => isFurther(task.desiredState, desired))

@@ -6,9 +6,9 @@ import { isAssigned, isLive } from "../../../model/task/task.ts";
 import type { Verdict } from "./action.ts";
 
 /**
- * Reconciles a service that stands for a container that was started by hand; undefined for any other service. Its one
- * task is on the container's node and never moves. Once the node reports the container's end, or has left the swarm,
- * the service is removed.
+ * Reconciles a service that represents a standalone container, and returns undefined for any other service. Its single
+ * task stays on the container's node. The service is removed once the node reports that the container is gone, or
+ * leaves the swarm.
  */
 export function reconcileAttachment({ id, attachedTo, spec }: Service, view: View): Verdict | undefined {
   if (attachedTo === undefined) return undefined;

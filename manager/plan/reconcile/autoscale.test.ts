@@ -4,12 +4,12 @@ import { Autoscaler, type Load } from "./autoscale.ts";
 
 const minuteMs = 60_000;
 
-/** A load of `running` tasks, each of which uses `cores` cores. */
+/** Builds a load of `running` tasks that each use `cores` cores. */
 function busy(running: number, cores: number): Load {
   return { running, asked: running, cores: Array.from({ length: running }, () => cores) };
 }
 
-/** The service's replicas after each look, with one look per minute. */
+/** Returns the service's replica count after each measurement, with one measurement per minute. */
 function replicasAfter(words: string, looks: readonly ((replicas: number) => Load)[]): readonly number[] {
   const scaler = new Autoscaler();
   let spec = serviceSpec("web", words.split(" "));
@@ -24,7 +24,7 @@ function replicasAfter(words: string, looks: readonly ((replicas: number) => Loa
 const each = (cores: number) => (replicas: number) => busy(replicas, cores);
 const times = <Item>(count: number, item: Item): readonly Item[] => Array.from({ length: count }, () => item);
 
-test("more are there at once, as many as bring each to its share, and the reason says so", () => {
+test("scales up immediately to reach the target usage, and gives the reason", () => {
   const spec = serviceSpec("web", ["replicas=3", "skein.autoscale=1..10"]);
   expect(new Autoscaler().look({ spec }, busy(3, 1), 0)).toEqual({
     replicas: 4,
@@ -45,7 +45,7 @@ test.each([
   expect(replicasAfter(words, [load])).toEqual([replicas]);
 });
 
-test("fewer only when they were enough for five minutes, and then as many as the worst moment needed", () => {
+test("scales down only after five minutes, to the highest count needed in that window", () => {
   const words = "replicas=8 skein.autoscale=2..10";
   expect(replicasAfter(words, times(7, each(0.1)))).toEqual([8, 8, 8, 8, 8, 2, 2]);
   const rush = [...times(3, each(0.1)), each(0.4), ...times(5, each(0.1))];
@@ -53,14 +53,14 @@ test("fewer only when they were enough for five minutes, and then as many as the
   expect(replicasAfter(`${words} skein.autoscale.settle=1m`, times(2, each(0.1)))).toEqual([8, 2]);
 });
 
-test("a service that gives nothing back for a month is looked at every ten seconds all that time", () => {
+test("handles a month of measurements every ten seconds without scaling down", () => {
   const scaler = new Autoscaler();
   const spec = serviceSpec("web", ["replicas=2", "skein.autoscale=1..10", "skein.autoscale.settle=720h"]);
   const looks = Array.from({ length: 150_000 }, (_, at) => scaler.look({ spec }, busy(2, 0.1), at * 10_000));
   expect(looks.every((rescale) => rescale === undefined)).toBe(true);
 });
 
-test("who does not run yet, or does not answer, is no reason for more and none for fewer", () => {
+test("does not scale because of tasks that are not running yet or do not respond", () => {
   const starting = () => ({ running: 2, asked: 2, cores: [0.9] });
   expect(replicasAfter("replicas=2 skein.autoscale=1..10", [starting])).toEqual([2]);
   const idle = () => ({ running: 2, asked: 2, cores: [0.1] });
@@ -69,7 +69,7 @@ test("who does not run yet, or does not answer, is no reason for more and none f
   expect(replicasAfter("replicas=4 skein.autoscale=1..10", [() => ({ running: 4, asked: 4, cores: [] })])).toEqual([4]);
 });
 
-test("of a large service some stand for all", () => {
+test("extrapolates from a sample of tasks in a large service", () => {
   const some = () => ({ running: 100, asked: 50, cores: times(50, 1.2) });
   expect(replicasAfter("replicas=100 skein.autoscale=1..1000", [some])).toEqual([150]);
 });

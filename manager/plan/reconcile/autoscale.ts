@@ -4,12 +4,12 @@ import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getMode, type Service } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 
-/** The running tasks of a service and how much they use. */
+/** A service's running tasks and their CPU usage. */
 export interface Load {
   readonly running: number;
-  /** How many of the running tasks were asked for their use: in a large service not all are. */
+  /** The number of running tasks that were sampled. In a large service, only some are. */
   readonly asked: number;
-  /** The processor cores that each task uses, of those that could be measured. */
+  /** The CPU usage in cores of each task that could be measured. */
   readonly cores: readonly number[];
 }
 
@@ -18,46 +18,50 @@ export interface Rescale {
   readonly reason: string;
 }
 
-/** The use may differ from what is wanted by this share before the service is scaled: the use never stands still. */
+/** Usage may deviate from the target by this fraction before the service is scaled, because usage always fluctuates. */
 const tolerance = 0.1;
-/** A service at most doubles in one step, or gets this many more replicas if that is more: some begin small. */
+/**
+ * In one step, a service at most doubles or gains this many replicas, whichever is more. This lets small services grow
+ * quickly.
+ */
 const stepMin = 4;
 
 /**
- * Computes how many replicas a service needs, as the horizontal pod autoscaler of Kubernetes does: enough for each to
- * use its share. The service grows at the next look. It shrinks only if fewer were enough during all the time that its
- * labels ask for. Each service has its own Autoscaler.
+ * Computes the replica count that brings each task to its target usage, like the Kubernetes Horizontal Pod Autoscaler.
+ * It scales up immediately, and scales down only if fewer replicas sufficed for the whole stabilization window in the
+ * service's labels. Each service has its own Autoscaler.
  */
 export class Autoscaler {
   #needs: { readonly at: Instant; readonly replicas: number }[] = [];
 
-  /** Undefined if the number of replicas stays as it is. */
+  /** Returns undefined if the replica count should not change. */
   look({ spec }: Pick<Service, "spec">, load: Load, now: Instant): Rescale | undefined {
     const wish = getServiceSettings(spec).autoscale;
     const mode = getMode(spec.Mode);
     if (wish === undefined || mode.kind !== "replicated" || load.cores.length === 0) return undefined;
     const { replicas } = mode;
-    if (replicas === 0) return undefined; // The user wants none: the load is from before its last tasks ended.
-    // What was needed before the first look is unknown, for example after a change of leader: the present number counts
-    // as needed.
+    if (replicas === 0) return undefined; // The user scaled to zero. The measured load is from before the last tasks stopped.
+    // The demand before the first measurement is unknown, for example after a leader change, so assume that the current
+    // count was needed.
     if (this.#needs.length === 0) this.#needs.push({ at: now, replicas });
     const cores = coresOf(spec);
     const mean = load.cores.reduce((sum, one) => sum + one, 0) / load.cores.length;
     const latest = clamp(needOf(replicas, load, cores * wish.cpu), wish);
-    // An earlier need that is no greater than the latest can never count again. To drop it keeps the list short.
+    // An earlier recommendation that does not exceed the latest can never be the maximum again, so drop it to keep the
+    // list short.
     this.#needs = this.#needs.filter((need) => need.at > now - wish.settleMs && need.replicas > latest);
     this.#needs.push({ at: now, replicas: latest });
     const most = this.#needs[0]?.replicas ?? latest;
     const next = latest > replicas ? latest : Math.min(replicas, most);
     if (next === replicas) return undefined;
-    const [used, wanted] = [mean / cores, wish.cpu].map((share) => `${Math.round(share * 100)} %`);
-    return { replicas: next, reason: `tasks use ${used} of ${nameOf(cores)} each, ${wanted} is wanted` };
+    const [used, wanted] = [mean / cores, wish.cpu].map((share) => `${Math.round(share * 100)}%`);
+    return { replicas: next, reason: `average CPU usage per task is ${used} of ${nameOf(cores)} (target: ${wanted})` };
   }
 }
 
 /**
- * `each` is the number of cores that a task should use. Tasks that could not be measured or do not run yet are no
- * reason to scale up or down.
+ * `targetCores` is the target usage per task. Tasks that could not be measured or are not running yet never cause
+ * scaling.
  */
 function needOf(replicas: number, { running, asked, cores }: Load, each: number): number {
   const used = cores.reduce((sum, one) => sum + one, 0) / each;
@@ -67,16 +71,16 @@ function needOf(replicas: number, { running, asked, cores }: Load, each: number)
   return most < replicas * (1 - tolerance) ? whole(most) : replicas;
 }
 
-/** Rounds up, but ignores the tiny errors of floating-point arithmetic. */
+/** Rounds up, ignoring floating-point error. */
 function whole(replicas: number): number {
   return Math.ceil(replicas - 1e-6);
 }
 
-/** The cores that a task may expect to have for itself: what it reserves, or its limit, or one. */
+/** Returns the cores that the target percentage refers to: the task's reservation, else its limit, else one core. */
 function coresOf({ TaskTemplate: { Resources } }: ServiceSpec): number {
   return (Resources?.Reservations?.NanoCPUs || Resources?.Limits?.NanoCPUs || 1e9) / 1e9;
 }
 
 function nameOf(cores: number): string {
-  return cores === 1 ? "one core" : `${cores} cores`;
+  return cores === 1 ? "1 core" : `${cores} cores`;
 }

@@ -4,8 +4,8 @@ import { isAvailable, type Task } from "../../../model/task/task.ts";
 import { type SlotKey, slotOf } from "../index/slot-index.ts";
 
 /**
- * How many running tasks of a service the planner may stop on purpose in one look at the service. Whatever stops tasks
- * without need (drain, placement rules, updates, restarts, moves) takes from the same allowance.
+ * Limits how many of a service's running tasks the planner may stop voluntarily in one reconciliation. Drains,
+ * placement rules, updates, restarts and moves all share the same budget.
  */
 export class Allowance {
   readonly isLimited: boolean;
@@ -17,7 +17,7 @@ export class Allowance {
     this.#left = left;
   }
 
-  /** Whether all of these tasks may stop now. If so, they are deducted. Tasks that do not run don't count. */
+  /** Returns whether all of these tasks may stop now, and deducts them if so. Tasks that are not running are free. */
   take(tasks: readonly Task[]): boolean {
     const count = tasks.filter(isAvailable).length;
     if (count === 0) return true;
@@ -29,20 +29,20 @@ export class Allowance {
     return true;
   }
 
-  /** Deducts tasks that stop in any case. */
+  /** Deducts tasks that stop regardless of the budget. */
   lose(tasks: readonly Task[]): void {
     this.#left -= tasks.filter(isAvailable).length;
   }
 
-  /** The slots in which a task could not be stopped yet. */
+  /** The slots with a task that could not be stopped yet. */
   get held(): Iterable<SlotKey> {
     return this.#held;
   }
 }
 
 /**
- * The running tasks that `skein.min-available` does not need. `count` returns how many of the service's tasks run and
- * are to go on.
+ * Creates a budget of the running tasks in excess of `skein.min-available`. `count` returns the number of available
+ * tasks.
  */
 export function allowanceOf({ spec }: Service, count: () => number): Allowance {
   const { minAvailable } = getServiceSettings(spec);

@@ -6,22 +6,23 @@ import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../../../mode
 import { placeOf } from "../index/slot.ts";
 import type { Action } from "./action.ts";
 
-/** When tasks of a node that is down are replaced; Infinity for never. */
+/** Returns when the tasks of a down node are replaced, or Infinity if never. */
 export function givenUpAt(service: Service, node: Node): Instant {
   const { onLost } = getServiceSettings(service.spec);
   return onLost.kind === "replace" ? (node.status.downSince ?? 0) + onLost.afterMs : Number.POSITIVE_INFINITY;
 }
 
 /**
- * Whether the service still counts on the node: it is up, or has not been down for long enough to replace its tasks.
+ * Whether the service still relies on the node: it is up, or has not been down long enough for its tasks to be
+ * replaced.
  */
 export function isHeld(service: Service, node: Node, now: Instant): boolean {
   return node.status.state !== "down" || givenUpAt(service, node) > now;
 }
 
 /**
- * Marks tasks that may run on nodes that are down as away, so that no requests are sent to them. A task's next report
- * removes the mark.
+ * Marks possibly running tasks on down nodes as `away`, so that they receive no traffic. A task's next report clears
+ * the mark.
  */
 export function markAway(
   looked: readonly { readonly task: Task; readonly node: Node | undefined }[],
@@ -33,9 +34,9 @@ export function markAway(
 }
 
 /**
- * The surplus tasks of a slot that was filled again while a task of it was away. Of the tasks that are not away, the
- * oldest that runs stays. A task that is to replace it is no surplus either. Older tasks that are still away may come
- * back, and are then the ones that stay.
+ * Returns the surplus tasks of a slot that was refilled while its task was `away`. The oldest running task that is not
+ * away stays, as does its replacement. Older tasks that are still away are kept, because they take precedence if they
+ * return.
  */
 export function surplusOf(tasks: readonly Task[]): readonly Task[] {
   const live = tasks.filter((task) => !isTerminal(task));
@@ -49,7 +50,7 @@ function awayAfter(live: readonly Task[], heir: Task): readonly Task[] {
   return live.slice(live.indexOf(heir) + 1).filter((task) => task.away !== undefined);
 }
 
-/** For a fenced service, the tasks by slot that may still run somewhere. Empty for any other service. */
+/** For a fenced service, returns the tasks that may still be running, by slot. Empty for any other service. */
 export function writersOf(service: Service, tasks: readonly Task[]): ReadonlyMap<unknown, readonly Task[]> {
   return isFenced(service) ? Map.groupBy(tasks.filter(mayRun), (task) => placeOf(service, task)) : new Map();
 }
@@ -59,7 +60,7 @@ export function isFenced({ spec }: Pick<Service, "spec">): boolean {
 }
 
 /**
- * Whether a task is given up after its node has been down for a day. It is not if its service waits for the node's
+ * Whether a task is orphaned after its node has been down for a day. It is not if its service waits for the node to
  * return.
  */
 export function isGivenUpInTime(task: Task, service: Service | undefined): boolean {
@@ -68,7 +69,7 @@ export function isGivenUpInTime(task: Task, service: Service | undefined): boole
   return kind !== "fence" && !(kind === "keep" && isDesiredAlive(task));
 }
 
-/** Whether the task may be running: its node was told to start it, and nobody has reported its end. */
+/** Whether the task may be running: its node was instructed to start it and has not reported its termination. */
 export function mayRun(task: Task): boolean {
   return isAssigned(task) && !isTerminal(task) && task.desiredState !== "ready" && task.neverStarted !== true;
 }

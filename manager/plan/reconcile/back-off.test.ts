@@ -4,7 +4,7 @@ import type { Task } from "../../../model/task/task.ts";
 import { apply } from "../../store/state.ts";
 import { Script } from "../scenario/script.ts";
 
-/** A service without a restart delay, whose second task has these fields. */
+/** Creates a service with no restart delay, whose second task has these fields. */
 function restartedWith(fields: Partial<Task>): Script {
   const script = new Script();
   for (const line of ["create web restart=any:0", "work", "report web.1a=failed:1"]) script.run(line);

@@ -8,15 +8,15 @@ import type { Task, TaskRestart } from "../../../model/task/task.ts";
 
 export interface NextRestart {
   readonly delayMs: number;
-  /** For the successor's row: absent after an end that was no failure. */
+  /** Stored in the successor's row. Absent if the task did not fail. */
   readonly restart?: TaskRestart;
 }
 
 /**
- * How long the successor of a task that ended by itself waits. Failures in a row double the policy's delay up to a
- * limit. The count begins anew after a task that ran for a stable time, ended well or had another spec. It is kept in
- * the rows, so that it outlives both the history and the leader. A policy that gives up after a number of attempts
- * within a window keeps its own delay: with longer ones it would never give up.
+ * Returns the restart delay after a task exits. Consecutive failures double the policy's delay, up to a limit. The
+ * count resets after a task that ran stably, exited successfully or had a different spec. It is stored in the task
+ * rows, so it survives history pruning and leader changes. A policy that limits attempts within a window gets no
+ * backoff, because longer delays would keep it from ever reaching the limit.
  */
 export function nextRestart(ended: Task, service: Service | undefined): NextRestart {
   const delayMs = restartDelayMs(ended);
@@ -33,15 +33,21 @@ export function nextRestart(ended: Task, service: Service | undefined): NextRest
 
 const errorLengthMax = 256;
 
-/** The delay after several failures. The limit never makes it shorter than the policy's own delay. */
+/** Returns the delay after repeated failures. It is never shorter than the policy's own delay. */
 function lengthened(delayMs: number, attempt: number, { maxDelayMs }: BackOff): number {
   return Math.max(delayMs, backoffDelay({ first: delayMs, max: maxDelayMs }, Math.min(attempt - 1, doublingsMax)));
 }
 
-/** Enough to take one nanosecond beyond any limit. From 1,024 on the factor is infinite, and zero times that is NaN. */
+/**
+ * Enough doublings to take one nanosecond past any limit. At 1,024 the factor becomes Infinity, and a zero delay would
+ * become NaN.
+ */
 const doublingsMax = 64;
 
-/** The task's `startAfter`. Older versions could store NaN there, which JSON turns into null: such a task is due. */
+/**
+ * Returns the task's `startAfter`. Older versions could store NaN, which JSON turns into null. Such a task is due
+ * immediately.
+ */
 export function startAfterOf({ startAfter }: Task): Instant | undefined {
   return startAfter === undefined || Number.isFinite(startAfter) ? startAfter : 0;
 }

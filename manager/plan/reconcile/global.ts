@@ -12,7 +12,7 @@ import type { Moment } from "./loss.ts";
 import { promote, repair, shouldRestart } from "./restart.ts";
 import { updateSlots } from "./update.ts";
 
-/** Desired: one live task on every one of `nodes` that suits. Observed: `tasks`. */
+/** Reconciles a global service towards one live task on each eligible node in `nodes`. */
 export function reconcileGlobal(
   input: Moment & { readonly tasks: readonly Task[]; readonly nodes: Iterable<Node> },
 ): Verdict {
@@ -33,7 +33,7 @@ export function reconcileGlobal(
     ...vacant.map(({ id }) => ({ kind: "start", slot: 0, nodeId: id, desired: "running" }) as const),
   ];
   return merge([
-    promote(steady, tasks, input, "running"), // Comes first: an update may stop one of these tasks in the same turn.
+    promote(steady, tasks, input, "running"), // This comes first, because an update may stop one of these tasks in the same cycle.
     updateSlots({
       service,
       slots: kept.filter((slot) => !paused(slot)),
@@ -47,21 +47,21 @@ export function reconcileGlobal(
   ]);
 }
 
-/** Whether an update skips the slot because its node takes no new tasks. A successor that is already there goes on. */
+/** Whether an update skips the slot because its node accepts no new tasks. An already assigned successor continues. */
 function isPaused({ wanted }: Slot, node: Node | undefined): boolean {
   const isPrepared = node?.status.state === "ready" && wanted.some((task) => isSuccessor(task) && isAssigned(task));
   const isDiskFull = node !== undefined && getExhaustedDirectories(node).length > 0;
   return (!isOpen(node) || isDiskFull) && !isPrepared;
 }
 
-/** Whether tasks may be started there now. */
+/** Whether tasks may be started on the node now. */
 export function isOpen(node: Node | undefined): boolean {
   return node?.spec.Availability === "active" && !isDownOrLocked(node);
 }
 
 /**
- * By id, the nodes that are not drained and meet the service's constraints and platform. Nodes that are down are
- * included.
+ * Returns the nodes that are not drained and that match the service's constraints and platform, by ID. Includes down
+ * nodes.
  */
 export function suitableNodes(service: Service, nodes: Iterable<Node>): ReadonlyMap<string, Node> {
   const spec = service.spec.TaskTemplate;
@@ -73,18 +73,15 @@ export function suitableNodes(service: Service, nodes: Iterable<Node>): Readonly
   return new Map(suitable.map((node) => [node.id, node]));
 }
 
-/**
- * Stops the tasks on a node that no longer suits. Their history is kept while the node is a member, and removed with
- * it.
- */
+/** Stops the tasks on a node that is no longer eligible. Their history is kept until the node is removed. */
 function leave(slot: Slot, view: View): readonly Action[] {
   const member = slot.nodeId !== undefined && view.node(slot.nodeId) !== undefined;
   return wantAll(slot.tasks, member ? "shutdown" : "remove");
 }
 
 /**
- * Whether the slot's last task ended by itself and is not to be restarted. After a task that was stopped or lost, the
- * node gets another one.
+ * Whether the slot's last task exited on its own and must not be restarted. A task that was stopped or lost is always
+ * replaced.
  */
 function isSettled(slot: Slot): boolean {
   const newest = slot.tasks.at(-1);

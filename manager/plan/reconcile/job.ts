@@ -14,12 +14,15 @@ interface JobInput extends Moment {
   readonly tasks: readonly Task[];
 }
 
-/** What to do for a job and, once nothing is left to do, how it ended. */
+/** A job's reconciliation result, with the run's outcome once it has finished. */
 export interface JobVerdict extends Verdict {
   readonly ended?: RunResult;
 }
 
-/** Desired: `completions` slots, from 0, whose task ended well; never more than `concurrent` of them at work. */
+/**
+ * Reconciles a replicated job towards `completions` completed slots, numbered from 0, with at most `concurrent` tasks
+ * running.
+ */
 export function reconcileReplicatedJob(
   input: JobInput & { readonly concurrent: number; readonly completions: number },
 ): JobVerdict {
@@ -37,7 +40,7 @@ export function reconcileReplicatedJob(
   return asked.length < input.completions ? verdict : { ...verdict, ...endOf(asked) };
 }
 
-/** Desired: on every node that suits, one task of this iteration that ended well. */
+/** Reconciles a global job towards one completed task of this iteration on each eligible node. */
 export function reconcileGlobalJob(input: JobInput): JobVerdict {
   const { service, view } = input;
   const { current, outdated } = byIteration(input);
@@ -52,8 +55,7 @@ export function reconcileGlobalJob(input: JobInput): JobVerdict {
   const past = intoHistory(outdated, ({ nodeId }) => nodeId !== undefined && suitable.has(nodeId));
   const actions: readonly Action[] = [...past, ...wantAll(left, "shutdown"), ...starts];
   const verdict = merge([advance(input, kept), { actions, wakeAt: never }]);
-  // A run does not wait for nodes that are given up. If a task is still at work on one, it goes on when the node
-  // returns.
+  // A run does not wait for failed nodes. A task still running on such a node continues when the node returns.
   const asked = kept.filter(({ nodeId }) => isThere(suitable.get(nodeId ?? ""), input));
   return asked.length === 0 || starts.length > 0 ? verdict : { ...verdict, ...endOf(asked) };
 }
@@ -63,14 +65,13 @@ function isThere(node: Node | undefined, { service, now }: JobInput): boolean {
 }
 
 /**
- * Restarts failed tasks and starts those that have waited. Where a task has ended well, all others of its slot are
- * stopped.
+ * Restarts failed tasks and starts waiting tasks. Once a task has completed, all other tasks in its slot are stopped.
  */
 function advance(input: JobInput, slots: readonly Slot[]): Verdict {
   const [done, open] = [slots.filter(isDone), slots.filter((slot) => !isDone(slot))];
   const repairs = open.map((slot) => ({ slot, ...repair(slot, input) }));
   const steady = repairs.filter(({ actions }) => actions.length === 0).map(({ slot }) => slot);
-  // A lost node may report later that its task has ended well, when there is a replacement already.
+  // A failed node may later report that its task completed, after a replacement has already started.
   const surplus = done.flatMap((slot) => wantAll(slot.wanted.filter(hasNotDoneIt), "shutdown"));
   const actions = [...surplus, ...repairs.flatMap((one) => one.actions)];
   const wakeAt = minOf(repairs.map((one) => one.wakeAt));
@@ -85,7 +86,7 @@ function hasNotDoneIt({ status }: Task): boolean {
   return status.state !== "complete";
 }
 
-/** How the run ended, if the last task of every slot has ended for good. */
+/** Returns the run's outcome once every slot has finished for good. */
 function endOf(slots: readonly Slot[]): Pick<JobVerdict, "ended"> {
   if (!slots.every(isGivenUp)) return {};
   const last = slots.flatMap(({ tasks }) => tasks.find(({ status }) => status.state === "complete") ?? tasks.slice(-1));
@@ -100,19 +101,20 @@ function byIteration({ service, tasks }: JobInput): { readonly current: Task[]; 
   return { current: tasks.filter(isCurrent), outdated: tasks.filter((task) => !isCurrent(task)) };
 }
 
-/** Tasks of earlier runs are kept, with their logs, where the job still has a place for them. */
+/** Keeps the tasks of earlier runs, and their logs, if the job still has their slot. */
 function intoHistory(tasks: readonly Task[], hasPlace: (task: Task) => boolean): readonly Action[] {
   return tasks.flatMap((task) => wantAll([task], hasPlace(task) ? "shutdown" : "remove"));
 }
 
 /**
- * Whether the slot's last task ended, well or not, and no other is to follow. If managers stopped it, the slot is open.
+ * Whether the slot's last task has finished, successfully or not, and will not be restarted. A slot whose task the
+ * managers stopped is still open.
  */
 function isGivenUp(slot: Slot): boolean {
   const newest = slot.tasks.at(-1);
   if (newest === undefined) return false;
   if (isDone(slot)) return true;
-  if (slot.nodeId !== undefined && newest.away !== undefined) return false; // The node that is back is open again.
+  if (slot.nodeId !== undefined && newest.away !== undefined) return false; // The node has returned, so its slot is open again.
   const byItself = newest.status.state === "failed" || newest.status.state === "rejected";
   return byItself && !shouldRestart(newest, slot.tasks);
 }

@@ -12,7 +12,7 @@ import { givenUpAt, isHeld } from "./away.ts";
 import { isOutdated } from "./outdated.ts";
 import { isBarred } from "./take-over.ts";
 
-/** What `judge` and `repair` need to know besides the slot. */
+/** The context for evaluating and repairing a slot. */
 export interface Moment {
   readonly service: Service;
   readonly view: View;
@@ -20,20 +20,20 @@ export interface Moment {
   readonly allowance: Allowance;
 }
 
-/** Why a wanted task has to be replaced: it ended, or its node may or can no longer run it. */
+/** Why a desired task must be replaced: it terminated, or its node cannot or should not run it any longer. */
 export type Loss = "ended" | "gone" | "down" | "away" | "evicted" | Displacement;
 
-/** The task's node is up and still runs it, but should no longer. */
+/** The task's node is up and still running it, but the task must move. */
 type Displacement = "drained" | "unfit" | "crowded";
 
 export interface Judged {
   readonly task: Task;
-  /** The task's node, if it has one that is still a member. */
+  /** The task's node, if it has a node that is still in the swarm. */
   readonly node: Node | undefined;
   readonly loss: Loss | undefined;
 }
 
-/** The slot's wanted tasks, and what is wrong with them. */
+/** Returns the slot's desired tasks, each with the reason why it must be replaced, if any. */
 export function judge(slot: Slot, moment: Moment): readonly Judged[] {
   return slot.wanted.map((task) => {
     const node = task.nodeId === undefined ? undefined : moment.view.node(task.nodeId);
@@ -48,15 +48,15 @@ function lossOf(task: Task, node: Node | undefined, slot: Slot, { service, view,
   if (task.homeId !== undefined && !isAssigned(task)) return "gone";
   if (node === undefined) return "gone";
   if (node.status.state === "down") {
-    // A global service's task cannot go elsewhere: it goes on when the node returns.
+    // A global service's task cannot move. It resumes when the node returns.
     if (slot.nodeId !== undefined) return undefined;
-    // A task that has not been started yet can just as well wait on another node.
+    // A task that has not started yet can be moved to another node immediately.
     if (task.desiredState === "ready") return "down";
-    // Users who drain a node that is down do not expect it to return.
+    // A user who drains a down node does not expect it to return.
     if (node.spec.Availability === "drain" && givenUpAt(service, node) < never) return "down";
     return isHeld(service, node, now) ? undefined : "away";
   }
-  // If the policy restarts nothing, no other task would take the place of this one.
+  // With the restart condition `none`, nothing would replace this task, so it is left running.
   if (task.spec.RestartPolicy?.Condition !== "none" && isBarred(task, view)) return "down";
   if (node.spec.Availability === "drain") return isImmediateDrain(node) ? "evicted" : "drained";
   if (task.crowded === true) return "crowded";
@@ -64,22 +64,22 @@ function lossOf(task: Task, node: Node | undefined, slot: Slot, { service, view,
   const constraints = constraintsOf(task.spec);
   if (constraints.length === 0 || node.spec.Availability === "pause") return undefined;
   if (meets(constraints, node)) return undefined;
-  // If an update took away nothing but the constraint, the task was not replaced, and may stay where it is.
+  // If an update only removed the constraint, the task was not replaced and may stay on its node.
   return task.specVersion === service.specVersion || isOutdated(task, service, view) ? "unfit" : undefined;
 }
 
-/** Whether the task reaches nobody on one of its networks, because its node cannot encrypt any more. */
+/** Whether the task is cut off from an encrypted network because its node no longer supports encryption. */
 function lacksEncryption(task: Task, node: Node, view: View): boolean {
   if (getEncryptionProblem(node) === undefined || !isAssigned(task)) return false;
   return node.status.state === "ready" && isOnEncryptedNetwork(task.spec, view);
 }
 
-/** Whether the task has to leave its node, but can go on running there until another runs in its place. */
+/** Whether the task must leave its node, but can keep running until its replacement is running. */
 export function isDisplaced(loss: Loss | undefined): loss is Displacement {
   return loss === "drained" || loss === "unfit" || loss === "crowded";
 }
 
-/** Whether the service loses the task in any case, whatever the planner decides. */
+/** Whether the service loses the task regardless of the planner's decision. */
 export function isLostAnyway({ node, loss }: Judged): boolean {
   return node?.status.state === "down" || (loss !== undefined && !isDisplaced(loss));
 }

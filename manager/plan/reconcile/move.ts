@@ -7,19 +7,19 @@ import { isDisplaced, isLostAnyway, type Judged, type Moment } from "./loss.ts";
 import { isOutdated } from "./outdated.ts";
 import { asStep, isUpdating, repair, replacement, retryOf, shouldRestart } from "./restart.ts";
 
-/** What is to be done in a slot whose task is leaving its node. */
+/** The result of reconciling a slot whose task is leaving its node. */
 export interface MoveVerdict extends Verdict {
-  /** Updates leave the slot alone until the task has left its node. */
+  /** If true, updates skip the slot until the task has left its node. */
   readonly isMoving: boolean;
 }
 
 /**
- * One step in moving a running task from a node that should no longer run it. Nothing that the service needs is stopped
- * on the way: with start-first the successor runs before the task stops, otherwise the task stops once enough others
- * run. Undefined if the slot has no such task, or if the task may stop right now.
+ * Performs one step of moving a running task off its node without reducing availability. With start-first, the
+ * successor starts before the task stops. Otherwise the task stops once enough other tasks are running. Returns
+ * undefined if the slot has no such task, or if the task may stop now.
  */
 export function move(slot: Slot, judged: readonly Judged[], moment: Moment): MoveVerdict | undefined {
-  // This includes tasks that were away and have not been reported yet: they may run.
+  // Includes `away` tasks that have not been reported since, because they may be running.
   const displaced = judged.filter(({ task, loss }) => isRunning(task) && isDisplaced(loss)).map(({ task }) => task);
   const leaving = displaced.at(-1);
   if (leaving === undefined) return withdraw(judged);
@@ -33,15 +33,15 @@ export function move(slot: Slot, judged: readonly Judged[], moment: Moment): Mov
   return isFirst ? bringSuccessor(slot, leaving, others, moment) : tidy(slot, others, moment);
 }
 
-/** Makes the successor of the leaving task, makes another if that fails or is lost, and otherwise waits for it. */
+/** Creates the leaving task's successor, replaces that successor if it fails or is lost, and otherwise waits for it. */
 function bringSuccessor(slot: Slot, leaving: Task, judged: readonly Judged[], moment: Moment): MoveVerdict {
   const { service, view } = moment;
   const others = judged.map(({ task }) => task);
   const last = others.at(-1);
   const successor = { replaces: leaving.id, evacuates: true } as const;
   if (last !== undefined && exitedOnItsOwn(last) && !others.some(isLive) && !shouldRestart(last, slot.tasks)) {
-    // The restart policy allows no further attempt, and the last task's row stays to tell why. But an update has to
-    // reach every slot.
+    // The restart policy allows no more attempts, so the last task stays to show the error. An update must still reach
+    // every slot.
     if (!isUpdating(service) || !isOutdated(leaving, service, view)) return { ...nothing, isMoving: false };
     const again = { ...replacement(slot, last, "ended", moment), ...successor };
     return moving([asStep(again, leaving, service), ...wantAll(others, "shutdown")]);
@@ -52,7 +52,7 @@ function bringSuccessor(slot: Slot, leaving: Task, judged: readonly Judged[], mo
   }
   if (judged.some((one) => retryOf(one) > moment.now)) return moving([], wakeAt);
   const live = others.filter(isLive);
-  // A task that waits for the leaving task's end cannot be the one for which that task waits.
+  // A task that waits for the leaving task to stop cannot be its start-first successor, because they would deadlock.
   const stale = live.filter((task) => isOutdated(task, service, view) || task.startAfterTask === leaving.id);
   if (stale.length > 0) return moving(wantAll(stale, "shutdown"));
   if (live.length > 0) return moving([], wakeAt);
@@ -61,10 +61,7 @@ function bringSuccessor(slot: Slot, leaving: Task, judged: readonly Judged[], mo
   return moving([asStep(start, leaving, service)]);
 }
 
-/**
- * While the leaving task has to stay, tasks beside it in the slot are stopped if they are over, but no new one is
- * started.
- */
+/** While the leaving task must stay, stops the slot's other failed or lost tasks without starting replacements. */
 function tidy(slot: Slot, others: readonly Judged[], moment: Moment): MoveVerdict {
   const { actions, wakeAt } = repair({ ...slot, wanted: others.map(({ task }) => task) }, moment, others);
   return moving(
@@ -73,7 +70,7 @@ function tidy(slot: Slot, others: readonly Judged[], moment: Moment): MoveVerdic
   );
 }
 
-/** Stops a successor that does not run yet if the task that it was to replace may stay after all. */
+/** Stops a successor that is not running yet if the task that it would replace can stay after all. */
 function withdraw(judged: readonly Judged[]): MoveVerdict | undefined {
   const successors = judged.filter(({ task }) => task.evacuates === true && isLive(task));
   if (successors.length === 0) return undefined;
@@ -88,7 +85,7 @@ function withdraw(judged: readonly Judged[]): MoveVerdict | undefined {
   return actions.length === 0 ? undefined : moving(actions);
 }
 
-/** Whether the restart policy lets another task follow, without the successors that were tried since. */
+/** Whether the restart policy allows a replacement, ignoring the successors attempted since. */
 function isToFollow(leaving: Task, { tasks }: Slot): boolean {
   return shouldRestart(leaving, tasks.slice(0, tasks.indexOf(leaving) + 1));
 }

@@ -15,8 +15,8 @@ interface ScheduleInput {
 }
 
 /**
- * One step of a scheduled job: ends a run that is over, and begins or passes over one that is due. `job` reconciles the
- * run that is under way and is not called between runs. A job without a schedule is left to `job` alone.
+ * Performs one step of a scheduled job: closes a finished run, and starts or skips a due run. `job` reconciles the
+ * current run and is not called between runs. For a job without a schedule, only `job` is called.
  */
 export function onSchedule({ service, view, now }: ScheduleInput, job: () => JobVerdict): Verdict {
   const { runs } = service;
@@ -25,7 +25,7 @@ export function onSchedule({ service, view, now }: ScheduleInput, job: () => Job
   const open = findActiveRun(runs);
   const verdict: JobVerdict = open === undefined ? nothing : job();
   if (verdict.ended !== undefined) {
-    if (verdict.actions.length > 0) return verdict; // The run's last tasks are put in order first.
+    if (verdict.actions.length > 0) return verdict; // Apply the actions for the run's last tasks first.
     const endedAt = Math.max(verdict.ended.endedAt, open?.startedAt ?? 0);
     return become({ ...runs, history: endActiveRun(runs.history, { ...verdict.ended, endedAt }) });
   }
@@ -37,7 +37,7 @@ export function onSchedule({ service, view, now }: ScheduleInput, job: () => Job
   return decide(service, schedule, runs, { first: due, now });
 }
 
-/** If several runs have become due, late or not, only the last of them may still begin. */
+/** If several runs are due, only the latest may start. */
 function decide(
   service: Service,
   schedule: Schedule,

@@ -8,8 +8,8 @@ import { suitsPlatform } from "../../../scheduler/filter.ts";
 import { networksOf } from "../../store/index.ts";
 
 /**
- * Whether a task was made from another spec in a way that matters. Placement rules that the task's node meets do not
- * matter, nor does a forced restart that was taken back.
+ * Whether a task must be replaced because the spec changed. Placement changes that its node still satisfies are
+ * ignored, as is a forced restart that was rolled back.
  */
 export function isOutdated(task: Task, service: Service, view: View): boolean {
   if (task.specVersion === service.specVersion) return false;
@@ -24,8 +24,8 @@ export function isOutdated(task: Task, service: Service, view: View): boolean {
 }
 
 /**
- * Whether the task has the ports that it needs. Only host-mode ports count: the mesh publishes all others on every
- * node.
+ * Whether the task has the required ports. Only host-mode ports matter, because the routing mesh publishes all other
+ * ports on every node.
  */
 function hasPorts(task: Task, ports: readonly PortConfig[]): boolean {
   const wanted = ofHost(ports);
@@ -36,9 +36,7 @@ function ofHost(ports: readonly PortConfig[]): readonly PortConfig[] {
   return ports.filter((port) => port.PublishMode === "host");
 }
 
-/**
- * A host-mode port that the spec leaves open got its number with the task's node. That does not make the specs differ.
- */
+/** Masks the automatically assigned host-mode ports, which do not count as a spec difference. */
 function asAsked(ports: readonly PortConfig[], asked: readonly PortConfig[]): readonly PortConfig[] {
   return ports.map((port, index) => {
     const wanted = asked[index];
@@ -48,14 +46,14 @@ function asAsked(ports: readonly PortConfig[], asked: readonly PortConfig[]): re
   });
 }
 
-/** A log driver that the spec leaves open came from the cluster's defaults. That does not make the specs differ. */
+/** Masks a log driver that came from the cluster defaults, which does not count as a spec difference. */
 function toCompare(spec: TaskSpec, wanted: TaskSpec): unknown {
   return { ...spec, Placement: undefined, ForceUpdate: undefined, LogDriver: wanted.LogDriver && spec.LogDriver };
 }
 
 /**
- * The spec of the service's next task: the template, with the networks in it even if the service's spec has them
- * elsewhere.
+ * Returns the spec of the service's next task: the template, including networks defined at the top level of the service
+ * spec.
  */
 export function taskSpecOf(service: Service): TaskSpec {
   const networks = networksOf(service);
