@@ -11,7 +11,7 @@ const pages = ["README.md", ...globSync("docs/**/*.md", { cwd: root })].map((pat
   text: readFileSync(`${root}/${path}`, "utf8"),
 }));
 /** Flags of other programs that the guides mention. */
-const foreignFlags = new Set<string>([]);
+const foreignFlags = new Set(["--arch", "--mac-address"]);
 let helpTexts: ReadonlyMap<string, string>;
 
 beforeAll(async () => {
