@@ -10,7 +10,7 @@ const root = fileURLToPath(new URL("../", import.meta.url));
 test.each([
   { environment: {}, limit: "0", filter: "00000000" },
   { environment: { SKEIND_CORE: "1" }, limit: "unlimited", filter: "00000033" },
-])("bin/skeind with $environment lets a crash write cores up to $limit", ({ environment, limit, filter }) => {
+])("bin/skeind with $environment limits core dumps to $limit", ({ environment, limit, filter }) => {
   const folder = mkdtempSync(join(tmpdir(), "skein-core-"));
   try {
     cpSync(`${root}bin`, `${folder}/bin`, { recursive: true });
@@ -28,6 +28,6 @@ test.each([
   }
 });
 
-test("nor does one of the service", () => {
+test("the systemd service disables core dumps", () => {
   expect(readFileSync(`${root}deploy/systemd/skeind.service`, "utf8")).toContain("\nLimitCORE=0\n");
 });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "vitest";
 import { parseProgress } from "./demo.ts";
 
-test("Docker's service list becomes progress, by name and without the stack's prefix", () => {
+test("converts Docker's service list to progress entries, sorted by name and without the stack prefix", () => {
   const services = [
     { Spec: { Name: "counter_web" }, ServiceStatus: { RunningTasks: 2, DesiredTasks: 3, CompletedTasks: 0 } },
     { Spec: { Name: "counter_agent" } },
@@ -13,6 +13,6 @@ test("Docker's service list becomes progress, by name and without the stack's pr
   ]);
 });
 
-test("no answer is no service", () => {
+test("returns no services when there is no response", () => {
   assert.deepEqual(parseProgress(undefined), []);
 });

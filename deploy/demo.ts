@@ -11,13 +11,13 @@ const convergencePatienceMs = 90_000;
 const answerPatienceMs = 60_000;
 export const publishedPort = 8080;
 
-/** The fields that are used of a service in Docker's list. */
+/** The subset of Docker's service list entry that the demo reads. */
 interface ListedService {
   readonly Spec?: { readonly Name?: string };
   readonly ServiceStatus?: Readonly<Record<string, number>>;
 }
 
-/** How many tasks of a service run. */
+/** The running and desired task counts of a service. */
 export interface ServiceProgress {
   readonly name: string;
   readonly running: number;
@@ -29,7 +29,7 @@ export async function deployStack(manager: HostPlan): Promise<void> {
   await skein(manager, ["stack", "deploy", "-c", composeFile, stack]);
 }
 
-/** Resolves when every service of the stack runs all its tasks. Rejects with the services that do not. */
+/** Resolves when all tasks of the stack are running. On timeout, the error lists the state of each service. */
 export async function untilConverged(manager: HostPlan, say: (words: string) => void): Promise<void> {
   let services: readonly ServiceProgress[] = [];
   let states = "";
@@ -47,22 +47,25 @@ export async function untilConverged(manager: HostPlan, say: (words: string) => 
   });
 }
 
-/** Requests the page from the client host through every node until each has answered. Returns the last answer. */
+/**
+ * Requests the page from the client host through each node, retrying until the node responds. Returns the last
+ * response.
+ */
 export async function untilAnswering(lab: Lab, say: (words: string) => void): Promise<string> {
   let page = "";
   for (const [index, node] of lab.nodes.entries()) {
     const command = ["wget", "-q", "-T", "3", "-O", "-", `http://${node.address}:${publishedPort}/`];
-    const what = `port ${publishedPort} of ${node.name} to answer the client`;
+    const what = `port ${publishedPort} on ${node.name} to respond to the client`;
     page = await until({ what, timeoutMs: answerPatienceMs, everyMs: 200 }, async () => {
       const { code, stdout } = await lab.exec("client", command);
       return code === 0 && stdout;
     });
-    say(`port ${publishedPort} answers on ${index + 1} of ${lab.nodes.length} nodes`);
+    say(`port ${publishedPort} responds on ${index + 1} of ${lab.nodes.length} nodes`);
   }
   return page;
 }
 
-/** The tables of nodes, services and tasks, as the skein command prints them. */
+/** Returns the node, service and task tables printed by the skein CLI. */
 export async function tables(manager: HostPlan): Promise<string> {
   const columns = "table {{.Name}}\t{{.Node}}\t{{.DesiredState}}\t{{.CurrentState}}\t{{.Error}}";
   const nodes = await skein(manager, ["node", "ls"]);
@@ -88,9 +91,11 @@ async function progressOf(manager: HostPlan): Promise<readonly ServiceProgress[]
   return parseProgress(await ask(manager.skeinSocket, `/v1.41/services?status=true&filters=${filters}`));
 }
 
-/** The state of each task, as a sign of progress: on a slow machine each state takes long. */
+/**
+ * Returns the task states. Any state change counts as progress, because each state can take a long time on a slow host.
+ */
 async function statesOf(manager: HostPlan): Promise<string> {
-  // The shape of Docker's API.
+  // The cast follows Docker's API schema.
   const tasks = ((await ask(manager.skeinSocket, "/tasks")) ?? []) as readonly { Status?: { State?: string } }[];
   return tasks.map(({ Status }) => Status?.State ?? "").join(" ");
 }

@@ -7,14 +7,14 @@ interface Lock {
 }
 
 const file = fileURLToPath(new URL("../package-lock.json", import.meta.url));
-const { packages } = JSON.parse(readFileSync(file, "utf8")) as Lock; // The shape of npm's lock file.
+const { packages } = JSON.parse(readFileSync(file, "utf8")) as Lock; // The cast follows npm's lock file format.
 
-test("the lock names no registry: every machine has its own", () => {
+test("the lock file contains no registry URLs, so any registry mirror works", () => {
   const found = Object.values(packages).filter(({ resolved = "" }) => resolved.includes("://"));
   expect(found).toEqual([]);
 });
 
-test("no package runs a program while it is installed", () => {
+test("no dependency has an install script", () => {
   const found = Object.entries(packages).filter(([, { hasInstallScript }]) => hasInstallScript === true);
   expect(found.map(([path]) => path)).toEqual([]);
 });

@@ -10,7 +10,7 @@ const root = fileURLToPath(new URL("../", import.meta.url));
 test.each([
   { environment: {}, arenas: "2" },
   { environment: { MALLOC_ARENA_MAX: "7" }, arenas: "7" },
-])("bin/skeind with $environment limits malloc to $arenas arenas, which give free memory back", (given) => {
+])("bin/skeind with $environment limits malloc to $arenas arenas and makes it release free memory", (given) => {
   const folder = mkdtempSync(join(tmpdir(), "skein-malloc-"));
   try {
     cpSync(`${root}bin`, `${folder}/bin`, { recursive: true });

@@ -10,7 +10,7 @@ import { printedSteps } from "./tools/steps.ts";
 const size = { managers: 3, workers: 2, agents: true } as const;
 
 async function start(): Promise<void> {
-  console.log("Skein: a cluster of five nodes on this machine, with a demo stack on it\n");
+  console.log("Skein: starting a five-node cluster with a demo stack on this machine\n");
   const steps = printedSteps(process.stdout);
   await setUp(steps);
   const lab = new Lab(defaultLab);
@@ -19,7 +19,7 @@ async function start(): Promise<void> {
   const manager = lab.host("m1");
   await steps.step("stack counter", () => deployStack(manager));
   await steps.step("tasks", (say) => untilConverged(manager, say));
-  const page = await steps.step("the page, from the client host", (say) => untilAnswering(lab, say));
+  const page = await steps.step("published port", (say) => untilAnswering(lab, say));
   console.log(`\n${await tables(manager)}\n`);
   console.log(whatNext(lab, page));
 }
@@ -31,18 +31,18 @@ function whatNext(lab: Lab, page: string): string {
     "The page is published on every node:",
     ...addresses,
     "",
-    "Ask it from outside the cluster, as the host `client`:",
+    "Request it from outside the cluster, using the `client` host:",
     `  npm run lab -- exec client -- wget -qO- http://${first.address}:${publishedPort}`,
     ...page
       .trimEnd()
       .split("\n")
       .map((line) => `    ${line}`),
     "",
-    "Point the docker command at the cluster:",
+    "Point the docker CLI at the cluster:",
     `  export DOCKER_HOST=${lab.endpoint("m1")}`,
     "",
-    "Break something: npm run lab -- kill w1      All commands: npm run lab -- --help",
-    "Take it all down: npm stop",
+    "Simulate a node failure: npm run lab -- kill w1      List all commands: npm run lab -- --help",
+    "Remove the cluster: npm stop",
   ].join("\n");
 }
 
@@ -52,7 +52,7 @@ try {
   console.error(`\n${error instanceof Error ? error.message : String(error)}`);
   if (!(error instanceof SetupError)) {
     console.error(
-      "\n`npm run lab -- status` shows what runs, `npm run lab -- logs m1` why not. `npm start` tries again.",
+      "\nRun `npm run lab -- status` to see what is running, `npm run lab -- logs m1` to read the logs, or `npm start` to retry.",
     );
   }
   process.exitCode = 1;

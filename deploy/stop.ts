@@ -12,16 +12,16 @@ async function stop(): Promise<void> {
   if (remainsOf(lab.name).length === 0) {
     console.log("Nothing is running.");
   } else {
-    if (process.getuid?.() !== 0) throw new Error("The lab was started by root: run this again as root (sudo).");
+    if (process.getuid?.() !== 0) throw new Error("The lab was started by root. Run the command again as root (sudo).");
     await printedSteps(process.stdout).step("lab down", async (say) => {
       await lab.down();
-      say("no process, mount, namespace, control group or file of it is left");
+      say("removed all processes, mounts, namespaces, cgroups and files");
     });
   }
   if (process.argv.includes("--purge")) rmSync(cacheDirectory, { recursive: true, force: true });
   const others = labsHere();
   if (others.length > 0)
-    console.log(`Other labs are left alone: ${others.join(", ")} (npm run lab -- --name NAME down)`);
+    console.log(`Other labs were not removed: ${others.join(", ")} (run npm run lab -- --name NAME down)`);
 }
 
 try {

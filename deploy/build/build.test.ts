@@ -11,7 +11,7 @@ const version = "9.8.7-test";
 const folder = mkdtempSync(join(tmpdir(), "skein-build-"));
 const built = join(folder, "moved away");
 
-/** Builds sources with another version number, and removes the result. */
+/** Builds a copy of the sources with a different version number. The build is removed afterwards. */
 beforeAll(async () => {
   const sources = join(folder, "sources");
   const listed = await run(["git", "ls-files", "--cached", "--others", "--exclude-standard"], { directory: root });
@@ -36,12 +36,12 @@ async function answer(program: string, ...words: readonly string[]): Promise<str
   return (await run([join(built, "bin", program), ...words], { env })).stdout;
 }
 
-test("both programs say the version of package.json", async () => {
+test("skein and skeind print the version from package.json", async () => {
   expect(await answer("skein", "--version")).toBe(`Skein version ${version}\n`);
   expect(await answer("skeind", "--version")).toBe(`Skein version ${version}\n`);
 });
 
-test("the command works without sources and packages", async () => {
+test("the built CLI runs without sources or node_modules", async () => {
   const stub = await startStub();
   try {
     expect(await answer("skein", "--host", stub.host, "network", "ls", "-q")).toContain("netfront");
@@ -65,7 +65,7 @@ test("the command works without sources and packages", async () => {
   }
 });
 
-test("a worker loads no Raft, and the command no more than its subcommand needs", () => {
+test("a worker does not load Raft, and the CLI loads only the code for its subcommand", () => {
   expect(loadedBy("daemon/start.cjs").filter((source) => source.startsWith("raft/"))).toEqual([]);
   expect(loadedBy("manager/io/manager.cjs")).toContain("raft/io/raft-node.ts");
   const start = loadedBy("cli/main.cjs");
@@ -73,13 +73,13 @@ test("a worker loads no Raft, and the command no more than its subcommand needs"
   expect(start.filter((source) => /^node_modules|^cli\/(stack|compose)\//.test(source))).toEqual([]);
 });
 
-test("no character takes two bytes of memory", () => {
+test("bundles contain no characters that V8 would store in two bytes", () => {
   const files = readdirSync(built, { recursive: true, encoding: "utf8" }).filter((file) => file.endsWith(".cjs"));
   expect(files).toContain("daemon/start.cjs");
   for (const file of files) expect(readFileSync(join(built, file), "utf8")).not.toMatch(/[\u0100-\uffff]/);
 });
 
-/** The sources in a bundled file, and in those that it loads at its start. */
+/** Returns the source files in a bundle and in the bundles that it imports statically. */
 function loadedBy(file: string, seen = new Set<string>()): readonly string[] {
   if (seen.has(file)) return [];
   seen.add(file);

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { attempt, type Output, run } from "../tools/command.ts";
 
-/* bin/skein in a chroot with BusyBox and without glibc, as on Alpine. */
+/* Runs bin/skein in a chroot that has BusyBox but no glibc, like Alpine. */
 
 describe.runIf(process.getuid?.() === 0)("without glibc", () => {
   let root: string;

@@ -8,12 +8,14 @@ import { Lab } from "../lab/lab.ts";
 import { run } from "../tools/command.ts";
 import { until } from "../tools/until.ts";
 
-/* What npm installs outside the checkout, from a packed tarball and from a git URL, and one node that runs on it. */
+/*
+ * Installs the npm packages outside the checkout, from a tarball and from a git URL, and runs a node from the result.
+ */
 
 const root = fileURLToPath(new URL("../../", import.meta.url)).replace(/\/$/, "");
 const folder = mkdtempSync(join(tmpdir(), "skein-install-"));
-const { version } = JSON.parse(readFileSync(`${root}/package.json`, "utf8")) as { version: string }; // The shape of npm's package.json.
-/** Excludes the checkout's programs from the PATH, so that npm runs with the machine's own Node.js. */
+const { version } = JSON.parse(readFileSync(`${root}/package.json`, "utf8")) as { version: string }; // The cast follows npm's package.json format.
+/** Excludes the checkout's binaries from the PATH, so that npm runs with the host's Node.js. */
 const path = (process.env["PATH"] ?? "").split(":").filter((entry) => !entry.startsWith(root));
 const env = { PATH: path.join(":") };
 const lab = new Lab("e2einstall");
@@ -26,7 +28,7 @@ interface Installed {
   readonly ofGit: string;
 }
 
-// In parallel, because most of the time is spent waiting.
+// Installs in parallel, because most of the time is spent waiting.
 beforeAll(async () => {
   const installing = Promise.all([installBoth("skein", root), installBoth("raft", `${root}/raft`)]);
   await lab.up({ managers: 0, workers: 1, agents: false, images: await demoImages(() => {}) });
@@ -37,7 +39,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-test("skeind of a tarball makes a swarm beside an engine, and skein of a git URL deploys a stack there", async () => {
+test("skeind installed from a tarball creates a swarm, and skein installed from a git URL deploys a stack to it", async () => {
   for (const project of [skein.ofTarball, skein.ofGit]) {
     expect(readdirSync(`${project}/node_modules`).filter((name) => !name.startsWith("."))).toEqual([
       "@koromix",
@@ -67,7 +69,7 @@ test("skeind of a tarball makes a swarm beside an engine, and skein of a git URL
   await answer("stack", "rm", "shop");
 });
 
-test("raft-ts installs alone, from its tarball and from a branch with its folder only", async () => {
+test("raft-ts installs standalone from its tarball and from a branch that contains only its directory", async () => {
   const program = 'import { startRaft } from "raft-ts";\nconsole.log(typeof startRaft);\n';
   for (const project of [raft.ofTarball, raft.ofGit]) {
     writeFileSync(`${project}/main.mjs`, program);
@@ -90,7 +92,7 @@ async function packed(source: string): Promise<string> {
   return join(folder, stdout.trim().split("\n").at(-1) ?? "");
 }
 
-/** A git URL of the working tree's files, committed or not. */
+/** Returns a git URL for the files in the working tree, including uncommitted files. */
 async function repository(name: string, source: string): Promise<string> {
   const copy = join(folder, `${name}.git`);
   const listed = await run(["git", "ls-files", "--cached", "--others", "--exclude-standard"], { directory: source });

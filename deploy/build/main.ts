@@ -6,14 +6,15 @@ import { build as buildPages } from "vite";
 import { type Bundled, notices, packageFolders } from "./notices.ts";
 
 /*
- * npm run build: writes dist/skein, which contains everything that a machine runs except Node.js. The npm and Debian packages contain this
- * folder unchanged. The sources are compiled, because Node does not strip types under node_modules, and bundled, because one file loads
- * faster than a hundred.
+ * npm run build: writes dist/skein, which contains everything that a host needs except Node.js. The npm and Debian
+ * packages contain this directory unchanged. The sources are compiled because Node does not strip types under
+ * node_modules, and bundled because one file loads faster than a hundred.
  */
 
 const root = fileURLToPath(new URL("../../", import.meta.url)).replace(/\/$/, "");
 const target = `${root}/dist/skein`;
-// Written to a temporary folder first, so that a program that runs from the former build never sees half-written files.
+// The build goes to a temporary directory first, so that a process running from the previous build never sees partially
+// written files.
 const scratch = `${target}-${process.pid}`;
 
 try {
@@ -33,7 +34,7 @@ try {
   rmSync(scratch, { recursive: true, force: true });
 }
 
-/** Bundles one program. Modules that it imports dynamically get files of their own. Returns the source files of the bundle. */
+/** Bundles one binary and returns the bundled source files. Dynamically imported modules get separate output files. */
 async function bundle(program: string): Promise<readonly string[]> {
   const build = await rolldown({
     cwd: root,
@@ -48,14 +49,14 @@ async function bundle(program: string): Promise<readonly string[]> {
     dir: scratch,
     // CommonJS, because an ES import of node:http also loads its fetch implementation, which takes 35 ms.
     format: "cjs",
-    // Code that most subcommands use goes into one file, because each further file adds one percent to the time of a short command.
+    // Code shared by most subcommands goes into a single file, because each extra file slows a short command by 1%.
     codeSplitting: { groups: [{ name: "common", test: /\/(base|cli)\//, minShareCount: 8 }] },
     // For stack traces with NODE_OPTIONS=--enable-source-maps.
     sourcemap: true,
     sourcemapExcludeSources: true,
     entryFileNames: `${program}/main.cjs`,
     chunkFileNames: (chunk) => chunkName(program, chunk),
-    // V8 keeps the text of programs in memory, with two bytes for each character if one of them is beyond Latin-1.
+    // V8 keeps source text in memory, and uses two bytes per character if any character is outside Latin-1.
     charset: "ascii",
     comments: { jsdoc: false },
   });
@@ -63,14 +64,14 @@ async function bundle(program: string): Promise<readonly string[]> {
   return output.flatMap((file) => (file.type === "chunk" ? file.moduleIds : []));
 }
 
-/** Builds the dashboard's pages. Returns the source files in them. */
+/** Builds the dashboard UI and returns the bundled source files. */
 async function pages(): Promise<readonly string[]> {
   const built = await buildPages({
     configFile: `${root}/web/vite.config.ts`,
     logLevel: "error",
     build: { outDir: `${scratch}/web` },
   });
-  const outputs = "close" in built ? [] : [built].flat(); // Only a build that goes on watching has "close".
+  const outputs = "close" in built ? [] : [built].flat(); // Only a watch-mode build has a "close" method.
   return outputs.flatMap(({ output }) => output.flatMap((file) => (file.type === "chunk" ? file.moduleIds : [])));
 }
 

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { notices, packageFolders } from "./notices.ts";
 
-test("the packages of bundled files, each once", () => {
+test("lists the package of each bundled file without duplicates", () => {
   const files = ["/a/base/error.ts", "/a/node_modules/yaml/x.js", "/a/node_modules/yaml/y.js", "\0rolldown/runtime.js"];
   const nested = ["/a/node_modules/@grpc/grpc-js/build/z.js", "/a/node_modules/fastify/node_modules/semver/index.js"];
   expect(packageFolders([...files, ...nested])).toEqual([
@@ -11,12 +11,14 @@ test("the packages of bundled files, each once", () => {
   ]);
 });
 
-test("every package's licence is named, with the texts that come with it", () => {
+test("includes the license name and license texts of every package", () => {
   const manifest = (more: object): string => JSON.stringify({ name: "some", version: "1.2.3", ...more });
   expect(notices([{ manifest: manifest({}), licenses: ["MIT License\n\nCopyright A\n", "Notice"] }])).toBe(
     "some 1.2.3\n\nMIT License\n\nCopyright A\n\nNotice\n",
   );
   const named = { manifest: manifest({ license: "MIT", author: { name: "B" } }), licenses: [] };
   expect(notices([named, named])).toMatch(/^some 1\.2\.3\n\nLicense: MIT\nCopyright \(c\) B\n\n-+\n\nsome/);
-  expect(() => notices([{ manifest: manifest({}), licenses: [] }])).toThrow("some has no licence");
+  expect(() => notices([{ manifest: manifest({}), licenses: [] }])).toThrow(
+    "cannot bundle some: the package declares no license",
+  );
 });

@@ -1,4 +1,4 @@
-/** The folders of the npm packages that contain these files. */
+/** Returns the directories of the npm packages that contain these files. */
 export function packageFolders(files: Iterable<string>): readonly string[] {
   const folders = [...files].map((file) => /^.*\/node_modules\/(?:@[^/]+\/)?[^/]+(?=\/)/.exec(file)?.[0]);
   return [...new Set(folders)].filter((folder) => folder !== undefined).sort();
@@ -7,7 +7,7 @@ export function packageFolders(files: Iterable<string>): readonly string[] {
 export interface Bundled {
   /** The content of the package's package.json. */
   readonly manifest: string;
-  /** The contents of its licence and notice files. */
+  /** The contents of the package's license and notice files. */
   readonly licenses: readonly string[];
 }
 
@@ -18,19 +18,19 @@ interface Manifest {
   readonly author?: string | { readonly name: string };
 }
 
-/** The licence texts of all bundled packages, which must be distributed with the code. */
+/** Returns the license texts of all bundled packages, which must be distributed with the code. */
 export function notices(packages: readonly Bundled[]): string {
   const parts = packages.map(({ manifest, licenses }) => {
-    const about = JSON.parse(manifest) as Manifest; // The shape of npm's package.json.
+    const about = JSON.parse(manifest) as Manifest; // The cast follows npm's package.json format.
     const texts = licenses.length > 0 ? licenses : [unwritten(about)];
     return `${[`${about.name} ${about.version}`, ...texts.map((text) => text.trim())].join("\n\n")}\n`;
   });
   return parts.join(`\n${"-".repeat(80)}\n\n`);
 }
 
-/** The licence text for a package that only names its licence. */
+/** Generates a notice for a package that declares a license but ships no license file. */
 function unwritten({ name, license, author }: Manifest): string {
-  if (license === undefined) throw new Error(`${name} has no licence: it cannot be shipped`);
+  if (license === undefined) throw new Error(`cannot bundle ${name}: the package declares no license`);
   const holder = typeof author === "object" ? author.name : author;
   return `License: ${license}${holder === undefined ? "" : `\nCopyright (c) ${holder}`}`;
 }

@@ -6,11 +6,11 @@ import { imageArchive } from "./archive.ts";
 const archive = createTar([{ kind: "file", path: "hello", content: Buffer.from("hello\n") }]);
 const recipe = { name: "hello:1", layers: [{ comment: "hello", archive }], config: { Cmd: ["hello"] } };
 
-test("the same recipe gives the same bytes", () => {
+test("builds an identical archive from the same recipe", () => {
   assert.deepEqual(imageArchive(recipe), imageArchive({ ...recipe }));
 });
 
-test("another name, layer or configuration is another content", () => {
+test("changes the content digest when the name, a layer or the configuration changes", () => {
   const { content } = imageArchive(recipe);
   const others = [
     { ...recipe, name: "hello:2" },

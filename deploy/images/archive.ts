@@ -18,7 +18,7 @@ export interface Layer {
 
 const epoch = "1970-01-01T00:00:00Z";
 
-/** The image as a file for `docker load`, and a digest of its content. The same recipe always gives the same bytes. */
+/** Returns the image as a `docker load` archive, with a digest of its content. The output is reproducible. */
 export function imageArchive({ name, layers, config }: ImageRecipe): { archive: Buffer; content: string } {
   const digests = layers.map((layer) => sha256(layer.archive));
   const content = sha256(JSON.stringify([name, digests, config])).slice(0, 16);

@@ -8,14 +8,17 @@ import { cacheDirectory } from "./cache.ts";
 import { busyboxImage, busyboxLayer, counterImage, redisImage } from "./recipes.ts";
 import { redisFiles } from "./redis-files.ts";
 
-/** The demo images as files for `docker load`. They are built without an engine or a registry, once, and then cached. */
+/**
+ * Returns the demo images as `docker load` archives. They are built once, without an engine or a registry, and then
+ * cached.
+ */
 export async function demoImages(say: (words: string) => void): Promise<readonly ImageFile[]> {
   const busybox = readFileSync(await busyboxPath());
   const directory = `${cacheDirectory}/images-${fingerprint(busybox)}`;
   const index = `${directory}/images.json`;
-  if (existsSync(index)) say("from the cache");
+  if (existsSync(index)) say("cached");
   else await build(directory, busybox);
-  const images = JSON.parse(readFileSync(index, "utf8")) as readonly ImageFile[]; // This file is written below, in this shape.
+  const images = JSON.parse(readFileSync(index, "utf8")) as readonly ImageFile[]; // The cast is safe because `build` writes this file.
   return images.map((image) => ({ ...image, path: `${directory}/${image.path}` }));
 }
 
@@ -38,10 +41,10 @@ async function build(directory: string, busybox: Buffer): Promise<void> {
       rmSync(`${cacheDirectory}/${name}`, { recursive: true });
     }
   }
-  renameSync(half, directory); // Renamed when complete, because the next run uses the folder without a check.
+  renameSync(half, directory); // Rename only when complete, because the next run uses the directory without validating it.
 }
 
-/** A digest of what the images are made from: the sources in this folder and the machine's busybox. */
+/** Returns a digest of the image inputs: the sources in this directory and the host's busybox binary. */
 function fingerprint(busybox: Buffer): string {
   const here = fileURLToPath(new URL(".", import.meta.url));
   const hash = createHash("sha256").update(busybox);

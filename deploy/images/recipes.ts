@@ -5,7 +5,7 @@ import type { ImageRecipe, Layer } from "./archive.ts";
 
 const path = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
-/** A layer with busybox, a link to it for each of its tools, and the few files that programs expect in a system. */
+/** Returns a layer with busybox, a symlink for each applet, and the basic system files that applications expect. */
 export function busyboxLayer(busybox: Uint8Array, applets: readonly string[]): Layer {
   const users = "root:x:0:0:root:/root:/bin/sh\nnobody:x:65534:65534:nobody:/:/bin/false\n";
   const groups = "root:x:0:\nnobody:x:65534:\n";
@@ -22,12 +22,15 @@ export function busyboxLayer(busybox: Uint8Array, applets: readonly string[]): L
   return layer("busybox, a link per applet", files, folders);
 }
 
-/** The image `busybox`: a shell and its tools. */
+/** Returns the `busybox` image, which has a shell and basic tools. */
 export function busyboxImage(base: Layer): ImageRecipe {
   return { name: "busybox:latest", layers: [base], config: { Env: [`PATH=${path}`], Cmd: ["sh"] } };
 }
 
-/** The image `redis`. It writes every change to /data before it handles the next one, and on SIGTERM saves its data and ends. */
+/**
+ * Returns the `redis` image. Redis writes each change to /data before it handles the next, and saves its data and exits
+ * on SIGTERM.
+ */
 export function redisImage(base: Layer, directory: string): ImageRecipe {
   const files = readdirSync(directory, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
@@ -49,7 +52,9 @@ export function redisImage(base: Layer, directory: string): ImageRecipe {
   };
 }
 
-/** The image of the demo service: a page that shows its task, its node, the client's address and a counter. */
+/**
+ * Returns the demo service's image. It serves a page that shows the task, the node, the client address and a counter.
+ */
 export function counterImage(base: Layer): ImageRecipe {
   const source = (name: string): Buffer => readFileSync(fileURLToPath(new URL(`counter/${name}`, import.meta.url)));
   const files: readonly TarEntry[] = [

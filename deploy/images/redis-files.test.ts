@@ -8,7 +8,7 @@ const printed = `	linux-vdso.so.1 (0x00007fa320941000)
 	/lib64/ld-linux-x86-64.so.2 (0x00007fa320943000)
 `;
 
-test("libraries go to /lib, the loader stays where programs name it, the kernel's own is no file", () => {
+test("maps libraries to /lib, keeps the dynamic loader's path and skips the vDSO", () => {
   assert.deepEqual(parseLibraries(printed), [
     ["/lib/liblzf.so.1", "/tmp/x/usr/lib/x86_64-linux-gnu/liblzf.so.1"],
     ["/lib/libc.so.6", "/lib/x86_64-linux-gnu/libc.so.6"],
@@ -16,6 +16,6 @@ test("libraries go to /lib, the loader stays where programs name it, the kernel'
   ]);
 });
 
-test("a library that is nowhere is named", () => {
+test("reports the name of a missing library", () => {
   assert.throws(() => parseLibraries("\tlibx.so.1 => not found\n"), /libx\.so\.1/);
 });

@@ -6,8 +6,8 @@ import { run } from "../tools/command.ts";
 const programs = ["redis-server", "redis-cli"];
 
 /**
- * A folder with redis and its libraries, laid out as in an image. It is created once: from the machine's own redis if there is one,
- * otherwise from Debian's packages, which are downloaded and unpacked, but not installed.
+ * Returns a directory with Redis and its libraries in image layout. It is created once, from the host's Redis if
+ * installed, and otherwise by downloading and unpacking Debian's packages.
  */
 export async function redisFiles(cache: string): Promise<string> {
   const directory = `${cache}/redis-${process.arch}`;
@@ -24,18 +24,18 @@ export async function redisFiles(cache: string): Promise<string> {
     for (const [name, library] of await librariesOf(file, source)) place(library, `${half}${name}`);
   }
   rmSync(unpacked, { recursive: true, force: true });
-  renameSync(half, directory); // Renamed when complete, because the next run uses the folder without a check.
+  renameSync(half, directory); // Rename only when complete, because the next run uses the directory without validating it.
   return directory;
 }
 
-/** Whether redisFiles works without a network. */
+/** Whether redisFiles works offline. */
 export function isRedisAvailable(cache: string): boolean {
   return existsSync(`${cache}/redis-${process.arch}`) || existsSync("/usr/bin/redis-server");
 }
 
 /**
- * The libraries of a program as pairs of (path in the image, path on this machine). The dynamic loader keeps its path, because programs
- * contain it.
+ * Returns the libraries of a binary as [image path, host path] pairs. The dynamic loader keeps its path, because
+ * binaries hard-code it.
  */
 async function librariesOf(file: string, source: string): Promise<readonly (readonly [string, string])[]> {
   const usr = `${source}/usr/lib`;
@@ -48,7 +48,8 @@ async function librariesOf(file: string, source: string): Promise<readonly (read
 export function parseLibraries(printed: string): readonly (readonly [string, string])[] {
   return printed.split("\n").flatMap((line): (readonly [string, string])[] => {
     const missing = /^\s*(\S+) => not found/.exec(line);
-    if (missing !== null) throw new Error(`redis needs the library ${missing[1]}, which is not on this machine`);
+    if (missing !== null)
+      throw new Error(`redis requires the library ${missing[1]}, which is not installed on this host`);
     const found = /^\s*\S+ => (\/\S+) \(/.exec(line)?.[1];
     if (found !== undefined) return [[`/lib/${basename(found)}`, found]];
     const loader = /^\s*(\/\S+) \(/.exec(line)?.[1];
@@ -58,5 +59,5 @@ export function parseLibraries(printed: string): readonly (readonly [string, str
 
 function place(from: string, to: string): void {
   mkdirSync(dirname(to), { recursive: true });
-  copyFileSync(from, to); // Follows links, so the image contains the library under the name that programs load it by.
+  copyFileSync(from, to); // Follows symlinks, so that the image contains each library under the name that binaries load.
 }

@@ -3,15 +3,15 @@ import { until } from "../tools/until.ts";
 
 const root = "/sys/fs/cgroup";
 
-/** Removes a control group and those below it from every hierarchy. Its processes must have been killed before. */
+/** Removes a cgroup and its descendants from every hierarchy. Kill its processes first. */
 export async function removeCgroups(path: string): Promise<void> {
-  // A group remains busy for a moment after its last process was killed.
-  await until({ what: `control group ${path} to be empty`, timeoutMs: 10_000, everyMs: 20 }, async () =>
+  // A cgroup stays busy for a moment after its last process is killed.
+  await until({ what: `cgroup ${path} to be empty`, timeoutMs: 10_000, everyMs: 20 }, async () =>
     cgroupsAt(path).every(removeTree),
   );
 }
 
-/** The paths of a control group: one with cgroup v2, one for each controller with v1. */
+/** Returns the paths of a cgroup: a single path with cgroup v2, and one per controller with v1. */
 export function cgroupsAt(path: string): readonly string[] {
   const hierarchies = existsSync(root) ? readdirSync(root, { withFileTypes: true }) : [];
   const old = hierarchies.filter((entry) => entry.isDirectory()).map((entry) => `${root}/${entry.name}`);
@@ -25,6 +25,6 @@ function removeTree(group: string): boolean {
     rmdirSync(group);
     return true;
   } catch {
-    return !existsSync(group); // The group is busy, so the caller tries again.
+    return !existsSync(group); // The cgroup is busy. The caller retries.
   }
 }

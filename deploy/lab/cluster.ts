@@ -7,7 +7,7 @@ const clusterPort = 2377;
 const electionPatienceMs = 30_000;
 const joinPatienceMs = 30_000;
 
-/** Joins the running hosts to one cluster, with the commands that a user would type. Hosts that are already members remain. */
+/** Joins the running hosts into a cluster with ordinary CLI commands. Skips hosts that have already joined. */
 export async function formCluster(hosts: readonly HostPlan[], say: (words: string) => void): Promise<void> {
   const managers = hosts.filter((host) => host.role === "manager");
   const first = managers[0];
@@ -29,7 +29,7 @@ export async function formCluster(hosts: readonly HostPlan[], say: (words: strin
   });
 }
 
-/** Runs the `skein` command with one host's skeind, and returns what it printed. */
+/** Runs the `skein` CLI against a host's skeind and returns its output. */
 export async function skein(host: HostPlan, words: readonly string[]): Promise<string> {
   const command = [process.execPath, `${repositoryRoot}/cli/main.ts`, ...words];
   const output = await run(command, { env: { DOCKER_HOST: `unix://${host.skeinSocket}` } }).catch((error: unknown) => {
@@ -48,7 +48,7 @@ async function join(seed: HostPlan, hosts: readonly HostPlan[], say: (words: str
   };
   if (hosts.length === 0) return;
   const [managerToken, workerToken] = await Promise.all([tokenFor(seed, "manager"), tokenFor(seed, "worker")]);
-  // Managers join one after the other, because each changes who must agree to the next. Workers join at the same time as the managers.
+  // Managers join one at a time, because each join changes the quorum. Workers join in parallel with them.
   const managers = async (): Promise<void> => {
     for (const host of hosts.filter(({ role }) => role === "manager")) await joinAs(host, managerToken);
   };
@@ -60,23 +60,23 @@ async function tokenFor(seed: HostPlan, role: "manager" | "worker"): Promise<str
   return (await skein(seed, ["swarm", "join-token", "-q", role])).trim();
 }
 
-/** A manager that answers for the cluster, which requires an elected leader. */
+/** Returns a manager that serves cluster requests, which requires an elected leader. */
 function answeringManager(managers: readonly HostPlan[]): Promise<HostPlan> {
-  return until({ what: "a manager to answer", timeoutMs: electionPatienceMs }, async () => {
+  return until({ what: "a manager to respond", timeoutMs: electionPatienceMs }, async () => {
     const answers = await Promise.all(managers.map((host) => ask(host.skeinSocket, "/swarm")));
     return managers.find((_, index) => answers[index] !== undefined);
   });
 }
 
-/** Whether the host is in a cluster. Waits for a skeind that does not answer yet, because the host would otherwise join twice. */
+/** Whether the host is in a cluster. Waits until skeind responds, because the host could otherwise join twice. */
 async function isMember(host: HostPlan): Promise<boolean> {
-  const options = { what: `the agent of ${host.name} to tell its state`, timeoutMs: electionPatienceMs };
+  const options = { what: `skeind on ${host.name} to report its state`, timeoutMs: electionPatienceMs };
   const info = await until(options, () => ask(host.skeinSocket, "/info"));
-  const { Swarm } = info as { Swarm?: { LocalNodeState?: string } }; // The shape of Docker's API.
+  const { Swarm } = info as { Swarm?: { LocalNodeState?: string } }; // The cast follows Docker's API schema.
   return (Swarm?.LocalNodeState ?? "inactive") !== "inactive";
 }
 
 async function readyNodes(seed: HostPlan): Promise<number> {
-  const nodes = (await ask(seed.skeinSocket, "/nodes")) as { Status?: { State?: string } }[] | undefined; // The shape of Docker's API.
+  const nodes = (await ask(seed.skeinSocket, "/nodes")) as { Status?: { State?: string } }[] | undefined; // The cast follows Docker's API schema.
   return (nodes ?? []).filter((node) => node.Status?.State === "ready").length;
 }

@@ -8,7 +8,7 @@ import { hostProcesses, processorTimeOf, readProcesses } from "./processes.ts";
 
 const enginePatienceMs = 60_000;
 const agentPatienceMs = 30_000;
-/** How many checks in a row, 50 ms apart, must find no process until a daemon counts as ended. */
+/** A daemon is considered to have exited after this many consecutive checks, 50 ms apart, find no process. */
 const absencesMax = 40;
 
 /** Starts the host's daemons that are not running. Both start at once, because the engine needs skeind's network driver. */
@@ -21,7 +21,7 @@ export async function startDaemons(host: HostPlan, agents: boolean, say: Say = (
   await untilAnswering(host, agents, say);
 }
 
-/** The engine's command line. The engine uses no files or paths of the machine's own engine. */
+/** Returns the dockerd command line. The lab engine shares no files or paths with the real host's engine. */
 function engineCommand(host: HostPlan): readonly string[] {
   const settings = `${host.engineDirectory}/daemon.json`;
   return [
@@ -37,20 +37,21 @@ function engineCommand(host: HostPlan): readonly string[] {
 }
 
 /**
- * Runs a command ahead of the machine's other processes. When two labs share the CPUs, container starts in one lab would
- * otherwise delay heartbeats and restarts in the other. With autogroups, only the nice value of the session counts.
+ * Returns a command prefix that raises the scheduling priority. When two labs share the CPUs, container starts in one
+ * lab would otherwise delay heartbeats and restarts in the other. With autogroups, only the session's nice value
+ * applies.
  */
 export function priorityPrefix(): readonly string[] {
   if (process.env["SKEIN_LAB_PRIORITY"] !== "1") return [];
   return ["nice", "-n", "-15", "sh", "-c", 'echo -15 2>/dev/null >/proc/self/autogroup; exec "$@"', "sh"];
 }
 
-/** skeind's command line. No other file of the lab contains its flags. */
+/** Returns the skeind command line. This is the only place in the lab code that sets skeind flags. */
 function agentCommand(host: HostPlan): readonly string[] {
   const any = hasIpv4(host) ? "0.0.0.0" : "[::]";
   return [
     ...priorityPrefix(),
-    // Variables, because former versions refuse flags that they do not know.
+    // Uses environment variables, because older versions reject unknown flags.
     ...["env", `SKEIND_HOST=tcp://${any}:2376`, "SKEIND_TLSVERIFY=1", ...(host.agentEnvironment ?? [])],
     process.env["SKEIN_LAB_SKEIND"] ?? `${repositoryRoot}/bin/skeind`,
     ...["--state-dir", `${host.stateDirectory}/skein`],
@@ -63,7 +64,8 @@ function agentCommand(host: HostPlan): readonly string[] {
 }
 
 async function launch(host: HostPlan, command: readonly string[], log: string): Promise<void> {
-  // The shell starts the daemon in the background and ends, so the daemon becomes a child of the host's process 1, as with any init system.
+  // The shell starts the daemon in the background and exits, so the daemon is reparented to the host's PID 1, as under
+  // any init system.
   const script = 'log=$1; shift; setsid "$@" </dev/null >>"$log" 2>&1 &';
   await run(commandOnHost(host, ["sh", "-c", script, "sh", log, ...command]));
 }
@@ -77,9 +79,12 @@ async function untilAnswering(host: HostPlan, agents: boolean, say: Say): Promis
   ]);
 }
 
-/** Called with what is being waited for. */
+/** Reports a progress message. */
 type Say = (words: string) => void;
-/** Processor time that counts as progress, in hundredths of a second: more than an idle daemon uses between two checks. */
+/**
+ * The CPU time that counts as progress, in hundredths of a second. It is more than an idle daemon uses between two
+ * checks.
+ */
 const workStep = 50;
 
 interface Daemon {
@@ -90,17 +95,17 @@ interface Daemon {
 }
 
 async function untilUp(host: HostPlan, { daemon, socket, log, say }: Daemon, timeoutMs: number): Promise<void> {
-  const what = `the ${daemon} of ${host.name} (log: ${log})`;
+  const what = `the ${daemon} on ${host.name} (log: ${log})`;
   let absences = 0;
   let work = 0;
   await until({ what, timeoutMs, progress: () => Math.floor(work / workStep) }, async () => {
     if (await pings(socket)) return true;
-    say(`waiting for the ${daemon} of ${host.name}`);
+    say(`waiting for the ${daemon} on ${host.name}`);
     const found = hostProcesses(readProcesses(), host)[daemon];
     work = found === undefined ? work : processorTimeOf(found.pid);
     absences = found === undefined ? absences + 1 : 0;
-    if (absences < absencesMax) return false; // The shell that starts the daemon may not have replaced itself with it yet.
-    throw new Error(`the ${daemon} of ${host.name} ended at its start; the end of ${log}:\n${tailOf(log, 20)}`);
+    if (absences < absencesMax) return false; // The shell that starts the daemon may not have called exec yet.
+    throw new Error(`the ${daemon} on ${host.name} exited during startup; last lines of ${log}:\n${tailOf(log, 20)}`);
   });
 }
 

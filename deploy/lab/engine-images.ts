@@ -1,7 +1,7 @@
 import { call } from "../tools/unix-http.ts";
 import type { HostPlan } from "./plan.ts";
 
-/** An image as a file for `docker load`, with the name that the engine gives it. */
+/** A `docker load` archive and the name of the image in it. */
 export interface ImageFile {
   readonly name: string;
   readonly path: string;
@@ -12,7 +12,7 @@ export interface ImageFile {
 export const contentLabel = "skein.content";
 const loadTimeoutMs = 120_000;
 
-/** Loads the image into the host's engine, unless the engine has the same content under that name. */
+/** Loads the image into the host's engine, unless an image with the same name and content is already there. */
 export async function ensureImage(host: HostPlan, image: ImageFile): Promise<"loaded" | "present"> {
   const path = `/images/${encodeURIComponent(image.name)}/json`;
   const reply = await call({ socket: host.engineSocket, path, timeoutMs: 10_000 });
@@ -21,18 +21,18 @@ export async function ensureImage(host: HostPlan, image: ImageFile): Promise<"lo
   return "loaded";
 }
 
-/** Does the same as `docker load -i`. */
+/** Equivalent to `docker load -i`. */
 export async function loadImage(host: HostPlan, file: string): Promise<void> {
   const path = "/images/load?quiet=1";
   const reply = await call({ socket: host.engineSocket, method: "POST", path, file, timeoutMs: loadTimeoutMs });
   // For a bad archive the engine returns status 200 with an error in the body.
   if (reply.status !== 200 || reply.body.includes('"errorDetail"')) {
-    throw new Error(`${host.name} cannot load ${file}: ${reply.body.trim()}`);
+    throw new Error(`failed to load ${file} on ${host.name}: ${reply.body.trim()}`);
   }
 }
 
 function contentOf(inspected: string): string | undefined {
-  // The shape of Docker's API.
+  // The cast follows Docker's API schema.
   const image = JSON.parse(inspected) as { Config?: { Labels?: Record<string, string> | null } };
   return image.Config?.Labels?.[contentLabel];
 }

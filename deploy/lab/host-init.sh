@@ -1,44 +1,46 @@
 #!/bin/sh
-# Process 1 of a lab host. It makes this mount namespace look like a separate machine, prints "ready", and then only reaps ended
-# processes. When it is killed, the kernel kills all processes of the host.
-# From the environment: HOST_NAME, HOST_ROLE, RUN_DIRECTORY, STATE_DIRECTORY, ROUTER, REPOSITORY.
+# PID 1 of a lab host. It sets up this mount namespace to look like a separate machine, prints "ready", and then only
+# reaps zombies. When it is killed, the kernel kills all processes of the lab host. Environment variables: HOST_NAME,
+# HOST_ROLE, RUN_DIRECTORY, STATE_DIRECTORY, ROUTER, REPOSITORY.
 set -eu
 
 hostname "$HOST_NAME"
 mount -t proc proc /proc
 
-# Removes copies of the machine's mounts, which would keep the file systems of removed containers and other hosts' networks in use.
+# Unmounts the mounts inherited from the real host. They would keep removed containers' file systems and other lab
+# hosts' network namespaces busy.
 mounts=$(cat /proc/mounts)
 while read -r _ target _; do
   case $target in
-    # It fails for a mount that was removed together with its parent.
+    # umount fails if the mount was already removed with its parent.
     /run/* | /var/lib/docker/* | /var/lib/skein-lab/*) umount -n -l "$target" 2>/dev/null || : ;;
   esac
 done <<END
 $mounts
 END
 
-# A separate /run, because it contains plugin sockets, network namespaces, lock files and pid files.
+# Each lab host needs its own /run for plugin sockets, network namespaces, lock files and PID files.
 mkdir -p "$RUN_DIRECTORY/run"
 mount -t tmpfs -o mode=755,size=64m tmpfs "$RUN_DIRECTORY/run"
 cd "$RUN_DIRECTORY/run"
 mkdir -p lock mount netns docker/plugins skein cgroup "./${RUN_DIRECTORY#/run/}"
 mount --bind "$RUN_DIRECTORY" "./${RUN_DIRECTORY#/run/}"
 
-# A separate /sys, because the machine's shows the machine's network devices.
+# Each lab host needs its own /sys, because the inherited /sys shows the real host's network devices.
 mount --rbind /sys/fs/cgroup cgroup
 mount -t sysfs sysfs /sys
 mount --move cgroup /sys/fs/cgroup
 rmdir cgroup
 
-# Keeps writes to /etc and /opt on the host, because engines create keys and folders there.
+# Keeps writes to /etc and /opt private to the lab host, because engines create keys and directories there.
 for directory in etc opt; do
   [ -d "/$directory" ] || continue
   upper="$STATE_DIRECTORY/root/$directory"
   mkdir -p "$upper" "$STATE_DIRECTORY/root/work/$directory"
   options="lowerdir=/$directory,upperdir=$upper,workdir=$STATE_DIRECTORY/root/work/$directory"
   if ! mount -t overlay -o "$options" overlay "/$directory" 2>/dev/null; then
-    # The disk does not support an overlay, because it is one itself. Memory does, but its content is lost when the host is switched off.
+    # The disk is already an overlay and cannot back another. tmpfs can, but its content is lost when the host is
+    # powered off.
     memory="$RUN_DIRECTORY/run/root/$directory"
     mkdir -p "$memory/upper" "$memory/work"
     mount -t overlay -o "lowerdir=/$directory,upperdir=$memory/upper,workdir=$memory/work" overlay "/$directory"

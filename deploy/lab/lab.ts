@@ -18,11 +18,14 @@ import { removeNetns, setCable, setDrop } from "./underlay.ts";
 export interface UpOptions {
   readonly managers: number;
   readonly workers: number;
-  /** False: engines only, without skeind and without a cluster. */
+  /** If false, the lab runs only engines, without skeind or a cluster. */
   readonly agents: boolean;
-  /** A folder with dockerd and containerd. By default the lab keeps its engine; a new lab takes the machine's. */
+  /**
+   * A directory with dockerd and containerd. By default, an existing lab keeps its engine and a new lab uses the
+   * installed engine.
+   */
   readonly engine?: string | undefined;
-  /** The hosts have no IPv4 address. Only for a new lab; later it stays as it is. */
+  /** Gives the hosts no IPv4 address. Applies only to a new lab and cannot be changed later. */
   readonly ipv6Only?: boolean | undefined;
   /** Images that are loaded into every engine. */
   readonly images: readonly ImageFile[];
@@ -30,8 +33,8 @@ export interface UpOptions {
 }
 
 /**
- * A cluster on one machine. Each host is a set of namespaces with an engine and a skeind of its own. The lab's state is always read from
- * the kernel, so every command works after any crash. Needs root.
+ * A cluster on a single machine. Each host is a set of namespaces with its own engine and skeind. The lab's state is
+ * always read from the kernel, so every command works after a crash. Requires root.
  */
 export class Lab {
   readonly name: string;
@@ -52,7 +55,7 @@ export class Lab {
     return this.hosts.filter((host) => host.role !== "client");
   }
 
-  /** The host with that name. Throws if there is none. */
+  /** Returns the named host. Throws if it does not exist. */
   host(name: string): HostPlan {
     const hosts = this.hosts;
     const host = hosts.find((one) => one.name === name);
@@ -62,8 +65,8 @@ export class Lab {
   }
 
   /**
-   * Brings the lab to full health: all hosts are switched on, thawed and connected, their daemons answer, the images are loaded, and all
-   * nodes are in one cluster. Can be repeated. An existing lab may grow, but does not shrink.
+   * Makes the lab fully healthy: all hosts are powered on, thawed and connected, their daemons respond, the images are
+   * loaded, and all nodes are in one cluster. Idempotent. An existing lab can grow but never shrinks.
    */
   async up(options: UpOptions): Promise<void> {
     await exclusively(`lab ${this.name}`, async () => {
@@ -71,7 +74,7 @@ export class Lab {
       const size = this.#writeSize(options);
       const count = `${plural(size.managers, "manager")}, ${plural(size.workers, "worker")}, 1 client`;
       await step("hosts", async (say) => {
-        // The first host starts alone, because it creates the underlay network that the others are connected to.
+        // The first host starts alone, because it creates the underlay network that all hosts connect to.
         const [first, ...others] = this.hosts;
         if (first !== undefined) await this.#revive(first);
         await Promise.all(others.map((host) => this.#revive(host)));
@@ -81,17 +84,16 @@ export class Lab {
         await this.#startAll(size.agents, say);
         say("");
       });
-      if (options.images.length > 0)
-        await step("images into every engine", (say) => this.#loadAll(options.images, say));
+      if (options.images.length > 0) await step("loading images", (say) => this.#loadAll(options.images, say));
       if (size.agents) await step("cluster", (say) => formCluster(this.nodes, say));
     });
   }
 
-  /** Removes the lab and everything that belongs to it, whatever state it is in. Throws if anything remains. */
+  /** Removes the lab and all its resources, regardless of its state. Throws if anything is left over. */
   async down(): Promise<void> {
     await exclusively(`lab ${this.name}`, async () => {
       for (const init of initsOf(readProcesses(), this.name)) process.kill(init.pid, "SIGKILL");
-      const what = `the processes of lab ${this.name} to end`;
+      const what = `the processes of lab ${this.name} to exit`;
       await until(
         { what, timeoutMs: 20_000, everyMs: 10 },
         async () => initsOf(readProcesses(), this.name).length === 0,
@@ -100,7 +102,8 @@ export class Lab {
       await removeCgroups(labPaths(this.name).cgroup);
       removeFolders(this.name);
       const remains = remainsOf(this.name);
-      if (remains.length > 0) throw new Error(`lab ${this.name} is down, but this remains:\n${remains.join("\n")}`);
+      if (remains.length > 0)
+        throw new Error(`failed to remove lab ${this.name} completely; left over:\n${remains.join("\n")}`);
     });
   }
 
@@ -108,58 +111,61 @@ export class Lab {
     return Promise.all(this.hosts.map(statusOf));
   }
 
-  /** Runs a program on the host, and returns what it printed and its exit code. */
+  /** Runs a command on the host and returns its output and exit code. */
   exec(host: string, argv: readonly string[], input = ""): Promise<Output> {
     return attempt(this.inside(host, argv), { input });
   }
 
-  /** Runs a program on the host with this process's terminal, and returns its exit code. */
+  /** Runs a command on the host, attached to this process's terminal, and returns its exit code. */
   execAttached(host: string, argv: readonly string[]): Promise<number> {
     return attach(this.inside(host, argv));
   }
 
-  /** The DOCKER_HOST for the host: its skeind, or its engine in a lab without skeind. */
+  /** Returns the host's DOCKER_HOST value: the skeind socket, or the engine socket in a lab without skeind. */
   endpoint(host: string): string {
     const plan = this.host(host);
-    if (plan.role === "client") throw new Error(`${host} is not a node: there is nothing to point the docker CLI at`);
+    if (plan.role === "client") throw new Error(`${host} is not a node and has no Docker API endpoint`);
     return `unix://${this.#readSize()?.agents === true ? plan.skeinSocket : plan.engineSocket}`;
   }
 
-  /** The command line that runs `argv` on the host, for callers that start the process themselves. */
+  /** Returns the command line that runs `argv` on the host, for callers that spawn the process themselves. */
   inside(host: string, argv: readonly string[]): readonly string[] {
     const plan = this.host(host);
     const endpoint = plan.role === "client" ? [] : ["env", `DOCKER_HOST=${this.endpoint(host)}`];
     return commandOnHost(plan, [...endpoint, ...argv]);
   }
 
-  /** Cuts the host's power: its processes, containers and network are gone at once, and its disk remains. */
+  /**
+   * Simulates a power failure. The host's processes, containers and network disappear immediately, and its disk is
+   * kept.
+   */
   kill(host: string): Promise<void> {
     return powerOff(this.host(host));
   }
 
-  /** Sends SIGKILL to the host's skeind. Its engine and containers go on. */
+  /** Sends SIGKILL to the host's skeind. The engine and containers keep running. */
   killAgent(host: string): Promise<void> {
     return endAgent(this.host(host), "SIGKILL");
   }
 
-  /** Stops the host's skeind as systemd does. Its engine and containers go on. */
+  /** Stops the host's skeind with SIGTERM, as systemd does. The engine and containers keep running. */
   stopAgent(host: string): Promise<void> {
     return endAgent(this.host(host), "SIGTERM");
   }
 
-  /** Switches the host on, or starts those of its daemons that are not running. Resolves when they answer. */
+  /** Powers the host on and starts any daemon that is not running. Resolves when the daemons respond. */
   async start(host: string): Promise<void> {
     const plan = this.host(host);
     await powerOn(plan, this.hosts);
     if (plan.role !== "client") await startDaemons(plan, this.#readSize()?.agents === true);
   }
 
-  /** Sends SIGSTOP to all processes of the host. It hangs, but its kernel still answers. */
+  /** Sends SIGSTOP to all processes of the host. The host hangs, but its kernel still responds to packets. */
   async freeze(host: string): Promise<void> {
     this.#signal(this.host(host), "SIGSTOP");
   }
 
-  /** Continues the processes that `freeze` has stopped. */
+  /** Resumes the processes that `freeze` stopped. */
   async thaw(host: string): Promise<void> {
     this.#signal(this.host(host), "SIGCONT");
   }
@@ -174,10 +180,10 @@ export class Lab {
     return setCable(this.host(host), "healed");
   }
 
-  /** Drops that percentage of the host's packets in each direction; 0 ends it. */
+  /** Drops the given percentage of the host's packets in each direction. Pass 0 to stop dropping. */
   async drop(host: string, percent: number): Promise<void> {
     if (!Number.isInteger(percent) || percent < 0 || percent > 100)
-      throw new Error("percent: a whole number, 0 to 100");
+      throw new Error("percent must be an integer from 0 to 100");
     await setDrop(this.host(host), percent);
   }
 
@@ -202,16 +208,16 @@ export class Lab {
   async #loadAll(images: readonly ImageFile[], say: (words: string) => void): Promise<void> {
     let loaded = 0;
     const loadInto = async (host: HostPlan): Promise<void> => {
-      // Each engine loads one image after the other, because the images share their first layer.
+      // Each engine loads the images sequentially, because they share their first layer.
       for (const image of images) if ((await ensureImage(host, image)) === "loaded") loaded += 1;
     };
     await Promise.all(this.nodes.map(loadInto));
-    say(loaded === 0 ? "all there" : images.map((image) => image.name).join(", "));
+    say(loaded === 0 ? "already loaded" : images.map((image) => image.name).join(", "));
   }
 
   #signal(host: HostPlan, signal: "SIGSTOP" | "SIGCONT"): void {
     const signalled = new Set<number>();
-    // Repeated until no new process is found, because a process may have forked meanwhile.
+    // Repeats until no new process is found, because a process may fork during the scan.
     for (let before = -1; before !== signalled.size; ) {
       before = signalled.size;
       for (const row of hostProcesses(readProcesses(), host).all) {
@@ -225,14 +231,16 @@ export class Lab {
   #readSize(): LabSize | undefined {
     const { sizeFile } = labPaths(this.name);
     if (!existsSync(sizeFile)) return undefined;
-    return JSON.parse(readFileSync(sizeFile, "utf8")) as LabSize; // #writeSize has written the file.
+    return JSON.parse(readFileSync(sizeFile, "utf8")) as LabSize; // The cast is safe because #writeSize writes this file.
   }
 
   #writeSize(wanted: Pick<UpOptions, keyof LabSize>): LabSize {
     const before: LabSize = this.#readSize() ?? { managers: 0, workers: 0, agents: false };
     const engine = wanted.engine === undefined ? before.engine : engineIn(wanted.engine);
     if (wanted.ipv6Only === true && before.ipv6Only !== true && this.hosts.length > 0) {
-      throw new Error(`--ipv6-only: lab ${this.name} has IPv4 addresses; take it down, or choose another --name`);
+      throw new Error(
+        `--ipv6-only: lab ${this.name} already has IPv4 addresses; run "down" first, or choose another --name`,
+      );
     }
     const size = {
       ...((wanted.ipv6Only === true || before.ipv6Only === true) && { ipv6Only: true }),
@@ -245,7 +253,7 @@ export class Lab {
     const { sizeFile, stateDirectory } = labPaths(this.name);
     mkdirSync(stateDirectory, { recursive: true });
     mkdirSync(allRuns, { recursive: true });
-    chmodSync(allStates, 0o700); // The folder contains certificates and the data of containers.
+    chmodSync(allStates, 0o700); // The directory contains certificates and container data.
     writeFileSync(sizeFile, `${JSON.stringify(size)}\n`);
     return size;
   }
@@ -267,17 +275,17 @@ async function endAgent(host: HostPlan, signal: "SIGKILL" | "SIGTERM"): Promise<
   const { agent } = hostProcesses(readProcesses(), host);
   if (agent === undefined) return;
   process.kill(agent.pid, signal);
-  await until({ what: `skeind of ${host.name} to end`, timeoutMs: 30_000, everyMs: 10 }, async () => {
+  await until({ what: `skeind on ${host.name} to exit`, timeoutMs: 30_000, everyMs: 10 }, async () => {
     return hostProcesses(readProcesses(), host).agent?.pid !== agent.pid;
   });
 }
 
-/** The absolute path of a folder with an engine's programs. */
+/** Checks that the directory contains the engine binaries and returns its absolute path. */
 function engineIn(folder: string): string {
   const path = resolve(folder);
   const missing = ["dockerd", "containerd"].filter((program) => !existsSync(`${path}/${program}`));
   if (missing.length === 0) return path;
-  throw new Error(`--engine ${folder}: the folder has no ${missing.join(" and no ")}`);
+  throw new Error(`--engine ${folder}: the directory does not contain ${missing.join(" or ")}`);
 }
 
 function plural(count: number, noun: string): string {
@@ -288,6 +296,6 @@ function send(pid: number, signal: "SIGSTOP" | "SIGCONT"): void {
   try {
     process.kill(pid, signal);
   } catch {
-    // The process has ended meanwhile.
+    // The process has already exited.
   }
 }

@@ -1,12 +1,12 @@
 import { createServer } from "node:net";
 
-/** Runs `work` unless another process on this machine runs work under the same name; then it rejects at once. */
+/** Runs `work` under a machine-wide named lock. Rejects immediately if another process holds the lock. */
 export async function exclusively<Result>(name: string, work: () => Promise<Result>): Promise<Result> {
   const server = createServer();
-  // An abstract socket serves as the lock: the kernel releases its name when the process ends, however it ends.
+  // The lock is an abstract socket, because the kernel releases its name no matter how the process exits.
   await new Promise<void>((resolve, reject) => {
     server.on("error", (error: NodeJS.ErrnoException) => {
-      reject(error.code === "EADDRINUSE" ? new Error(`another command is changing ${name} just now`) : error);
+      reject(error.code === "EADDRINUSE" ? new Error(`${name} is locked by another command`) : error);
     });
     server.listen({ path: `\0skein-lab/${name}` }, resolve);
   });

@@ -10,14 +10,12 @@ import { defaultLab } from "./plan.ts";
 import type { DaemonStatus, HostStatus } from "./status.ts";
 
 const program = new Command("npm run lab --")
-  .description(
-    "A cluster on this one machine: each host is a set of namespaces with its own engine and its own skeind.",
-  )
-  .option("--name <name>", "which lab: several can exist side by side", defaultLab)
-  .addHelpText("after", "\nHosts are m1, m2, … (managers), w1, w2, … (workers) and client (no Skein on it).")
-  .showHelpAfterError("(--help lists the commands)");
+  .description("Run a cluster on this machine. Each host is a set of namespaces with its own engine and skeind.")
+  .option("--name <name>", "lab name; several labs can run side by side", defaultLab)
+  .addHelpText("after", "\nHosts are named m1, m2, … (managers), w1, w2, … (workers) and client (does not run Skein).")
+  .showHelpAfterError("(run with --help to list the commands)");
 
-/** The lab that the option --name selects. */
+/** Returns the lab selected by --name. */
 function chosen(): Lab {
   return new Lab(String(program.opts()["name"]));
 }
@@ -25,14 +23,11 @@ function chosen(): Lab {
 function declareUpAndDown(): void {
   program
     .command("up")
-    .description("bring every host to full health, in one cluster; makes the lab if there is none")
+    .description("create the lab, or repair it so that all hosts are healthy and in one cluster")
     .option("--managers <count>", "hosts m1, m2, …", whole, 3)
     .option("--workers <count>", "hosts w1, w2, …", whole, 2)
-    .option(
-      "--engine <folder>",
-      "run the dockerd and containerd in this folder; programs that it lacks are the machine's",
-    )
-    .option("--ipv6-only", "a new lab whose hosts have no IPv4 address")
+    .option("--engine <directory>", "use dockerd and containerd from this directory; other binaries come from the PATH")
+    .option("--ipv6-only", "create a lab whose hosts have no IPv4 address")
     .addOption(new Option("--without-agent").hideHelp())
     .action(
       async (flags: { managers: number; workers: number; engine?: string; ipv6Only?: true; withoutAgent?: true }) => {
@@ -46,15 +41,15 @@ function declareUpAndDown(): void {
     );
   program
     .command("engine")
-    .description("fetch Debian 13's engine, without installing it, and print its folder for up --engine")
+    .description("download Debian 13's Docker Engine without installing it, and print the directory for up --engine")
     .action(async () => console.log(await newerEngine()));
   program
     .command("down")
-    .description("remove the lab and all that belongs to it")
+    .description("remove the lab and all its resources")
     .action(() => chosen().down());
   program
     .command("status")
-    .description("what runs where; --json also gives the sockets, process ids and logs")
+    .description("show the state of each host; --json adds sockets, process IDs and log paths")
     .option("--json")
     .action(async (flags: { json?: true }) => {
       const hosts = await chosen().status();
@@ -69,23 +64,27 @@ function declareFaults(): void {
       .description(description)
       .action((host: string) => act(chosen(), host));
   };
-  fault("kill", "power loss: every process on the host dies, its network is gone", (lab, host) => lab.kill(host));
-  fault("kill-agent", "kill -9 of the host's skeind; engine and containers go on", (lab, host) => lab.killAgent(host));
-  fault("start", "switch the host on, or start what of its daemons is missing", (lab, host) => lab.start(host));
-  fault("freeze", "SIGSTOP for everything on the host", (lab, host) => lab.freeze(host));
-  fault("thaw", "SIGCONT for everything on the host", (lab, host) => lab.thaw(host));
-  fault("cut", "pull the host's network cable", (lab, host) => lab.cut(host));
-  fault("heal", "plug it in again", (lab, host) => lab.heal(host));
+  fault("kill", "simulate a power failure: kill all processes on the host and remove its network", (lab, host) =>
+    lab.kill(host),
+  );
+  fault("kill-agent", "send SIGKILL to the host's skeind; the engine and containers keep running", (lab, host) =>
+    lab.killAgent(host),
+  );
+  fault("start", "power the host on and start any daemon that is not running", (lab, host) => lab.start(host));
+  fault("freeze", "send SIGSTOP to all processes on the host", (lab, host) => lab.freeze(host));
+  fault("thaw", "send SIGCONT to all processes on the host", (lab, host) => lab.thaw(host));
+  fault("cut", "disconnect the host from the network", (lab, host) => lab.cut(host));
+  fault("heal", "reconnect the host to the network", (lab, host) => lab.heal(host));
   program
     .command("drop <host> <percent>")
-    .description("lose that share of the host's packets, each way; 0 ends it")
+    .description("drop a percentage of the host's packets in each direction; 0 stops dropping")
     .action((host: string, percent: string) => chosen().drop(host, Number(percent)));
 }
 
 function declareUse(): void {
   program
     .command("env <host>")
-    .description("the line that points the docker CLI at the host")
+    .description("print the DOCKER_HOST setting for the host")
     .action((host: string) => console.log(`export DOCKER_HOST=${chosen().endpoint(host)}`));
   program
     .command("exec <host> <command...>")
@@ -95,10 +94,10 @@ function declareUse(): void {
     });
   program
     .command("logs <host>")
-    .description("the log of the host's skeind")
-    .option("--engine", "of its engine instead")
-    .option("-f, --follow", "go on as it grows")
-    .option("--tail <lines>", "only the last lines", whole)
+    .description("show the host's skeind log")
+    .option("--engine", "show the engine log instead")
+    .option("-f, --follow", "follow log output")
+    .option("--tail <lines>", "number of lines to show from the end of the log", whole)
     .action(async (name: string, flags: { engine?: true; follow?: true; tail?: number }) => {
       const host = chosen().host(name);
       const file = flags.engine ? host.engineLog : host.skeinLog;
@@ -107,16 +106,16 @@ function declareUse(): void {
     });
   program
     .command("load <archive>")
-    .description("docker load of an image archive, on every node")
+    .description("load an image archive on every node")
     .action((archive: string) => chosen().load(archive));
 }
 
 function statusTable(hosts: readonly HostStatus[]): string {
-  if (hosts.length === 0) return "no such lab; `npm run lab -- up` makes one";
+  if (hosts.length === 0) return "no such lab; run `npm run lab -- up` to create it";
   const daemon = (status: DaemonStatus | null): string => {
     if (status === null) return "-";
     if (status.pid === null) return "not running";
-    return status.answers ? `answers (${status.pid})` : `silent (${status.pid})`;
+    return status.answers ? `responding (${status.pid})` : `unresponsive (${status.pid})`;
   };
   const network = (host: HostStatus): string =>
     host.dropPercent > 0 ? `${host.cable}, drops ${host.dropPercent}%` : host.cable;
@@ -128,13 +127,13 @@ function statusTable(hosts: readonly HostStatus[]): string {
 }
 
 function whole(text: string): number {
-  if (!/^\d+$/.test(text)) throw new InvalidArgumentError("Use a whole number.");
+  if (!/^\d+$/.test(text)) throw new InvalidArgumentError("Must be a non-negative integer.");
   return Number(text);
 }
 
-/** Reading other users' processes and namespaces needs root. Without it, every host would seem to be off. */
+/** Root is required to read other users' processes and namespaces. Otherwise every host would appear to be off. */
 function requireRoot(): void {
-  if (process.getuid?.() !== 0) throw new Error("the lab needs root: run this again with sudo");
+  if (process.getuid?.() !== 0) throw new Error("the lab requires root: run the command again with sudo");
 }
 
 program.hook("preAction", requireRoot);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "vitest";
 import { hostsFileOf, labPaths, planHosts } from "./plan.ts";
 
-test("hosts are managers, workers and the client, each with an address of its own", () => {
+test("plans managers, workers and a client, each with its own address", () => {
   const hosts = planHosts("lab", { managers: 3, workers: 2 });
   assert.deepEqual(
     hosts.map((host) => `${host.name} ${host.role} ${host.address}`),
@@ -17,7 +17,7 @@ test("hosts are managers, workers and the client, each with an address of its ow
   );
 });
 
-test("the largest lab has no address twice", () => {
+test("assigns unique addresses in the largest possible lab", () => {
   const hosts = planHosts("lab", { managers: 50, workers: 100 });
   assert.equal(new Set(hosts.map((host) => host.address)).size, 151);
   assert.equal(new Set(hosts.map((host) => host.hardwareAddress)).size, 151);
@@ -28,7 +28,7 @@ test("socket paths fit the kernel's limit of 107 bytes with the longest names", 
   assert.ok(hosts.every((host) => host.engineSocket.length <= 107));
 });
 
-test("two labs share no path and no namespace", () => {
+test("two labs share no paths or namespaces", () => {
   const [left] = planHosts("left", { managers: 1, workers: 0 });
   const [right] = planHosts("right", { managers: 1, workers: 0 });
   assert.notEqual(left?.netns, right?.netns);
@@ -36,21 +36,21 @@ test("two labs share no path and no namespace", () => {
   assert.notEqual(left?.stateDirectory, right?.stateDirectory);
 });
 
-test.each(["", "a-b", "A", "../x", "1a", "a".repeat(17)])("the lab name %j is refused", (name) => {
+test.each(["", "a-b", "A", "../x", "1a", "a".repeat(17)])("rejects the lab name %j", (name) => {
   assert.throws(() => labPaths(name), /lab name/);
 });
 
-test.each([-1, 51, 1.5, Number.NaN])("%d managers are refused", (managers) => {
+test.each([-1, 51, 1.5, Number.NaN])("rejects a lab with %d managers", (managers) => {
   assert.throws(() => planHosts("lab", { managers, workers: 0 }), /managers/);
 });
 
-test("the hosts file knows every host by name", () => {
+test("the hosts file lists every host by name", () => {
   const text = hostsFileOf(planHosts("lab", { managers: 1, workers: 0 }));
   assert.match(text, /^10\.99\.0\.11 m1$/m);
   assert.match(text, /^fd99::250 client-ipv6$/m);
 });
 
-test("all hosts of a lab run the engine that it was given", () => {
+test("all hosts use the engine configured for the lab", () => {
   const engines = planHosts("lab", { managers: 1, workers: 1, engine: "/opt/engine" }).map(
     (host) => host.engineDirectory,
   );

@@ -2,38 +2,38 @@ import { fileURLToPath } from "node:url";
 
 type HostRole = "manager" | "worker" | "client";
 
-/** One host of a lab with all its names, addresses and paths, which never change. */
+/** The fixed names, addresses and paths of a lab host. */
 export interface HostPlan {
   readonly lab: string;
   readonly name: string;
   readonly role: HostRole;
-  /** The address by which other hosts know it: `address6` in a lab with IPv6 only. */
+  /** The address that other hosts connect to. Equals `address6` in an IPv6-only lab. */
   readonly address: string;
   readonly address6: string;
   readonly hardwareAddress: string;
   /** The name of its network namespace under /run/netns. */
   readonly netns: string;
-  /** The folder of its sockets. It is in memory and does not survive a reboot of the machine. */
+  /** The directory for the host's sockets. It is on tmpfs and does not survive a reboot of the real machine. */
   readonly runDirectory: string;
-  /** The host's disk: data of the engine, state of skeind, logs. */
+  /** The host's disk, which holds engine data, skeind state and logs. */
   readonly stateDirectory: string;
   readonly skeinSocket: string;
   readonly engineSocket: string;
   readonly skeinLog: string;
-  /** Variables for skeind alone, as NAME=VALUE. */
+  /** Environment variables for skeind only, as NAME=VALUE. */
   readonly agentEnvironment?: readonly string[];
   readonly engineLog: string;
-  /** The folder of the engine's programs; absent for the machine's own engine. */
+  /** The directory with the engine binaries. Undefined means the installed engine. */
   readonly engineDirectory?: string;
 }
 
-/** The size of a lab. It is stored in the lab's folder for later commands. */
+/** The size of a lab. It is stored in the lab's directory for later commands. */
 export interface LabSize {
   readonly managers: number;
   readonly workers: number;
-  /** False: engines only, without skeind, as contract tests need them. */
+  /** If false, the lab runs only engines, without skeind. Contract tests use this mode. */
   readonly agents: boolean;
-  /** The folder of the engine's programs; absent for the machine's own engine. */
+  /** The directory with the engine binaries. Undefined means the installed engine. */
   readonly engine?: string;
   /** The hosts have no IPv4 address. */
   readonly ipv6Only?: boolean;
@@ -48,11 +48,13 @@ export const defaultLab = process.env["SKEIN_LAB"] ?? "lab";
 export const allRuns = "/run/skein-lab";
 export const allStates = "/var/lib/skein-lab";
 
-/** The names and paths of a lab as a whole. Throws if the name could be confused with another lab's. */
+/** Returns the lab-wide names and paths. Throws if the name could collide with another lab's. */
 export function labPaths(lab: string) {
-  // Dashes are not allowed, because the namespaces of a lab "a" could not be told from those of a lab "a-b".
+  // Dashes are not allowed, because the namespaces of labs "a" and "a-b" would be indistinguishable.
   if (!/^[a-z][a-z0-9]{0,15}$/.test(lab)) {
-    throw new Error(`lab name "${lab}": use a lower-case letter, then up to 15 lower-case letters or digits`);
+    throw new Error(
+      `invalid lab name "${lab}": use a lowercase letter followed by up to 15 lowercase letters or digits`,
+    );
   }
   return {
     underlay: `skein-${lab}-underlay`,
@@ -64,10 +66,10 @@ export function labPaths(lab: string) {
   } as const;
 }
 
-/** The hosts of a lab, the managers first and the client last. */
+/** Returns the hosts of a lab, with the managers first and the client last. */
 export function planHosts(lab: string, size: Omit<LabSize, "agents">): readonly HostPlan[] {
-  if (!within(size.managers, managersMax)) throw new Error(`managers: a whole number from 0 to ${managersMax}`);
-  if (!within(size.workers, workersMax)) throw new Error(`workers: a whole number from 0 to ${workersMax}`);
+  if (!within(size.managers, managersMax)) throw new Error(`managers must be an integer from 0 to ${managersMax}`);
+  if (!within(size.workers, workersMax)) throw new Error(`workers must be an integer from 0 to ${workersMax}`);
   const hosts = [
     ...numbers(size.managers).map((number) => planHost(lab, `m${number}`, "manager", 10 + number)),
     ...numbers(size.workers).map((number) => planHost(lab, `w${number}`, "worker", 100 + number)),
@@ -77,7 +79,10 @@ export function planHosts(lab: string, size: Omit<LabSize, "agents">): readonly 
   return engine === undefined ? hosts : hosts.map((host) => ({ ...host, engineDirectory: engine }));
 }
 
-/** The content of every host's /etc/hosts. A plain name has one address, so that tests know which family they use. */
+/**
+ * Returns the /etc/hosts content for all hosts. Each name has a single address, so that tests control which IP family
+ * they use.
+ */
 export function hostsFileOf(hosts: readonly HostPlan[]): string {
   const names = hosts.flatMap((host) => [`${host.address} ${host.name}`, `${host.address6} ${host.name}-ipv6`]);
   return ["127.0.0.1 localhost", "::1 localhost", ...names, ""].join("\n");
@@ -87,7 +92,7 @@ export function hasIpv4({ address, address6 }: HostPlan): boolean {
   return address !== address6;
 }
 
-/** The host's address with a port, as URLs and `swarm join` take it. */
+/** Formats the host's address and a port for URLs and `swarm join`. */
 export function addressWithPort(host: HostPlan, port: number): string {
   return hasIpv4(host) ? `${host.address}:${port}` : `[${host.address}]:${port}`;
 }
@@ -102,7 +107,7 @@ function planHost(lab: string, name: string, role: HostRole, last: number): Host
     role,
     address: `10.99.0.${last}`,
     address6: `fd99::${last}`,
-    // Fixed like that of a network card, because after a reboot other hosts still remember it.
+    // The MAC address is fixed, because other hosts still have it cached after a reboot.
     hardwareAddress: `02:99:00:00:00:${last.toString(16).padStart(2, "0")}`,
     netns: `${paths.netnsPrefix}${name}`,
     runDirectory,

@@ -10,7 +10,7 @@ import { ensureUnderlay, plugIn, readCable, unplug } from "./underlay.ts";
 
 const initScript = fileURLToPath(new URL("host-init.sh", import.meta.url));
 
-/** Switches the host on, unless it is on already: creates its namespaces, its network and process 1, but starts no daemon. */
+/** Powers the host on if it is off. Creates its namespaces, network and PID 1, but starts no daemons. */
 export async function powerOn(host: HostPlan, neighbours: readonly HostPlan[]): Promise<void> {
   const { init } = hostProcesses(readProcesses(), host);
   if (init !== undefined && (await isReachable(host, init))) {
@@ -27,8 +27,8 @@ export async function powerOn(host: HostPlan, neighbours: readonly HostPlan[]): 
 }
 
 /**
- * Switches the host off like a power cut: all its processes (engine, skeind, containers) end at once, and its network and memory file
- * systems are gone. Other hosts get no reply instead of a refusal. Its disk remains.
+ * Simulates a power failure. All the host's processes (engine, skeind, containers) are killed at once, and its network
+ * and tmpfs mounts disappear. Connections from other hosts time out rather than being refused. The disk is kept.
  */
 export async function powerOff(host: HostPlan): Promise<void> {
   const { init } = hostProcesses(readProcesses(), host);
@@ -38,7 +38,9 @@ export async function powerOff(host: HostPlan): Promise<void> {
   await removeCgroups(`${labPaths(host.lab).cgroup}/${host.name}`);
 }
 
-/** Whether the host's sockets and network still work. They do not if somebody has removed its folder or its network while it ran. */
+/**
+ * Whether the host's sockets and network still work. They break if its directory or network is removed while it runs.
+ */
 async function isReachable(host: HostPlan, init: ProcessRow): Promise<boolean> {
   const same = (outside: string, inside: string): boolean =>
     existsSync(outside) && existsSync(inside) && statSync(outside).ino === statSync(inside).ino;
@@ -48,7 +50,7 @@ async function isReachable(host: HostPlan, init: ProcessRow): Promise<boolean> {
   return same(runDirectory, `${root}${runDirectory}`) && same(`/run/netns/${netns}`, `/proc/${init.pid}/ns/net`);
 }
 
-/** The command line that runs `argv` on the host, in all its namespaces and with its environment. Throws if the host is off. */
+/** Returns the command line that runs `argv` in the host's namespaces and environment. Throws if the host is off. */
 export function commandOnHost(host: HostPlan, argv: readonly string[]): readonly string[] {
   const { init } = hostProcesses(readProcesses(), host);
   if (init === undefined) throw new Error(`host ${host.name} of lab ${host.lab} is off; start it first`);
@@ -57,8 +59,9 @@ export function commandOnHost(host: HostPlan, argv: readonly string[]): readonly
 }
 
 /**
- * The environment of processes on the host. Only terminal, language and the oldest API version that engines accept come from this process.
- * TMPDIR is on the host's disk, because killed engines leave temporary files, which must be removed with the host.
+ * Returns the environment for processes on the host. Only the terminal, locale and minimum engine API version are
+ * inherited. TMPDIR is on the host's disk, because killed engines leave temporary files that must be removed with the
+ * host.
  */
 function environmentOf(host: HostPlan): readonly string[] {
   const ours = ["HOME", "USER", "TERM", "LANG", "DOCKER_MIN_API_VERSION"].flatMap((name) => {
@@ -72,7 +75,8 @@ function environmentOf(host: HostPlan): readonly string[] {
 }
 
 async function startInit(host: HostPlan): Promise<void> {
-  // The first process that a shell forks after `unshare --pid` becomes process 1 of the new namespace. The shell then ends.
+  // The first process that a shell forks after `unshare --pid` becomes PID 1 of the new namespace. The shell then
+  // exits.
   const script = 'setsid sh "$0" </dev/null 2>&1 &';
   const unshare = ["unshare", "--mount", "--uts", "--pid", "sh", "-c", script, initScript];
   const child = spawn("nsenter", [`--net=/run/netns/${host.netns}`, ...unshare], {
@@ -95,13 +99,13 @@ async function startInit(host: HostPlan): Promise<void> {
   });
   await new Promise((resolve, reject) => {
     child.on("error", reject);
-    child.on("close", resolve); // Process 1 closes its output when it is ready.
+    child.on("close", resolve); // PID 1 closes its output when it is ready.
   });
-  if (!said.endsWith("ready\n")) throw new Error(`host ${host.name} did not come up: ${said.trim()}`);
+  if (!said.endsWith("ready\n")) throw new Error(`failed to start host ${host.name}: ${said.trim()}`);
 }
 
 async function untilGone(init: ProcessRow, host: HostPlan): Promise<void> {
-  await until({ what: `host ${host.name} to be off`, timeoutMs: 20_000, everyMs: 10 }, async () =>
+  await until({ what: `host ${host.name} to power off`, timeoutMs: 20_000, everyMs: 10 }, async () =>
     readProcesses().every((row) => row.pid !== init.pid || row.mark !== init.mark || row.state === "Z"),
   );
 }

@@ -22,34 +22,34 @@ const machine = [
   row(80, 1, { innerPids: [80, 1], pidNamespace: "pid:[4]", argv: ["sh", "host-init.sh"], mark: "other/w1" }),
 ];
 
-test("a host's daemons are the children of its process 1; the machine's own engine is not among them", () => {
+test("finds a host's daemons among the children of its PID 1 and ignores the real machine's engine", () => {
   const found = hostProcesses(machine, host);
   assert.deepEqual([found.init?.pid, found.engine?.pid, found.agent?.pid], [50, 51, 53]);
 });
 
-test("a host's processes include its containers and nobody else's", () => {
+test("includes a host's own containers in its processes, but not those of other hosts", () => {
   const pids = hostProcesses(machine, host).all.map((one) => one.pid);
   assert.deepEqual(pids, [50, 51, 52, 53, 54, 55]);
 });
 
-test("a host without a process 1 is off, whatever else carries its mark", () => {
+test("treats a host without PID 1 as off, even if other processes carry its marker", () => {
   const stray = [row(52, 1, { innerPids: [52], pidNamespace: "pid:[0]", mark: "lab/w1" })];
   assert.deepEqual(hostProcesses(stray, host), { init: undefined, engine: undefined, agent: undefined, all: [] });
 });
 
-test("a dead process 1 that nobody reaped yet is off", () => {
+test("treats a host whose PID 1 is a zombie as off", () => {
   const dead = [row(50, 1, { innerPids: [50, 1], mark: "lab/w1", state: "Z" })];
   assert.equal(hostProcesses(dead, host).init, undefined);
 });
 
-test("a lab's inits are its own hosts'", () => {
+test("returns only the init processes of the given lab", () => {
   assert.deepEqual(
     initsOf(machine, "lab").map((init) => init.pid),
     [50, 70],
   );
 });
 
-test("status fields are read", () => {
+test("parses the fields of /proc/PID/status", () => {
   const text = "Name:\tsh\nState:\tT (stopped)\nPPid:\t1\nNSpid:\t50\t1\nThreads:\t1\n";
   assert.deepEqual(parseStatus(text), { parent: 1, state: "T", innerPids: [50, 1] });
 });

@@ -3,8 +3,8 @@ import { basename } from "node:path";
 import type { HostPlan } from "./plan.ts";
 
 /**
- * The environment variable that marks all processes of a lab, as `lab/host`. The kernel keeps it, so unlike a pid file it is never
- * outdated.
+ * The environment variable that marks all processes of a lab, with the value `lab/host`. Unlike a PID file, it cannot
+ * become stale.
  */
 export const labMark = "SKEIN_LAB";
 
@@ -12,7 +12,7 @@ export const labMark = "SKEIN_LAB";
 export interface ProcessRow {
   readonly pid: number;
   readonly parent: number;
-  /** The state letter, as in ps: R, S, D, T (stopped), Z (ended, but not yet reaped). */
+  /** The state letter, as in ps: R, S, D, T (stopped), Z (zombie). */
   readonly state: string;
   /** The process id in each nested namespace, the outermost first. */
   readonly innerPids: readonly number[];
@@ -23,7 +23,10 @@ export interface ProcessRow {
 
 /** The running processes of one host. */
 export interface HostProcesses {
-  /** Process 1 of the host. The host is on as long as it runs; when it ends, the kernel kills all others. */
+  /**
+   * PID 1 of the host. The host is on while this process runs. When it exits, the kernel kills the host's other
+   * processes.
+   */
   readonly init: ProcessRow | undefined;
   readonly engine: ProcessRow | undefined;
   readonly agent: ProcessRow | undefined;
@@ -45,12 +48,12 @@ export function hostProcesses(table: readonly ProcessRow[], host: Pick<HostPlan,
   };
 }
 
-/** Process 1 of every host of a lab, whatever the lab's current size is. */
+/** Returns PID 1 of every host in a lab, regardless of the lab's configured size. */
 export function initsOf(table: readonly ProcessRow[], lab: string): readonly ProcessRow[] {
   return table.filter((row) => row.mark.startsWith(`${lab}/`) && isInit(row));
 }
 
-/** The processes in the host's pid namespace, and their descendants in the namespaces of containers. */
+/** Returns the processes in the host's PID namespace and their descendants in container namespaces. */
 function family(table: readonly ProcessRow[], init: ProcessRow): readonly ProcessRow[] {
   const members = new Set(table.filter((row) => row.pidNamespace === init.pidNamespace).map((row) => row.pid));
   for (let before = 0; before !== members.size; ) {
@@ -64,7 +67,7 @@ function isInit(row: ProcessRow): boolean {
   return row.innerPids.length === 2 && row.innerPids[1] === 1 && row.state !== "Z";
 }
 
-/** All processes of this machine. Processes that end while the table is read are left out. */
+/** Lists all processes on this machine, skipping any that exit during the scan. */
 export function readProcesses(): readonly ProcessRow[] {
   return readdirSync("/proc")
     .filter((name) => /^\d+$/.test(name))
@@ -72,7 +75,7 @@ export function readProcesses(): readonly ProcessRow[] {
       try {
         return [readProcess(Number(name))];
       } catch {
-        return []; // The process has ended since /proc was listed.
+        return []; // The process exited after /proc was listed.
       }
     });
 }
@@ -90,12 +93,11 @@ function readProcess(pid: number): ProcessRow {
   };
 }
 
-/** The processor time that a process has used, in hundredths of a second; 0 if the process has ended. */
+/** Returns the CPU time of a process in hundredths of a second, or 0 if it has exited. */
 export function processorTimeOf(pid: number): number {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
-    // The process's name is in parentheses and may contain blanks. Eleven fields after it follow the time in user mode and the time in the
-    // kernel.
+    // The process name is in parentheses and may contain spaces. utime and stime are the 12th and 13th fields after it.
     const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
     return Number(fields[11]) + Number(fields[12]);
   } catch {
@@ -103,7 +105,7 @@ export function processorTimeOf(pid: number): number {
   }
 }
 
-/** The fields that are used of /proc/PID/status. */
+/** Parses the required fields of /proc/PID/status. */
 export function parseStatus(text: string): Pick<ProcessRow, "parent" | "state" | "innerPids"> {
   const field = (name: string): string => new RegExp(`^${name}:\\s*(.*)$`, "m").exec(text)?.[1] ?? "";
   return {

@@ -3,7 +3,9 @@ import { cgroupsAt } from "./cgroups.ts";
 import { allRuns, allStates, labPaths } from "./plan.ts";
 import { readProcesses } from "./processes.ts";
 
-/** Everything on this machine that belongs to a lab, as lines of text; empty if the lab has left no trace. */
+/**
+ * Lists every resource on this machine that belongs to a lab, one per line. Empty if the lab was removed completely.
+ */
 export function remainsOf(lab: string): readonly string[] {
   const paths = labPaths(lab);
   const processes = readProcesses().filter((row) => row.mark.startsWith(`${lab}/`) && row.state !== "Z");
@@ -13,8 +15,8 @@ export function remainsOf(lab: string): readonly string[] {
     ...processes.map((row) => `process ${row.pid}: ${row.argv.join(" ")}`),
     ...netnsOf(lab).map((netns) => `network namespace ${netns}`),
     ...mounts.filter((line) => ours.some((path) => line.includes(` ${path}`))).map((line) => `mount ${line}`),
-    ...[paths.runDirectory, paths.stateDirectory].filter(existsSync).map((path) => `folder ${path}`),
-    ...cgroupsAt(paths.cgroup).map((path) => `control group ${path}`),
+    ...[paths.runDirectory, paths.stateDirectory].filter(existsSync).map((path) => `directory ${path}`),
+    ...cgroupsAt(paths.cgroup).map((path) => `cgroup ${path}`),
   ];
 }
 
@@ -24,7 +26,7 @@ export function netnsOf(lab: string): readonly string[] {
   return names.filter((name) => name.startsWith(labPaths(lab).netnsPrefix));
 }
 
-/** The names of all labs on this machine, whether they run or not. */
+/** Lists all labs on this machine, including stopped labs. */
 export function labsHere(): readonly string[] {
   return [allRuns, allStates]
     .flatMap((path) => (existsSync(path) ? readdirSync(path) : []))
@@ -32,7 +34,7 @@ export function labsHere(): readonly string[] {
     .sort();
 }
 
-/** Removes the lab's folders, and their parent folders if no other lab uses them. */
+/** Removes the lab's directories, and their parents if no other lab uses them. */
 export function removeFolders(lab: string): void {
   const paths = labPaths(lab);
   for (const path of [paths.runDirectory, paths.stateDirectory]) rmSync(path, { recursive: true, force: true });
@@ -43,7 +45,7 @@ function removeIfEmpty(path: string): void {
   try {
     rmdirSync(path);
   } catch {
-    // Another lab uses the folder, or it does not exist.
+    // Another lab uses the directory, or it does not exist.
   }
 }
 

@@ -27,7 +27,7 @@ export interface HostStatus {
   readonly stateDirectory: string;
 }
 
-/** Reads the host's state from the kernel, and checks whether its daemons answer. */
+/** Reads the host's state from the kernel and pings its daemons. */
 export async function statusOf(host: HostPlan): Promise<HostStatus> {
   const { init, agent, engine } = hostProcesses(readProcesses(), host);
   const state = init === undefined ? "off" : init.state === "T" ? "frozen" : "on";

@@ -2,8 +2,9 @@ import { existsSync } from "node:fs";
 import { attempt, run } from "../tools/command.ts";
 import { type HostPlan, hasIpv4, labPaths, router } from "./plan.ts";
 
-// Without the rate limit, every packet to the outside is answered with "unreachable", so that such connections fail at once instead of
-// timing out. Bridged packets must not pass the firewall, because the bridge only represents a wire.
+// With the ICMP rate limit off, every outbound packet gets an "unreachable" reply, so outbound connections fail
+// immediately instead of timing out. Bridged packets must bypass the firewall, because the bridge simulates a plain
+// cable.
 const routerSettings = `
 echo 1 >/proc/sys/net/ipv4/ip_forward
 echo 0 >/proc/sys/net/ipv4/icmp_ratelimit
@@ -26,7 +27,7 @@ export async function ensureUnderlay(lab: string): Promise<void> {
   ]);
 }
 
-/** Gives the host a new network namespace that is connected to the bridge. Removes its former one. */
+/** Replaces the host's network namespace with a new namespace connected to the bridge. */
 export async function plugIn(host: HostPlan): Promise<void> {
   const { underlay } = labPaths(host.lab);
   await unplug(host);
@@ -48,7 +49,7 @@ export async function plugIn(host: HostPlan): Promise<void> {
   ]);
 }
 
-/** Removes the host's network at once, like a power cut: other hosts get neither replies nor refusals. */
+/** Removes the host's network abruptly, like a power failure. Other hosts get neither replies nor resets. */
 export async function unplug(host: HostPlan): Promise<void> {
   await attempt(["ip", "-n", labPaths(host.lab).underlay, "link", "delete", host.name]); // Fails if the link does not exist, which is fine.
   await setDrop(host, 0);
@@ -68,7 +69,7 @@ export async function setDrop(host: HostPlan, percent: number): Promise<void> {
     type filter hook ${hook} device "${host.name}" priority 0
     numgen random mod 100 < ${percent} drop
   }`;
-  // The table is added first, because nft cannot delete a missing one.
+  // Adds the table first, because nft fails to delete a table that does not exist.
   const none = [`add ${table}`, `delete ${table}`];
   const rules = percent === 0 ? none : [...none, `${table} {`, chain("ingress"), chain("egress"), "}"];
   const command = ["nsenter", `--net=/run/netns/${labPaths(host.lab).underlay}`, "nft", "-f", "-"];

@@ -2,7 +2,7 @@ const lineWidth = 78;
 
 export interface Release {
   readonly version: string;
-  /** "Name <address>". */
+  /** In the format "Name <address>". */
   readonly maintainer: string;
   /** In the format of RFC 5322. */
   readonly date: string;

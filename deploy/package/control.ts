@@ -4,7 +4,7 @@ export interface PackageFacts {
   readonly version: string;
   readonly architecture: Architecture;
   readonly installedKb: number;
-  /** "Name <address>". */
+  /** In the format "Name <address>". */
   readonly maintainer: string;
 }
 
@@ -16,15 +16,15 @@ export function controlFile({ version, architecture, installedKb, maintainer }: 
     `Architecture: ${architecture.deb}`,
     `Maintainer: ${maintainer}`,
     `Installed-Size: ${installedKb}`,
-    // Node.js needs the first three.
+    // The first three dependencies are for Node.js.
     "Depends: libc6 (>= 2.28), libgcc-s1, libstdc++6, iproute2, nftables, iptables, libnftables1, docker.io (>= 20.10) | docker-ce (>= 5:20.10)",
-    // For encrypted networks; the second only where the kernel has no WireGuard.
+    // Used by encrypted networks. wireguard-go is needed only if the kernel lacks WireGuard.
     "Suggests: wireguard-tools, wireguard-go",
     "Section: admin",
     "Priority: optional",
     "Description: Docker Swarm mode, rebuilt",
-    " One cluster of many machines that run Docker Engine: services, stacks, jobs,",
-    " overlay networks and published ports, with docker's own command.",
+    " Skein joins Docker Engine hosts into a cluster with services, stacks, jobs,",
+    " overlay networks and published ports. It works with the standard docker CLI.",
     "",
   ].join("\n");
 }

@@ -26,7 +26,7 @@ export async function buildDeb(staged: StagedPackage, directory: string): Promis
   }
   await tree.normalizeModes();
   const path = `${directory}/skein_${version}_${architecture.deb}.deb`;
-  // gzip takes a tenth of the time of xz, the default, and needs a third more space.
+  // gzip is ten times faster than the default, xz, and its output is a third larger.
   await run(["dpkg-deb", "--root-owner-group", "-Zgzip", "--build", tree.root, path]);
   return path;
 }

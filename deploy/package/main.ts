@@ -70,7 +70,10 @@ function parseFormat(name: string): Format {
   return found;
 }
 
-/** Takes the maintainer from Debian's environment variables, or else from the last commit, or else the current user. */
+/**
+ * Takes the maintainer from Debian's environment variables, falling back to the last commit's author and then to the
+ * current user.
+ */
 async function describeRelease(): Promise<Release> {
   const commit = await attempt(["git", "-C", repositoryRoot, "log", "-1", "--format=%an <%ae>%n%aD"]);
   const { username } = userInfo();

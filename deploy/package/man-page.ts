@@ -1,7 +1,7 @@
 export interface Program {
   readonly name: string;
   readonly summary: string;
-  /** The program's output with --help. */
+  /** The command's --help output. */
   readonly help: string;
 }
 
@@ -17,7 +17,7 @@ ${help.trimEnd().split("\n").map(literal).join("\n")}
 `;
 }
 
-/** Escapes a line for roff, which reads a point or an apostrophe at the start of a line as a command. */
+/** Escapes a line for roff, which treats a leading period or apostrophe as a command. */
 function literal(line: string): string {
   return line
     .replaceAll("\\", "\\e")

@@ -16,7 +16,7 @@ interface LockFile {
 export async function nativePackage(name: string): Promise<string> {
   const installed = `${repositoryRoot}/node_modules/${name}`;
   if (existsSync(`${installed}/package.json`)) return installed;
-  const lockFile = JSON.parse(await readFile(`${repositoryRoot}/package-lock.json`, "utf8")) as LockFile; // npm's format.
+  const lockFile = JSON.parse(await readFile(`${repositoryRoot}/package-lock.json`, "utf8")) as LockFile; // The cast follows npm's lock file format.
   const locked = lockFile.packages[`node_modules/${name}`];
   if (locked === undefined) throw new Error(`failed to find ${name} in package-lock.json`);
   const cached = `${cacheDirectory}/npm/${name.replace("/", "+")}-${locked.version}`;

@@ -27,11 +27,11 @@ test("rejects a 32-bit architecture", () => {
   expect(() => parseArchitecture("armhf")).toThrow('unsupported architecture "armhf"');
 });
 
-test("the programs that the data path calls come with it", () => {
+test("depends on the binaries that the data plane runs", () => {
   expect(controlFile(facts)).toMatch(/\nDepends: .* iproute2, nftables, iptables, libnftables1, docker\.io /);
 });
 
-test("Debian's changelog says what the newest version brings", () => {
+test("generates the Debian changelog from the newest version's changes", () => {
   const markdown = `# Changelog
 
 ## 2.0.0
@@ -60,17 +60,17 @@ Words.
   );
 });
 
-test("licences that Debian has are named, others are there word for word", () => {
+test("refers to Debian's common licenses and includes all other licenses verbatim", () => {
   const apache =
     "x 1\n\n   Apache License\n  Version 2.0, January 2004\n...\n   END OF TERMS AND CONDITIONS\n\nCopyright X";
   const text = copyrightFile([apache, "MIT License\r\nCopyright Y"]);
   expect(text).toContain(
-    "x 1\n\nThe text of this licence is in /usr/share/common-licenses/Apache-2.0\n\nCopyright X\n",
+    "x 1\n\nThe full text of this license is in /usr/share/common-licenses/Apache-2.0\n\nCopyright X\n",
   );
   expect(text).toContain("\nMIT License\nCopyright Y\n");
 });
 
-test("a manual page shows a program's help as it is", () => {
+test("renders --help output unchanged as a man page", () => {
   const page = manPage({ name: "x", summary: "does it", help: "Use: x --y\n.hidden 'a'\n'b' \\n\n" });
   expect(page).toContain(".nf\nUse: x \\-\\-y\n\\&.hidden 'a'\n\\&'b' \\en\n.fi\n");
 });

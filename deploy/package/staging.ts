@@ -10,7 +10,7 @@ import { nativePackage } from "./native-package.ts";
 
 export interface Release {
   readonly version: string;
-  /** "Name <address>". */
+  /** In the format "Name <address>". */
   readonly maintainer: string;
   /** In the format of RFC 2822. */
   readonly date: string;
@@ -57,7 +57,7 @@ class FileTree {
 
 const built = `${repositoryRoot}/dist/skein`;
 const units = "usr/lib/systemd/system";
-const summaries = { skein: "run containers on a cluster of machines", skeind: "one node of a Skein cluster" };
+const summaries = { skein: "run containers on a cluster of Docker hosts", skeind: "Skein cluster node daemon" };
 
 /** Copies the build in dist/skein, Node.js and the systemd units into `root`. */
 export async function stagePackage(root: string, architecture: Architecture, release: Release): Promise<StagedPackage> {
@@ -75,9 +75,9 @@ export async function stagePackage(root: string, architecture: Architecture, rel
   }
 
   tree.copy(`${repositoryRoot}/deploy/systemd`, units);
-  // Wanted without being enabled, because it matters most where skeind is disabled.
+  // Linked statically rather than enabled, because the socket matters most when skeind is disabled.
   tree.link("../skeind-stopped.socket", `${units}/sockets.target.wants/skeind-stopped.socket`);
-  // The low number lets the files of administrators and other packages override it.
+  // The low prefix lets administrators and other packages override these settings.
   tree.copy(`${repositoryRoot}/deploy/package/debian/sysctl.conf`, "usr/lib/sysctl.d/30-skein.conf");
   for (const [name, summary] of Object.entries(summaries)) {
     tree.link(`../lib/skein/bin/${name}`, `usr/bin/${name}`);

@@ -2,7 +2,10 @@ import { existsSync, renameSync, rmSync } from "node:fs";
 import { cacheDirectory } from "../images/cache.ts";
 import { unpackPackages } from "./packages.ts";
 
-/** A folder with Debian's firewalld and what this machine lacks of its dependencies. It is not installed: it would filter this machine's packets. */
+/**
+ * Returns a directory with Debian's firewalld and its missing dependencies. firewalld is only unpacked, because
+ * installing it would filter this host's traffic.
+ */
 export async function firewalldFiles(): Promise<string> {
   const directory = `${cacheDirectory}/firewalld-${process.arch}`;
   if (existsSync(directory)) return directory;

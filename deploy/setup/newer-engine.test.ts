@@ -12,11 +12,11 @@ test.each([
     "mirror+file:/etc/apt/mirrors/debian.list",
   ],
   [["http://ubuntu.example/ubuntu/", ""], undefined],
-])("of %j, Debian's mirror is %s", (addresses, mirror) => {
+])("given the apt sources %j, selects the Debian mirror %s", (addresses, mirror) => {
   expect(debianMirror(addresses)).toBe(mirror);
 });
 
-test("packages that cannot be fetched are an error with apt's own words, and leave nothing behind", async () => {
+test("reports apt's error and leaves no files when the download fails", async () => {
   const folder = mkdtempSync(join(tmpdir(), "skein-apt-"));
   const cache = mkdtempSync(join(tmpdir(), "skein-cache-"));
   const script = `#!/bin/sh

@@ -17,8 +17,8 @@ type DebianSuite = "trixie" | "sid";
 const packages = ["docker.io", "containerd"];
 
 /**
- * A folder with the programs of that Debian suite's engine, for labs. They are downloaded once, with package lists of their own, and not installed:
- * nothing changes for the machine's own apt. The engine's other programs, such as runc, are the machine's.
+ * Returns a directory with a Debian suite's engine binaries, for labs. They are downloaded once with private package
+ * lists and are not installed, so the host's apt state is unchanged. Other binaries, such as runc, come from the host.
  */
 export async function newerEngine(cache = cacheDirectory, suite: DebianSuite = "trixie"): Promise<string> {
   const directory = `${cache}/engine-${suite}-${process.arch}`;
@@ -33,14 +33,14 @@ export async function newerEngine(cache = cacheDirectory, suite: DebianSuite = "
       await run(["dpkg-deb", "--extract", `${work}/${file}`, `${work}/unpacked`]);
     }
     for (const folder of [`${work}/unpacked/usr/bin`, `${work}/unpacked/usr/sbin`]) copyPrograms(folder, programs);
-    renameSync(programs, directory); // Renamed when complete, because the next run uses the folder without a check.
+    renameSync(programs, directory); // Rename only when complete, because the next run uses the directory without validating it.
   } finally {
     rmSync(work, { recursive: true, force: true });
   }
   return directory;
 }
 
-/** A directory like that of `newerEngine`, with Debian unstable's engine and a daemon.json that selects containerd's image store. */
+/** Like `newerEngine`, but with Debian unstable's engine and a daemon.json that selects the containerd image store. */
 export async function containerdEngine(): Promise<string> {
   const directory = await newerEngine(cacheDirectory, "sid");
   const settings = `${directory}/daemon.json`;
@@ -69,18 +69,18 @@ async function mirror(suite: DebianSuite): Promise<string> {
   const { stdout } = await run(["apt-get", "indextargets", "--format", "$(REPO_URI)", "Created-By: Packages"]);
   const found = debianMirror(stdout.split("\n"));
   if (found !== undefined) return found;
-  throw new Error(`Debian ${suite}'s engine cannot be fetched: this machine's apt has no Debian mirror`);
+  throw new Error(`failed to download the engine from Debian ${suite}: no Debian mirror is configured in apt`);
 }
 
-/** The first address of Debian itself, and not of its security updates or of another vendor. */
+/** Returns the first URL of a main Debian mirror, skipping security and third-party repositories. */
 export function debianMirror(addresses: readonly string[]): string | undefined {
   return addresses.find((address) => /\/debian(\.list)?\/?$/.test(address));
 }
 
-/** Settings that are read after the machine's own, of which proxies and the like remain. */
+/** Returns apt settings that override the host's. Other host settings, such as proxies, still apply. */
 export function aptSettings(work: string): string {
   return [
-    // Otherwise the machine's hooks would tidy its own package cache.
+    // Otherwise the host's apt hooks would clean the host's package cache.
     "#clear APT::Update::Post-Invoke;",
     "#clear APT::Update::Post-Invoke-Success;",
     `Dir::Etc::sourcelist "${work}/sources.list";`,
@@ -89,7 +89,7 @@ export function aptSettings(work: string): string {
     `Dir::Etc::preferencesparts "${work}/parts";`,
     `Dir::State::lists "${work}/lists";`,
     `Dir::Cache "${work}/cache";`,
-    // The user _apt may not be allowed to enter the folder.
+    // The _apt user may not have access to the directory.
     'APT::Sandbox::User "root";',
     'Acquire::Languages "none";',
     'Acquire::Retries "3";',
@@ -97,7 +97,7 @@ export function aptSettings(work: string): string {
   ].join("\n");
 }
 
-/** Leaves out links: they lead to programs of other packages, which the machine's own engine has, too. */
+/** Skips symlinks. They point to binaries from other packages, which the host's engine already provides. */
 function copyPrograms(from: string, to: string): void {
   for (const name of readdirSync(from)) {
     if (lstatSync(`${from}/${name}`).isFile()) copyFileSync(`${from}/${name}`, `${to}/${name}`);

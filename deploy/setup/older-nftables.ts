@@ -36,7 +36,7 @@ async function download(directory: string): Promise<void> {
     ])
       await run(["apt-get", "--config-file", `${work}/apt.conf`, ...command], { directory: work });
     await run(["sh", "-ec", 'for file in *.deb; do dpkg-deb --extract "$file" unpacked; done'], { directory: work });
-    if (!existsSync(directory)) renameSync(`${work}/unpacked`, directory); // Another test may have been faster.
+    if (!existsSync(directory)) renameSync(`${work}/unpacked`, directory); // A concurrent test may have created the directory first.
   } finally {
     rmSync(work, { recursive: true, force: true });
   }

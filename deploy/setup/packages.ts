@@ -47,7 +47,7 @@ async function fetchPackages(names: readonly string[], directory: string): Promi
   await apt(["install", ...flags, "-o", `Dir::Cache::archives=${directory}`, ...names], names);
 }
 
-/** Runs apt-get. If apt does not know the packages or cannot download them, updates its lists and tries again. */
+/** Runs apt-get. If the packages are unknown or the download fails, updates the package lists and retries. */
 async function apt(words: readonly string[], names: readonly string[]): Promise<void> {
   const command = ["apt-get", ...patience, ...words];
   if (await allKnown(names)) {

@@ -1,20 +1,20 @@
 /** Package managers for which the names of the packages are known. */
 export type PackageManager = "apt" | "dnf" | "pacman" | "apk";
 
-/** A program that the lab needs, and the packages that contain it. */
+/** A tool that the lab needs, and the packages that provide it. */
 export interface Requirement {
   readonly name: string;
   readonly purpose: string;
   readonly packages: Readonly<Record<PackageManager, string>>;
-  /** The command that succeeds if it is there. Without one, a program of that name has to be on the PATH. */
+  /** A command that succeeds if the tool is available. By default, `name` must be on the PATH. */
   readonly probe?: readonly string[];
 }
 
 export const requirements = {
   dockerd: need("dockerd", "the container engine", ["docker.io", "moby-engine", "docker", "docker"]),
   ip: need("ip", "network namespaces and links", ["iproute2", "iproute", "iproute2", "iproute2"]),
-  nft: need("nft", "packet rules", ["nftables", "nftables", "nftables", "nftables"]),
-  iptables: need("iptables", "the engine's own packet rules", ["iptables", "iptables-nft", "iptables-nft", "iptables"]),
+  nft: need("nft", "nftables rules", ["nftables", "nftables", "nftables", "nftables"]),
+  iptables: need("iptables", "the engine's iptables rules", ["iptables", "iptables-nft", "iptables-nft", "iptables"]),
   nsenter: need("nsenter", "entering namespaces", ["util-linux", "util-linux", "util-linux", "util-linux"]),
   busybox: need("a static busybox", "the demo images", ["busybox-static", "busybox", "busybox", "busybox-static"]),
   wg: need("wg", "encrypted networks", ["wireguard-tools", "wireguard-tools", "wireguard-tools", "wireguard-tools"]),
@@ -22,48 +22,48 @@ export const requirements = {
     ...need("WireGuard", "encrypted networks", ["wireguard-go", "kernel-modules", "linux", "wireguard-go"]),
     probe: ["sh", "-c", "command -v wireguard-go || unshare --net ip link add probe type wireguard"],
   },
-  tcpdump: need("tcpdump", "the tests of encryption", ["tcpdump", "tcpdump", "tcpdump", "tcpdump"]),
-  openssl: need("openssl", "the tests' second opinion on certificates", ["openssl", "openssl", "openssl", "openssl"]),
-  chromium: need("chromium", "the tests of the dashboard", ["chromium", "chromium", "chromium", "chromium"]),
-  prometheus: need("prometheus", "the tests of the monitoring example", [
+  tcpdump: need("tcpdump", "encryption tests", ["tcpdump", "tcpdump", "tcpdump", "tcpdump"]),
+  openssl: need("openssl", "cross-checking certificates in tests", ["openssl", "openssl", "openssl", "openssl"]),
+  chromium: need("chromium", "dashboard tests", ["chromium", "chromium", "chromium", "chromium"]),
+  prometheus: need("prometheus", "monitoring example tests", [
     "prometheus",
     "golang-github-prometheus",
     "prometheus",
     "prometheus",
   ]),
-  socat: need("socat", "the tests of the monitoring example", ["socat", "socat", "socat", "socat"]),
+  socat: need("socat", "monitoring example tests", ["socat", "socat", "socat", "socat"]),
   dockerPy: {
-    ...need("docker-py", "the tests of access", ["python3-docker", "python3-docker", "python-docker", "py3-docker-py"]),
+    ...need("docker-py", "access control tests", [
+      "python3-docker",
+      "python3-docker",
+      "python-docker",
+      "py3-docker-py",
+    ]),
     probe: ["/usr/bin/python3", "-c", "import docker"],
   },
-  cfssl: need("cfssl", "the tests of external CAs", [
-    "golang-cfssl",
-    "golang-github-cloudflare-cfssl",
-    "cfssl",
-    "cfssl",
-  ]),
-  faketime: need("faketime", "the tests of wrong clocks", ["faketime", "libfaketime", "libfaketime", "libfaketime"]),
-  age: need("age", "the tests of backups", ["age", "age", "age", "age"]),
+  cfssl: need("cfssl", "external CA tests", ["golang-cfssl", "golang-github-cloudflare-cfssl", "cfssl", "cfssl"]),
+  faketime: need("faketime", "clock skew tests", ["faketime", "libfaketime", "libfaketime", "libfaketime"]),
+  age: need("age", "backup tests", ["age", "age", "age", "age"]),
   qemu: need("qemu-system-x86_64", "the power failure test", [
     "qemu-system-x86",
     "qemu-system-x86-core",
     "qemu-system-x86",
     "qemu-system-x86_64",
   ]),
-  qemuArm: need("qemu-system-aarch64", "the test of the arm64 package", [
+  qemuArm: need("qemu-system-aarch64", "the arm64 package test", [
     "qemu-system-arm",
     "qemu-system-aarch64-core",
     "qemu-system-aarch64",
     "qemu-system-aarch64",
   ]),
-  mmdebstrap: need("mmdebstrap", "the disks of test VMs", ["mmdebstrap", "mmdebstrap", "mmdebstrap", "mmdebstrap"]),
-  rpmbuild: need("rpmbuild", "the tests of the RPM", ["rpm", "rpm-build", "rpm-tools", "rpm"]),
+  mmdebstrap: need("mmdebstrap", "test VM disk images", ["mmdebstrap", "mmdebstrap", "mmdebstrap", "mmdebstrap"]),
+  rpmbuild: need("rpmbuild", "RPM tests", ["rpm", "rpm-build", "rpm-tools", "rpm"]),
   cpio: need("cpio", "the initramfs of the power failure test", ["cpio", "cpio", "cpio", "cpio"]),
   kmod: need("modprobe", "the kernel modules of the power failure test", ["kmod", "kmod", "kmod", "kmod"]),
   redis: need("redis-server", "the redis image", ["redis-server", "redis", "redis", "redis"]),
 } as const satisfies Record<string, Requirement>;
 
-/** The relevant facts about this machine. */
+/** The properties of this host that determine the setup plan. */
 export interface Machine {
   readonly linux: boolean;
   readonly root: boolean;
@@ -71,23 +71,26 @@ export interface Machine {
   readonly missing: readonly Requirement[];
 }
 
-/** What to do: nothing, install packages, or refuse with a reason. */
+/** The setup action: do nothing, install packages, or fail with a reason. */
 export type SetupPlan =
   | { readonly kind: "ready" }
   | { readonly kind: "install"; readonly packages: readonly string[] }
   | { readonly kind: "refuse"; readonly reason: string };
 
-/** Decides what to do. Packages are installed only on Debian and Ubuntu, and only as root. Other users get the command to run. */
+/**
+ * Plans the setup. Packages are installed only on Debian and Ubuntu, and only as root. In all other cases the plan
+ * contains the command to run.
+ */
 export function planSetup(machine: Machine): SetupPlan {
   const { linux, root, manager, missing } = machine;
-  if (!linux) return refuse(["The lab needs Linux: its hosts are namespaces of the Linux kernel."]);
+  if (!linux) return refuse(["The lab requires Linux, because its hosts are Linux namespaces."]);
   if (missing.length === 0 && root) return { kind: "ready" };
   if (manager === "apt" && root) return { kind: "install", packages: packagesOf(missing, manager) };
   const lines = missing.map((requirement) => `  ${requirement.name}: ${requirement.purpose}`);
-  if (missing.length > 0) lines.unshift("Missing on this machine:");
-  if (missing.length > 0) lines.push("", "This gets it:", `  ${installCommand(missing, manager, root)}`);
+  if (missing.length > 0) lines.unshift("Missing on this host:");
+  if (missing.length > 0) lines.push("", "To install, run:", `  ${installCommand(missing, manager, root)}`);
   if (!root && lines.length > 0) lines.push("");
-  if (!root) lines.push("The lab makes network namespaces and starts engines: run this again as root (sudo).");
+  if (!root) lines.push("The lab creates network namespaces and starts engines. Run the command again as root (sudo).");
   return refuse(lines);
 }
 

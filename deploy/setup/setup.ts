@@ -13,7 +13,7 @@ import {
   requirements,
 } from "./requirements.ts";
 
-/** The machine lacks something that only its owner can change. The message says what and how. */
+/** The host lacks a requirement that cannot be installed automatically. The message explains how to fix it. */
 export class SetupError extends Error {
   override readonly name = "SetupError";
 }
@@ -33,14 +33,16 @@ export async function requireReady(): Promise<void> {
   if (plan.kind === "refuse") throw new SetupError(plan.reason);
   if (plan.kind !== "install") return;
   const packages = packagesOf(machine.missing, "apt").join(" ");
-  throw new SetupError(`Missing on this machine; \`npm start\` installs it, or: apt-get install ${packages}`);
+  throw new SetupError(
+    `Required packages are missing. Run \`npm start\` to install them, or run: apt-get install ${packages}`,
+  );
 }
 
 async function install(
   packages: readonly string[],
   { more, steps }: { readonly more: readonly Requirement[]; readonly steps: Steps },
 ): Promise<void> {
-  console.log(`Installing Debian packages: ${packages.join(", ")}. No service of theirs is started or enabled.`);
+  console.log(`Installing Debian packages: ${packages.join(", ")}. Their services will not be started or enabled.`);
   await steps.step("Debian packages", () => installPackages(packages));
   const { missing } = await inspectMachine(more);
   if (missing.length === 0) return;

@@ -12,7 +12,7 @@ export interface CommandOptions {
   readonly directory?: string;
 }
 
-/** A program ended with an exit code other than 0; `output` contains what it printed. */
+/** A command exited with a non-zero code. */
 export class CommandError extends Error {
   override readonly name = "CommandError";
   readonly output: Output;
@@ -23,14 +23,14 @@ export class CommandError extends Error {
   }
 }
 
-/** Runs a program and returns what it printed. Throws CommandError if the exit code is not 0. */
+/** Runs a command and returns its output. Throws CommandError if the exit code is not 0. */
 export async function run(argv: readonly string[], options: CommandOptions = {}): Promise<Output> {
   const output = await attempt(argv, options);
   if (output.code !== 0) throw new CommandError(argv, output);
   return output;
 }
 
-/** Like run, but returns every exit code instead of throwing; 127 if the program does not exist. */
+/** Like `run`, but returns the exit code instead of throwing. The code is 127 if the command does not exist. */
 export function attempt(argv: readonly string[], options: CommandOptions = {}): Promise<Output> {
   return new Promise((resolve) => {
     const [program = "", ...rest] = argv;
@@ -47,19 +47,19 @@ export function attempt(argv: readonly string[], options: CommandOptions = {}): 
     child.stderr.setEncoding("utf8").on("data", (text: string) => {
       stderr += text;
     });
-    child.stdin.on("error", () => {}); // A program may end without reading its input.
+    child.stdin.on("error", () => {}); // The command may exit without reading its input.
     child.on("error", (error) => resolve({ code: 127, stdout, stderr: error.message }));
     child.on("close", (code, signal) => resolve({ code: code ?? signalCode(signal), stdout, stderr }));
     child.stdin.end(options.input ?? "");
   });
 }
 
-/** Runs a program with this process's terminal and returns its exit code. */
+/** Runs a command attached to this process's terminal and returns its exit code. */
 export function attach(argv: readonly string[], options: CommandOptions = {}): Promise<number> {
   return new Promise((resolve, reject) => {
     const [program = "", ...rest] = argv;
     const child = spawn(program, rest, { stdio: "inherit", env: { ...process.env, ...options.env } });
-    const ignore = (): void => {}; // Ctrl-C also reaches the program. This process goes on, to return the program's exit code.
+    const ignore = (): void => {}; // Ctrl-C also reaches the child. This process keeps running so that it can return the child's exit code.
     process.on("SIGINT", ignore);
     child.on("error", reject);
     child.on("close", (code, signal) => {

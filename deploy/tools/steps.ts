@@ -11,7 +11,7 @@ export const silentSteps: Steps = { step: (_title, work) => work(() => {}) };
 
 const titleWidth = 34;
 
-/** Without a terminal, a step that takes longer than this prints what it is waiting for. */
+/** Without a terminal, a step prints its progress only after running for this long. */
 const patienceMs = 15_000;
 
 /** Prints one line for each step with its result and duration. On a terminal, the line also shows the progress. */

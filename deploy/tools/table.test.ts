@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "vitest";
 import { table } from "./table.ts";
 
-test("columns are aligned and lines end without blanks", () => {
+test("aligns columns and trims trailing spaces", () => {
   const rows = [
     ["HOST", "STATE"],
     ["client", "on"],

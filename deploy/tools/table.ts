@@ -1,4 +1,4 @@
-/** Formats rows as aligned columns, with two blanks between them. The first row is the header. */
+/** Formats rows as aligned columns separated by two spaces. The first row is the header. */
 export function table(rows: readonly (readonly string[])[]): string {
   const columns = Math.max(0, ...rows.map((row) => row.length));
   const widths = Array.from({ length: columns }, (_, column) =>

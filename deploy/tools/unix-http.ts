@@ -17,7 +17,10 @@ export interface Reply {
   readonly body: string;
 }
 
-/** Sends an HTTP request over a unix socket. Rejects if no process listens, or if there is no answer within `timeoutMs`. */
+/**
+ * Sends an HTTP request over a Unix socket. Rejects if nothing is listening or if there is no response within
+ * `timeoutMs`.
+ */
 export function call(options: Call): Promise<Reply> {
   return new Promise((resolve, reject) => {
     const headers: Record<string, string> = {};
@@ -47,16 +50,18 @@ export function call(options: Call): Promise<Reply> {
   });
 }
 
-/** The parsed JSON body of a GET request; undefined if there is no answer or the status is an error. */
+/**
+ * Sends a GET request and returns the parsed JSON body, or undefined if there is no response or the status is an error.
+ */
 export async function ask(socket: string, path: string, timeoutMs = 2_000): Promise<unknown> {
-  // No answer is a valid result here. It means "not yet".
+  // A failed request only means that the daemon is not ready yet.
   const reply = await call({ socket, path, timeoutMs }).catch(() => undefined);
   if (reply === undefined || reply.status >= 300) return undefined;
   return JSON.parse(reply.body);
 }
 
-/** Whether a Docker API answers on the socket. */
+/** Whether a Docker API responds on the socket. */
 export async function pings(socket: string): Promise<boolean> {
-  const reply = await call({ socket, path: "/_ping", timeoutMs: 1_000 }).catch(() => undefined); // No answer is a valid result, as above.
+  const reply = await call({ socket, path: "/_ping", timeoutMs: 1_000 }).catch(() => undefined); // A failed request only means that the daemon is not ready yet.
   return reply?.status === 200;
 }

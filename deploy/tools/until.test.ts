@@ -1,11 +1,11 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { until } from "./until.ts";
 
-/* Time passes only as the tests say, because a busy machine may need any time for a hundred questions. */
+/* Uses fake timers, because a hundred polls can take arbitrarily long on a busy host. */
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-test("what makes progress is waited for beyond its time, what makes none is not", async () => {
+test("extends the timeout only while there is progress", async () => {
   let asked = 0;
   const question = async () => {
     asked += 1;
@@ -22,7 +22,7 @@ test("what makes progress is waited for beyond its time, what makes none is not"
   await never;
 });
 
-test("nothing is waited for for ever", async () => {
+test("eventually times out even if progress continues", async () => {
   let looks = 0;
   const progress = () => (looks += 1);
   const never = expect(until({ what: "x", timeoutMs: 10, everyMs: 1, progress }, async () => false)).rejects.toThrow(

@@ -14,7 +14,9 @@ export interface Until {
 
 const extensionsMax = 10;
 
-/** Repeats a question until the answer is neither undefined nor false, and returns it. Rejects after `timeoutMs` without progress. */
+/**
+ * Polls until the result is neither undefined nor false, and returns it. Rejects after `timeoutMs` without progress.
+ */
 export async function until<Answer>(
   { what, timeoutMs, everyMs = 50, progress = () => "" }: Until,
   question: () => Promise<Answer | undefined | false>,

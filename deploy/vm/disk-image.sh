@@ -1,6 +1,6 @@
 #!/bin/sh
-# Writes the disk image of a server (server.ts). Runs in a mount namespace of its own, in an empty working directory.
-# Usage: disk-image.sh ROOT_TREE native|foreign PACKAGE [FILE...]. The files are copied to /root.
+# Writes the disk image for a server (server.ts). Runs in its own mount namespace, in an empty working directory. Usage:
+# disk-image.sh ROOT_TREE native|foreign PACKAGE [FILE...]. The files are copied to /root.
 set -eu
 tree=$1 kind=$2 package=$3
 shift 3
@@ -34,7 +34,7 @@ printf '[Socket]\nListenStream=2375\n' >$units/test-api.socket
 printf '[Service]\nExecStart=/lib/systemd/systemd-socket-proxyd /run/skein/skein.sock\n' >$units/test-api.service
 enable ../test-shell.service
 enable ../test-api.socket
-# These only cost emulated CPU time.
+# These units would only waste emulated CPU time.
 for unit in getty.target serial-getty@.service systemd-logind.service timers.target e2scrub_reap.service ldconfig.service; do
   ln -sf /dev/null $units/$unit
 done

@@ -30,7 +30,7 @@ async function download({ version, root }: Kernel): Promise<void> {
     await run(["sh", "-c", "dpkg -x ./*.deb tree"], { directory });
     await run(["depmod", "-b", `${directory}/tree`, version]);
     await rename(`${directory}/tree`, root).catch((error: unknown) => {
-      if (!existsSync(root)) throw error; // Otherwise another process has filled the cache first.
+      if (!existsSync(root)) throw error; // If the directory exists, another process filled the cache first.
     });
   } finally {
     await rm(directory, { recursive: true, force: true });

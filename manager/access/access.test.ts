@@ -20,11 +20,11 @@ import { channelNames, Trust } from "../io/trust.ts";
 import { type Caller, callers, wasManager } from "./access.ts";
 
 /*
- * Calls every RPC of every service as every kind of caller: manager/access/access.ts must admit exactly the right ones. An admitted call may
- * still fail for another reason, so refusals are recognised by their status.
+ * Calls every RPC as every kind of caller and checks that the interceptor allows exactly the expected calls. An allowed
+ * call may still fail for another reason, so denied calls are recognized by their status metadata.
  */
 
-/** The expected rules are written down a second time, because the table under test cannot check itself. */
+/** The expected rules are duplicated here on purpose, because the table under test cannot verify itself. */
 const meant: Readonly<Record<string, Caller>> = {
   "/skein.v1.Authority/GetRoot": "anybody",
   "/skein.v1.Authority/Issue": "anybody",
@@ -45,8 +45,8 @@ const meant: Readonly<Record<string, Caller>> = {
 };
 
 /**
- * The kinds of callers that each rule refuses. A "neighbour" has a certificate of our root for another cluster. No such root exists, but
- * the check does.
+ * The caller kinds that each rule denies. A "neighbour" has a certificate from our root CA for another cluster. That
+ * cannot happen in practice, but the code checks for it.
  */
 const refused: Readonly<Record<string, readonly CallerKind[]>> = {
   anybody: ["removed"],
@@ -56,7 +56,7 @@ const refused: Readonly<Record<string, readonly CallerKind[]>> = {
 };
 
 const table = methods.flatMap(
-  // The keys of the object above.
+  // The cast is safe because these are the keys of `callerKinds`.
   (method) => (Object.keys(callerKinds) as CallerKind[]).map((kind) => ({ path: method.path, method, kind })),
 );
 
@@ -68,12 +68,12 @@ beforeAll(async () => {
 });
 afterAll(() => lone.close());
 
-test("the table knows every method, and no others", () => {
+test("the rule table lists exactly the served RPCs", () => {
   expect(methods.map(({ path }) => path).sort()).toEqual(Object.keys(callers).sort());
   expect(callers).toEqual(meant);
 });
 
-describe("who may call what", () => {
+describe("RPC authorization", () => {
   test.each(table)("$kind calls $path", async ({ path, method, kind }) => {
     const status = await statusOf(method, callerKinds[kind]());
     const rule = meant[path] ?? "";
@@ -87,7 +87,7 @@ describe("who may call what", () => {
   });
 });
 
-test("a former manager's Raft is not heard, and is told that it was removed", async () => {
+test("rejects Raft messages from a demoted manager and reports that it was removed", async () => {
   const client = new grpc.Client(address, callerKinds.demoted(), { ...channelNames });
   const metadata = new grpc.Metadata();
   metadata.set("raft-from", "7");
@@ -100,7 +100,7 @@ test("a former manager's Raft is not heard, and is told that it was removed", as
   client.close();
 });
 
-test("a certificate of a promotion that this manager has not heard of yet is a manager's", () => {
+test("accepts a manager certificate from a promotion that this manager has not applied yet", () => {
   const row = { id: "n1", spec: { Role: "worker" }, meta: { updatedAt: 1_800_000_000_500 } };
   const signed = (ms: number) => ({
     getAuthContext: () => ({
@@ -110,13 +110,13 @@ test("a certificate of a promotion that this manager has not heard of yet is a m
   const isPast = (node, ms) => wasManager({ node: () => node }, signed(ms));
   expect(isPast(row, 1_799_999_999_000)).toBe(true);
   expect(isPast(row, 1_800_000_000_000)).toBe(false);
-  // A manager's certificate is accepted as long as the node should be a manager or is still a member of Raft.
+  // A manager certificate is accepted as long as the node's desired role is manager or it is still a Raft member.
   expect(isPast({ ...row, spec: { Role: "manager" } }, 1_799_999_999_000)).toBe(false);
   expect(isPast({ ...row, manager: { raftId: 7 } }, 1_799_999_999_000)).toBe(false);
   expect(isPast(undefined, 1_799_999_999_000)).toBe(false);
 });
 
-test("whoever has neither token nor certificate is told so before anything else is read", async () => {
+test("rejects a caller with neither token nor certificate before parsing the rest of the request", async () => {
   const question = { request: "-----BEGIN CERTIFICATE REQUEST-----".padEnd(20_000), token: "" };
   const settings = { address, credentials: callerKinds.nobody(), signal: AbortSignal.timeout(10_000) };
   await expect(callOnce(authority.issue, question, settings)).rejects.toThrow("a join token or a valid certificate");
@@ -125,7 +125,7 @@ test("whoever has neither token nor certificate is told so before anything else 
   );
 });
 
-test("callers without a certificate can send only small messages, nodes large ones", async () => {
+test("applies a smaller message size limit to callers without a certificate", async () => {
   const settings = { address, signal: AbortSignal.timeout(10_000) };
   const question = { request: "x".repeat(limits.anonymousMessageBytesMax), token: "w" };
   const said = (credentials: grpc.ChannelCredentials) =>
@@ -135,7 +135,7 @@ test("callers without a certificate can send only small messages, nodes large on
 });
 
 describe("connections", () => {
-  test("of anything older than TLS 1.3 are refused", async () => {
+  test("are rejected below TLS 1.3", async () => {
     const words = ["s_client", "-connect", address, "-alpn", "h2"];
     const shake = (version: string): Promise<string> =>
       new Promise((resolve) => {
@@ -146,7 +146,7 @@ describe("connections", () => {
     expect(await shake("-tls1_3")).toContain("New, TLSv1.3");
   });
 
-  test("to a worker that passes itself off as a manager fail", async () => {
+  test("fail when a worker impersonates a manager", async () => {
     const server = new grpc.Server();
     server.addService(
       { getRoot: authority.getRoot },
@@ -187,7 +187,7 @@ interface Status {
   readonly refusedAtTheDoor: boolean;
 }
 
-/** Calls with an empty message and returns the final status. A stream that stays open was admitted. */
+/** Calls the RPC with an empty message and returns the final status. A stream that stays open counts as allowed. */
 function statusOf(method: (typeof methods)[number], credentials: grpc.ChannelCredentials): Promise<Status> {
   const client = clientTo(address, credentials);
   const { promise, resolve } = Promise.withResolvers<Status>();

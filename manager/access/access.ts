@@ -10,19 +10,19 @@ import { isRemoved } from "../ca/issue.ts";
 import { clockText, signedAt } from "../ca/renewal.ts";
 
 /**
- * Which callers an RPC admits. `node` is any node of this cluster. `peer` is a manager as well, but a former manager gets its refusal from
- * Raft itself.
+ * The callers that an RPC allows. `node` is any node of this cluster. `peer` is like `manager`, except that Raft itself
+ * rejects a demoted manager.
  */
 export type Caller = "anybody" | "node" | "manager" | "peer";
 
-/** The callers of every RPC that managers serve. An RPC that is not listed is refused. */
+/** The allowed callers of every RPC that managers serve. Unlisted RPCs are denied. */
 export const callers: Readonly<Record<string, Caller>> = {
   [authority.getRoot.path]: "anybody",
   [authority.issue.path]: "anybody", // The handler then requires a join token or a certificate.
   [authority.formerKey.path]: "anybody", // The handler then requires proof that the caller knows the unlock key.
   [managers.join.path]: "manager",
   [managers.leave.path]: "manager",
-  [managers.ping.path]: "node", // Workers check a new manager address with it.
+  [managers.ping.path]: "node", // Workers use Ping to verify a new manager address.
   [managers.forward.path]: "manager",
   [managers.readPoint.path]: "manager",
   [managers.tunnel.path]: "manager",
@@ -35,7 +35,7 @@ export const callers: Readonly<Record<string, Caller>> = {
   "/raft.Raft/Install": "peer",
 };
 
-/** The RPCs that a locked manager may call: only those that its running tasks need. */
+/** A locked manager may call only the RPCs that its running tasks need. */
 const lockedManagerRpcs: ReadonlySet<string> = new Set([
   dispatcher.session.path,
   dispatcher.publishLog.path,
@@ -44,14 +44,17 @@ const lockedManagerRpcs: ReadonlySet<string> = new Set([
 
 export interface AccessOptions {
   readonly clusterId: ClusterId;
-  /** The rows that this manager has applied; there may be none yet. */
+  /** The cluster state that this manager has applied, which may still be empty. */
   view(): Pick<View, "cluster" | "node">;
-  /** Whether this manager leads and has applied all earlier entries, so that a node without a row is not part of the swarm. */
+  /**
+   * Whether this manager is the leader and has applied all earlier entries. If so, an unknown node is definitely not in
+   * the swarm.
+   */
   knowsAll(): boolean;
   readonly clock: Clock;
 }
 
-/** The interceptor that checks the caller of every RPC, of all services, before any handler runs. */
+/** Returns the gRPC interceptor that authorizes the caller of every RPC before its handler runs. */
 export function accessInterceptor(options: AccessOptions): grpc.ServerInterceptor {
   return (method, call) =>
     new grpc.ServerInterceptingCall(call, {
@@ -66,7 +69,10 @@ export function accessInterceptor(options: AccessOptions): grpc.ServerIntercepto
     });
 }
 
-/** The status of a refused call. It is marked, so that logs and tests can distinguish it from a handler's own refusal. */
+/**
+ * Returns the status for a denied call. It carries a marker, so that logs and tests can distinguish it from a handler's
+ * error.
+ */
 function refusedStatus(refusal: SkeinError): grpc.StatusObject {
   const status = toStatus(refusal);
   status.metadata.set("refused-by", "doorkeeper");
@@ -75,22 +81,25 @@ function refusedStatus(refusal: SkeinError): grpc.StatusObject {
 
 export type Authenticated = Pick<grpc.ServerInterceptingCallInterface, "getAuthContext">;
 
-/** The identity in the caller's certificate; undefined without a certificate that our root has signed. */
+/**
+ * Returns the identity in the caller's certificate, or undefined if the caller has no certificate signed by our root
+ * CA.
+ */
 export function identityOfCall(call: Authenticated): Identity | undefined {
   // grpc-js returns a certificate only if TLS has verified its chain.
   const subject = call.getAuthContext().sslPeerCertificate?.subject;
   return subject === undefined ? undefined : identityOf(subject);
 }
 
-/** Like identityOfCall, for RPCs that admit only nodes. */
+/** Like identityOfCall, but throws if the caller is not a node. */
 export function requireIdentity(call: Authenticated): Identity {
   const identity = identityOfCall(call);
   if (identity === undefined)
-    throw new SkeinError("UNAUTHENTICATED", { reason: "a valid node certificate is necessary" });
+    throw new SkeinError("UNAUTHENTICATED", { reason: "a valid node certificate is required" });
   return identity;
 }
 
-/** Like requireIdentity, for the RPCs that admit a locked manager too. */
+/** Like requireIdentity, but also accepts a locked manager. */
 export function requireWorkerIdentity(call: Authenticated): WorkerIdentity {
   return workerIdentityOfCall(call) ?? requireIdentity(call);
 }
@@ -101,8 +110,8 @@ function workerIdentityOfCall(call: Authenticated): WorkerIdentity | undefined {
 }
 
 /**
- * Whether the caller's certificate is that of a manager whose node has since become a worker. A certificate that is newer than the node's
- * row comes from a promotion that this manager has not applied yet.
+ * Whether the caller presents a manager certificate although its node has since been demoted. A certificate that is
+ * newer than the node's row comes from a promotion that this manager has not applied yet.
  */
 export function wasManager(view: Pick<View, "node">, call: Authenticated): boolean {
   const certificate = call.getAuthContext().sslPeerCertificate;
@@ -112,20 +121,20 @@ export function wasManager(view: Pick<View, "node">, call: Authenticated): boole
   return signedAt(Date.parse(certificate.valid_from)) + certificateTimeMs <= node.meta.updatedAt;
 }
 
-/** Certificates contain whole seconds, rounded down. */
+/** Certificate timestamps are rounded down to whole seconds. */
 const certificateTimeMs = 1_000;
 
 function refusalOf(options: AccessOptions, path: string, call: Authenticated): SkeinError | undefined {
   const wanted = callers[path];
   const caller = lockedManagerRpcs.has(path) ? workerIdentityOfCall(call) : identityOfCall(call);
-  if (wanted === undefined) return new SkeinError("FORBIDDEN", { reason: "nobody may call this" });
+  if (wanted === undefined) return new SkeinError("FORBIDDEN", { reason: "this RPC is not allowed" });
   const removed = caller !== undefined && wasRemoved(options, caller);
   if (removed) return new SkeinError("FORBIDDEN", { reason: `node ${caller.nodeId} was removed from this swarm` });
   if (wanted === "anybody") return undefined;
   if (caller === undefined) {
-    // If one of the two clocks is wrong, this shows it.
-    const here = `this manager's clock says ${clockText(options.clock.now())}`;
-    return new SkeinError("UNAUTHENTICATED", { reason: `a valid node certificate is necessary; ${here}` });
+    // Including the time helps to diagnose clock skew.
+    const here = `this manager's clock reads ${clockText(options.clock.now())}`;
+    return new SkeinError("UNAUTHENTICATED", { reason: `a valid node certificate is required; ${here}` });
   }
   if (caller.clusterId !== options.clusterId) {
     return new SkeinError("FORBIDDEN", { reason: "the certificate belongs to another swarm" });
@@ -134,10 +143,10 @@ function refusalOf(options: AccessOptions, path: string, call: Authenticated): S
     return new SkeinError("FORBIDDEN", { reason: `node ${caller.nodeId} is not part of this swarm` });
   }
   if (wanted !== "node" && caller.role !== "manager") {
-    return new SkeinError("FORBIDDEN", { reason: "only managers may call this" });
+    return new SkeinError("FORBIDDEN", { reason: "only managers may call this RPC" });
   }
   if (wanted === "manager" && wasManager(options.view(), call)) {
-    return new SkeinError("FORBIDDEN", { reason: `node ${caller.nodeId} is no manager any more` });
+    return new SkeinError("FORBIDDEN", { reason: `node ${caller.nodeId} is no longer a manager` });
   }
   return undefined;
 }

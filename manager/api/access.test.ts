@@ -32,7 +32,7 @@ beforeEach(async () => {
 });
 afterEach(() => endpoint.stop());
 
-test("a grant is made of what was asked for, and expires by the managers' clock", async () => {
+test("creates a grant from the request and computes its expiry from the manager's clock", async () => {
   const asked = { Name: "alice", Role: "deploy", Stacks: ["shop", "shop"], Privileged: true, ExpiresIn: 90e9 };
   const reply = await endpoint.post("/skein/v1/access", { ...asked, Credential: credential });
   expect(reply).toMatchObject({ status: 201, value: { ID: "idofwhatwasmade0000000000", Warnings: null } });
@@ -65,14 +65,14 @@ test.each([
   [{ ExpiresIn: -1 }, "ExpiresIn must be a whole number, 0 or more"],
   [{ Credential: undefined }, "Credential.Kind: must be certificate or token"],
   [{ Credential: { Kind: "token", Digest: "skein_secret" } }, "Credential.Digest: must be the lowercase hex SHA-256"],
-])("%j is refused, and changes nothing", async (part, message) => {
+])("rejects %j without changing any grant", async (part, message) => {
   const body = { Name: "alice", Role: "deploy", Credential: credential, ...part };
   const reply = await endpoint.post("/skein/v1/access", body);
   expect(reply).toMatchObject({ status: 400, value: { message: expect.stringContaining(message) } });
   expect(endpoint.manager.commands).toEqual([]);
 });
 
-test("the list shows who may what and until when, but no digest", async () => {
+test("lists grants with their role and expiry but without the digest", async () => {
   for (const row of [alice, former]) endpoint.manager.put("grant", row);
   const { value, text } = await endpoint.get("/skein/v1/access");
   expect(text).not.toContain(digest);
@@ -91,7 +91,7 @@ test("the list shows who may what and until when, but no digest", async () => {
   ]);
 });
 
-test("access is taken away by the whole name alone", async () => {
+test("revokes a grant only by its full name", async () => {
   endpoint.manager.put("grant", alice);
   expect(await endpoint.send("DELETE", "/skein/v1/access/ali", undefined, {})).toMatchObject({
     status: 404,
@@ -101,13 +101,13 @@ test("access is taken away by the whole name alone", async () => {
   expect(endpoint.manager.commands).toEqual([{ kind: "removeGrant", id: alice.id }]);
 });
 
-test("everybody may ask who they are, and only an admin who else there is", async () => {
+test("lets any caller inspect their own identity but only admins list grants", async () => {
   endpoint.manager.put("grant", alice);
   endpoint.node.appliedRows = () => endpoint.manager.view();
   expect((await endpoint.get("/skein/v1/access/whoami")).value).toEqual({ Name: "root", Role: "admin" });
   const caller: Caller = { name: "alice", role: "deploy", stacks: ["shop"], privileged: true, grantId: alice.id };
   const server = await endpoint.api.listen({ host: "127.0.0.1", port: 0 }, () => caller);
-  const { port } = server.address() as { readonly port: number }; // It listens on TCP.
+  const { port } = server.address() as { readonly port: number }; // The endpoint listens on TCP.
   const ask = (path: string): Promise<Response> => fetch(`http://127.0.0.1:${port}${path}`);
   expect(await (await ask("/skein/v1/access/whoami")).json()).toEqual({
     Name: "alice",

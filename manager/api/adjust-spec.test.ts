@@ -9,7 +9,7 @@ afterEach(() => endpoint.stop());
 
 const body = { Name: "web", TaskTemplate: { ContainerSpec: { Image: "busybox" } } };
 
-test("networks in their old place are the tasks', unless these have some", async () => {
+test("moves the deprecated Networks field to the task template unless the template has networks", async () => {
   const taken = async (more: object): Promise<unknown> => {
     await endpoint.post("/services/create", { ...body, Networks: [{ Target: "old" }], ...more });
     const command = endpoint.manager.commands.at(-1);
@@ -20,7 +20,7 @@ test("networks in their old place are the tasks', unless these have some", async
   expect(await taken({ TaskTemplate: { ContainerSpec: { Image: "a" }, Networks } })).toEqual([undefined, Networks]);
 });
 
-test("what an API version did not know is dropped", async () => {
+test("drops fields that the requested API version does not support", async () => {
   const spec = {
     ...body,
     TaskTemplate: {

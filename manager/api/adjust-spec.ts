@@ -3,7 +3,8 @@ import { withModeDefaults } from "../../model/parse/service-spec.ts";
 import type { ContainerSpec, ServiceSpec, TaskSpec } from "../../model/service/spec.ts";
 
 /**
- * Drops the fields that the requested API version does not know, as Docker does: an old client cannot have meant them.
+ * Drops the fields that the requested API version does not support, as Docker does. An old client cannot have set them
+ * on purpose.
  */
 export function adjustSpec(spec: ServiceSpec, minor: number): ServiceSpec {
   const steps = [
@@ -18,8 +19,8 @@ export function adjustSpec(spec: ServiceSpec, minor: number): ServiceSpec {
 }
 
 /**
- * Moves networks from the service's own field, which API 1.25 replaced, to the task template, as Docker does. If the
- * template has networks, those win.
+ * Moves the service-level Networks field, deprecated in API 1.25, to the task template, as Docker does. The template's
+ * own networks take precedence.
  */
 export function withTaskNetworks({ Networks, ...spec }: ServiceSpec): ServiceSpec {
   const hasOwn = (spec.TaskTemplate.Networks ?? []).length > 0;

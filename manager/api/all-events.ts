@@ -13,13 +13,13 @@ interface Tools {
 }
 
 /**
- * Answers the engine's events and the swarm's as one stream. It ends with the engine's part (`until`). When the swarm's
- * leader changes, the swarm's part is requested again.
+ * Merges the engine's events and the swarm's events into one stream, which ends when the engine's stream does
+ * (`until`). After a leader change, the swarm's events are requested again.
  */
 export async function watchAll(here: Here, call: Call, { clock, log }: Tools): Promise<Answer> {
   const until = instantOf(call.query, "until");
   const swarm = await swarmEvents(here, call);
-  const { accept: _, ...headers } = call.headers; // The engine must answer JSON lines, as the swarm does.
+  const { accept: _, ...headers } = call.headers; // Drops Accept so that the engine responds with JSON lines, as the swarm does.
   const engine = await here.engine.relay({ ...call, headers });
   if (engine.status !== 200 || engine.body instanceof Uint8Array) return engine;
   const answer = { status: 200, headers: { "content-type": "application/json" } };
@@ -28,7 +28,7 @@ export async function watchAll(here: Here, call: Call, { clock, log }: Tools): P
   return { ...answer, body: mergeInto(wholeLines(engine.body), lines) };
 }
 
-/** The past events of both answers, in the order in which they happened. */
+/** Merges the past events of both responses in chronological order. */
 async function inOrder(answers: readonly (Answer | undefined)[]): Promise<Uint8Array> {
   const texts = await Promise.all(answers.map(async (answer) => answer && (await bytesOf(answer)).toString("utf8")));
   const lines = texts.flatMap((text = "") => text.split("\n")).filter((line) => line !== "");
@@ -59,22 +59,28 @@ async function* swarmLines(
         }
       }
     } catch (error) {
-      if (!call.signal.aborted) log.warn("swarm events were interrupted", { error: String(error) });
+      if (!call.signal.aborted) log.warn("swarm event stream was interrupted", { error: String(error) });
     }
-    await wait(watchAgainMs, call.signal).catch(() => undefined); // Aborted: the loop ends.
+    await wait(watchAgainMs, call.signal).catch(() => undefined); // An abort ends the loop.
     const again = { ...call, query, url: `/v1.${call.minor}/events?${query}` };
     stream = call.signal.aborted ? undefined : (await swarmEvents(here, again))?.body;
   }
 }
 
-/** The `since` for the next leader: right after the last event, so that missed events are sent, and none twice. */
+/**
+ * Returns the `since` value for the next leader. It is just after the last event, so that no event is missed or
+ * repeated.
+ */
 function justAfter(lines: Uint8Array): string {
   const text = Buffer.from(lines).toString("utf8");
   const [, nanos = ""] = /^"timeNano":(\d+)/.exec(text.slice(text.lastIndexOf('"timeNano":'))) ?? [];
   return ((Number(nanos.slice(0, -6)) + 1) / 1_000).toFixed(3);
 }
 
-/** The swarm's events; undefined while this node cannot ask the cluster. Then only the engine's events are answered. */
+/**
+ * Returns the swarm's event stream, or undefined while the cluster is unreachable. The client then gets only the
+ * engine's events.
+ */
 async function swarmEvents(here: Here, call: Call): Promise<Answer | undefined> {
   try {
     const answer = await here.cluster(call);

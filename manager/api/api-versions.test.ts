@@ -3,7 +3,7 @@ import { networkStatus } from "./network-status.ts";
 import { FakeEndpoint } from "./test/fake-endpoint.ts";
 import { sample } from "./test/fake-manager.ts";
 
-/* API 1.51 to 1.55 on top of an engine that has API 1.41. */
+/* Tests API 1.51 to 1.55 on top of an engine that supports only API 1.41. */
 
 const images = [
   { Id: "used", Size: 70, SharedSize: 20, Containers: 2 },

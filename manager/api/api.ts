@@ -66,20 +66,23 @@ export interface ApiOptions {
   readonly random?: Random;
 }
 
-/** A complete Docker endpoint. Skein answers what belongs to swarm mode, and this node's engine everything else. */
+/**
+ * A complete Docker API endpoint. Skein serves the swarm mode routes and proxies all other requests to this node's
+ * engine.
+ */
 export interface Api {
   /**
-   * Resolves when clients can connect. A socket file that nobody listens on is replaced. `callerOf` says whom a request
-   * is from, and throws if they may not call at all; without it, whoever connects is root.
+   * Resolves when clients can connect. Replaces a stale socket file. `authenticate` identifies the caller of a request
+   * and throws if the caller has no access. By default, every caller is root.
    */
   listen(socket: ApiSocket, callerOf?: CallerOf): Promise<Server>;
   /**
-   * Serves a call that a follower handed over, and never hands it on. Throws NO_LEADER if nothing was done, because
-   * this manager does not lead, or OUTCOME_UNKNOWN. The call ends when `signal` aborts or when the reader leaves the
-   * body.
+   * Serves a request that a follower forwarded, and never forwards it again. Throws NO_LEADER if this manager is not
+   * the leader and did nothing, or OUTCOME_UNKNOWN. The call is canceled when `signal` aborts or the reader abandons
+   * the body.
    */
   handle(request: HandedRequest, signal?: AbortSignal): Promise<HandedResponse>;
-  /** Ends every call and connection. */
+  /** Cancels all calls and closes all connections. */
   close(): Promise<void>;
 }
 
@@ -100,7 +103,8 @@ export function createApi(options: ApiOptions): Api {
     const local = ofHere(call.method, call.path);
     requireRole(call.caller, (local ?? ofCluster(call.method, call.path))?.route, call);
     if (local === undefined) return here.cluster(call);
-    // If something is not found, an earlier try of this very call may have removed it. The managers know that.
+    // On NOT_FOUND, an earlier attempt of the same idempotent request may have removed the object. Only the managers
+    // have that result.
     const isShared = hasKey(call) && ofCluster(call.method, call.path) !== undefined;
     const missing: readonly ErrorCode[] = isShared ? ["NOT_FOUND"] : [];
     const limited = { ...here, engine: here.engines.ownFor(call.caller) };
@@ -118,7 +122,7 @@ export function createApi(options: ApiOptions): Api {
 
 const localRoot: CallerOf = () => ({ name: "root", role: "admin" });
 
-/** All routes that the asked node serves itself. */
+/** Returns the routes that the receiving node serves itself. */
 export function localRoutesWith({ clock, log }: Pick<ApiOptions, "clock" | "log">): LocalRoute[] {
   return [
     ...localSwarmRoutes(),
@@ -140,7 +144,7 @@ export function localRoutesWith({ clock, log }: Pick<ApiOptions, "clock" | "log"
   ];
 }
 
-/** All routes whose answers come from the swarm's managers. */
+/** Returns the routes that the swarm's managers serve. */
 export function clusterRoutesWith({ clock, random }: Required<Pick<ApiOptions, "clock" | "random">>): ClusterRoute[] {
   return [
     ...clusterSwarmRoutes(),
@@ -183,7 +187,7 @@ async function runCluster(node: NodePort, matchRoute: RouteMatcher<ClusterRoute>
   });
 }
 
-/** The pause before asking again who leads, after a leader was lost. */
+/** The delay before retrying a call after the leader was lost. */
 const retryMs = 50;
 
 interface Asked {
@@ -195,9 +199,7 @@ interface Asked {
 
 type Follower = ClusterAccess & { readonly kind: "follower" };
 
-/**
- * Undefined if the leader was lost and the call can be repeated, because nothing was done, or nothing is done twice.
- */
+/** Returns undefined if the leader was lost and a retry is safe, because the call had no effect or is idempotent. */
 async function attempt({ node, route, call, within }: Asked): Promise<Answer | undefined> {
   const ifUnknown: readonly ErrorCode[] = isRepeatable(call) ? ["OUTCOME_UNKNOWN"] : [];
   const ifLost: readonly ErrorCode[] = ["NO_LEADER", ...ifUnknown];
@@ -208,7 +210,7 @@ async function attempt({ node, route, call, within }: Asked): Promise<Answer | u
     case "leader":
       return await unless(ifLost, () => route.handle(access.manager, call));
     case "follower":
-      // `forward` waits for a leader itself, so if it finds none, that is the answer.
+      // `forward` already waits for a leader, so its NO_LEADER error is final.
       return (await readHere(access, route, call)) ?? (await unless(ifUnknown, () => handOver(access, call)));
   }
 }
@@ -222,7 +224,7 @@ async function unless<Result>(codes: readonly ErrorCode[], work: () => Promise<R
   }
 }
 
-/** Undefined if only the leader can answer. */
+/** Serves a read from this follower's state. Returns undefined if only the leader can serve it. */
 async function readHere(access: Follower, { read }: ClusterRoute, call: Call): Promise<Answer | undefined> {
   if (read === undefined) return undefined;
   const rows = await access.rows(call.signal);
@@ -259,14 +261,14 @@ async function handHere({ node, matchRoute, log, request, signal }: Handed): Pro
     return route.handle(access.manager, matched);
   };
   const answer = await leaderOnly().catch((error: unknown) => {
-    // Not answered to the client: the follower that handed over the call asks the next leader.
+    // These errors do not go to the client. The follower that forwarded the call retries with the next leader.
     if (error instanceof SkeinError && leaderLost.includes(error.code)) throw error;
     return failureAnswer(error, log);
   });
   return { ...answer, body: bodyOf(answer, gone) };
 }
 
-/** The answer's body. When its reader leaves, `gone` ends whatever produces the body. */
+/** Streams the response body. When the reader stops, `gone` cancels the body's producer. */
 async function* bodyOf({ body }: Answer, gone: AbortController): AsyncGenerator<Uint8Array> {
   try {
     if (!(body instanceof Uint8Array)) yield* body;

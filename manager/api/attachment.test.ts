@@ -18,7 +18,7 @@ function manager(gateway: { readonly gatewayAddress?: string } = { gatewayAddres
 
 const document = { Networks: [{ Target: "shop", Aliases: ["db"] }], Ports: [{ TargetPort: 80, PublishedPort: 8080 }] };
 
-test("a place is asked for on the node that calls, with ports of that node alone", async () => {
+test("requests an attachment on the calling node, with host-mode ports only", async () => {
   const fake = manager();
   expect(await attach(fake, node, { document, signal })).toEqual({ id: made.id, taskId: "taskonetaskonetaskonetask" });
   expect(fake.commands).toEqual([
@@ -31,7 +31,7 @@ test("a place is asked for on the node that calls, with ports of that node alone
   ]);
 });
 
-test("a network is known by the start of its id, too, and one that is not there is said to be none", async () => {
+test("resolves a network by ID prefix and reports an unknown network as not found", async () => {
   const fake = manager();
   await attach(fake, node, { document: { Networks: [{ Target: shopId.slice(0, 12) }] }, signal });
   expect(fake.commands).toMatchObject([{ networks: [{ Target: shopId }] }]);
@@ -39,13 +39,13 @@ test("a network is known by the start of its id, too, and one that is not there 
   await expect(asked).rejects.toMatchObject({ code: "NOT_FOUND", message: "network nowhere not found" });
 });
 
-test("where there is no address left, nothing stays behind", async () => {
+test("leaves no attachment behind when the network has no free address", async () => {
   const fake = manager({});
-  await expect(attach(fake, node, { document, signal })).rejects.toThrow("no place on the network");
+  await expect(attach(fake, node, { document, signal })).rejects.toThrow("failed to attach to the network");
   expect(fake.commands.map(({ kind }) => kind)).toEqual(["attach", "removeService"]);
 });
 
-test("a node gives back its own places, and nobody else's", async () => {
+test("lets a node release only its own attachments", async () => {
   const fake = manager();
   await detach(fake, asId("nodetwonodetwonodetwonode"), made.id, signal);
   expect(fake.commands).toEqual([]);

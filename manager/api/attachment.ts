@@ -10,9 +10,9 @@ import { findNetwork } from "./rows.ts";
 import { checkBinding } from "./standalone/port-bindings.ts";
 
 /**
- * Attaches a container that a user starts by hand on that node to networks of the swarm. `document` is the node's
- * request, not yet checked. Throws SkeinError: NOT_FOUND for a network, FORBIDDEN for one that is for services only,
- * CONFLICT for an address that is taken, BAD_REQUEST if no address is free.
+ * Attaches a standalone container on the given node to swarm networks. `document` is the node's unvalidated request.
+ * Throws SkeinError: NOT_FOUND for an unknown network, FORBIDDEN for a non-attachable network, CONFLICT for an address
+ * in use, and BAD_REQUEST if no address is free.
  */
 export async function attach(
   manager: ManagerPort,
@@ -41,7 +41,9 @@ export async function attach(
   const [task] = manager.view().tasksOfService(asId(id));
   if (task?.gatewayAddress !== undefined) return { id, taskId: task.id };
   await manager.submit({ kind: "removeService", id: asId(id) }, signal);
-  throw new SkeinError("BAD_REQUEST", { reason: `no place on the network: ${task?.status.error ?? "no address"}` });
+  throw new SkeinError("BAD_REQUEST", {
+    reason: `failed to attach to the network: ${task?.status.error ?? "no address available"}`,
+  });
 }
 
 async function change(manager: ManagerPort, command: Command & { kind: "attach"; id: ServiceId }, signal: AbortSignal) {
@@ -53,10 +55,10 @@ async function change(manager: ManagerPort, command: Command & { kind: "attach";
   const full = networks.find(({ Target }) => !given.some((one) => one.Target === Target));
   if (task !== undefined && full === undefined) return { id, taskId: task.id };
   const name = view.network(asId(full?.Target ?? ""))?.spec.Name ?? "";
-  throw new SkeinError("BAD_REQUEST", { reason: `no address left on network ${name}` });
+  throw new SkeinError("BAD_REQUEST", { reason: `no free address on network ${name}` });
 }
 
-/** Removes the attachment. One that is gone already, or is another node's, is left alone. */
+/** Removes the attachment. Does nothing if it no longer exists or belongs to another node. */
 export async function detach(manager: ManagerPort, nodeId: NodeId, id: ServiceId, signal: AbortSignal): Promise<void> {
   if (manager.view().service(id)?.attachedTo !== nodeId) return;
   await manager.submit({ kind: "removeService", id }, signal);

@@ -2,20 +2,23 @@ import { SkeinError } from "../../base/error.ts";
 import { withTimeout } from "../../base/io/with-timeout.ts";
 import { type Call, type Here, json, type WholeAnswer, whole } from "./call.ts";
 
-/** The cluster's answer to a call, whether this node, the leader or nobody served it. */
+/** The result of a cluster call, including a failure to reach the cluster. */
 export interface Attempt {
   readonly status: number;
   /** The JSON body, or `{ message }`. */
   readonly value: unknown;
-  /** Set if this node could not even ask the managers. */
+  /** Set if this node could not reach the managers at all. */
   readonly refusal?: SkeinError;
 }
 
-/** Long enough for an election, which takes a second or two. After that the node answers its own part alone. */
+/**
+ * Long enough for an election, which takes a second or two. After this timeout the node responds with local data only.
+ */
 const patienceMs = 3_000;
 
 /**
- * Runs the cluster route for a call whose answer is only a part of this node's. So a refusal is returned, not thrown.
+ * Runs a cluster route whose result is only one part of a local route's response. Errors are therefore returned rather
+ * than thrown.
  */
 export async function attemptCluster(here: Pick<Here, "cluster" | "node">, call: Call): Promise<Attempt> {
   const { status, body, refusal } = await attemptClusterUnparsed(here, call);
@@ -33,7 +36,7 @@ export async function attemptClusterUnparsed(
     const error = isTimeout(cause) && !call.signal.aborted ? silence(here) : cause;
     if (!(error instanceof SkeinError)) throw error;
     const said = await whole(Promise.resolve(json(error.http, { message: error.clientText })));
-    // Other errors are the cluster's answer to the call, as if a leader on another node had sent them.
+    // Any other error is the cluster's response to the call, just as if a remote leader had sent it.
     return error.http === 503 ? { ...said, refusal: error } : said;
   }
 }
@@ -43,6 +46,6 @@ function isTimeout(error: unknown): boolean {
 }
 
 function silence({ node }: Pick<Here, "node">): SkeinError {
-  const reason = `the swarm's leader did not answer within ${patienceMs / 1_000} seconds`;
+  const reason = `the swarm's leader did not respond within ${patienceMs / 1_000} seconds`;
   return node.state().hasLeader ? new SkeinError("UNAVAILABLE", { reason }) : new SkeinError("NO_LEADER", {});
 }

@@ -17,7 +17,7 @@ const change = (id: string, seconds: number, more: Partial<AuditedChange>): Audi
   return { id, meta, changes: [{ by: "alice", asked: `secret rm ${id}`, details: "", objects: [], ...more }] };
 };
 
-test("the newest are first, refused ones with their reason; some can be asked for by time and name", async () => {
+test("lists entries newest first, includes the reason for denied changes, and filters by time and name", async () => {
   endpoint.manager.put("audit", change("a", 1, { from: "10.0.0.7", details: "image a → b" }));
   endpoint.manager.put("audit", change("b", 3, { by: "bob", refused: { reason: "in use", count: 4 } }));
   const turn = change("c", 2, {});
@@ -42,7 +42,7 @@ test("the newest are first, refused ones with their reason; some can be asked fo
   expect(await endpoint.get("/skein/v1/audit?since=yesterday")).toMatchObject({ status: 400 });
 });
 
-test("a change that the caller has no right to is noted, and refused", async () => {
+test("denies an unauthorized change and records it in the audit log", async () => {
   const { manager } = endpoint;
   const spec = { Name: "key", Labels: {}, Data: "eA==" };
   const route: ClusterRoute = {
@@ -63,14 +63,14 @@ test("a change that the caller has no right to is noted, and refused", async () 
     signal: new AbortController().signal,
   };
   await expect(guarded(route).handle(manager, call)).rejects.toMatchObject({ code: "FORBIDDEN" });
-  const reason: unknown = expect.stringContaining('name for secret key that begins with "shop_"');
+  const reason: unknown = expect.stringContaining('permission to create secret key (names must begin with "shop_")');
   expect(manager.commands).toEqual([
     { kind: "noteRefusal", refused: { kind: "createSecret", spec }, reason, askedFrom: "10.0.0.9" },
   ]);
   expect(manager.authors).toEqual(["ci"]);
 });
 
-test("a change that a manager of a former version passes on is root's", async () => {
+test("attributes a change to root when an older manager forwards it", async () => {
   const body = Buffer.from(JSON.stringify({ Name: "key", Data: "eA==" }));
   const headers = { "content-type": "application/json" };
   const answer = await endpoint.api.handle({ method: "POST", path: "/secrets/create", headers, body });

@@ -3,26 +3,26 @@ import type { Engine } from "./engine/engine.ts";
 import type { Engines } from "./engine/engines.ts";
 import type { ManagerPort, NodePort, ReadPort } from "./port.ts";
 
-/** One HTTP request for a route of Skein's, complete, and parsed as far as every route needs it. */
+/** A fully received and parsed HTTP request for one of Skein's routes. */
 export interface Call {
   readonly method: string;
-  /** As the client sent it, with version prefix and query. */
+  /** The URL as the client sent it, including the version prefix and query. */
   readonly url: string;
-  /** Without version prefix and query. */
+  /** The URL path without the version prefix and query. */
   readonly path: string;
-  /** The parameters in the route's pattern, decoded. */
+  /** The decoded path parameters. */
   readonly params: Readonly<Record<string, string>>;
   readonly query: URLSearchParams;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Uint8Array;
-  /** The body as a stream, instead of `body`, if it is a backup. */
+  /** Replaces `body` with a stream for backup uploads. */
   readonly upload?: AsyncIterable<Uint8Array>;
   /** The requested API version is 1.<minor>. */
   readonly minor: number;
   readonly caller: Caller;
-  /** Whether no other call came on its connection before. Absent if a manager has handed it over. */
+  /** Whether this is the first request on its connection. Undefined for forwarded requests. */
   readonly opensConnection?: boolean;
-  /** Aborts when the client is gone. */
+  /** Aborts when the client disconnects. */
   readonly signal: AbortSignal;
 }
 
@@ -33,33 +33,33 @@ export interface Answer {
   readonly body: Uint8Array | AsyncIterable<Uint8Array>;
 }
 
-/** A route that the leader serves, whichever manager was asked. */
+/** A route that the leader serves, regardless of which manager receives the request. */
 export interface ClusterRoute {
   readonly method: string;
-  /** "/services/:id/logs"; a last "*" takes the rest. */
+  /** A pattern such as "/services/:id/logs". A trailing "*" matches the rest of the path. */
   readonly path: string;
-  /** Answers a stream without a time limit. */
+  /** Whether the response is a stream that is exempt from the request timeout. */
   readonly streams?: boolean;
   handle(manager: ManagerPort, call: Call): Promise<Answer>;
-  /** The same for a route that only reads rows: a follower answers it without the leader. */
+  /** The handler for a read-only route, which a follower can serve without the leader. */
   readonly read?: Read;
 }
 
 type Read = (rows: ReadPort, call: Call) => Promise<Answer>;
 
-/** A route whose answer follows from rows alone, whichever manager has them. */
+/** Creates a read-only route that any manager can serve from its copy of the cluster state. */
 export function readRoute(path: string, read: Read): ClusterRoute {
   return { method: "GET", path, handle: read, read };
 }
 
-/** A route that the asked node serves itself, perhaps with a part from the cluster in its answer. */
+/** A route that the receiving node serves itself. The response may include data from the cluster. */
 export interface LocalRoute {
   readonly method: string;
   readonly path: string;
   handle(here: Here, call: Call): Promise<Answer>;
 }
 
-/** What local routes work with. */
+/** The dependencies of local routes. */
 export interface Here {
   readonly node: NodePort;
   /** This node's engine. */
@@ -67,7 +67,7 @@ export interface Here {
   readonly engines: Engines;
   /** Skein's own version. */
   readonly version: string;
-  /** Runs the cluster route for this call, here or at the leader. */
+  /** Runs the cluster route for this call, on this node or on the leader. */
   cluster(call: Call): Promise<Answer>;
 }
 
@@ -81,7 +81,7 @@ export function empty(status: number): Answer {
   return { status, headers: {}, body: new Uint8Array() };
 }
 
-/** The whole body of an answer; for answers that are known to be short. */
+/** Buffers a response body. Use it only for responses that are known to be short. */
 export async function bytesOf(answer: Answer): Promise<Buffer> {
   if (answer.body instanceof Uint8Array) return Buffer.from(answer.body);
   const parts: Uint8Array[] = [];
@@ -91,7 +91,7 @@ export async function bytesOf(answer: Answer): Promise<Buffer> {
 
 export type WholeAnswer = Answer & { readonly body: Buffer };
 
-/** The answer with its whole body. */
+/** Returns the response with its body fully buffered. */
 export async function whole(asked: Promise<Answer>): Promise<WholeAnswer> {
   const answer = await asked;
   return { ...answer, body: await bytesOf(answer) };

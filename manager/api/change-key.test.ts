@@ -59,13 +59,13 @@ const changes: readonly (readonly [string, unknown?])[] = [
 ];
 
 test.each(changes)(
-  "%s, asked again under its key, is answered as the first time and not done again",
+  "%s returns the first response and is not repeated when retried with the same key",
   async (line, sent) => {
     const first = await change(line, sent);
     expect(first.status).toBeLessThan(300);
     expect(endpoint.manager.commands).toHaveLength(1);
     remember(endpoint.manager.commands[0]);
-    // The object of the change may be gone by now, or changed.
+    // By the time of a retry, the target object may have been changed or removed.
     const tables: readonly TableName[] = ["service", "network", "node", "secret", "config"];
     for (const table of tables) endpoint.manager.tables[table].clear();
     const { headers: _, ...again } = await change(line, sent);
@@ -74,7 +74,7 @@ test.each(changes)(
   },
 );
 
-test("another change under the same key is refused", async () => {
+test("rejects a different request that reuses a key", async () => {
   await change("POST /services/create", body);
   remember(endpoint.manager.commands[0]);
   for (const [line, sent] of [
@@ -90,19 +90,19 @@ test("another change under the same key is refused", async () => {
   expect(endpoint.manager.commands).toHaveLength(1);
 });
 
-test("a key that can be guessed is refused, one on a read is nobody's business", async () => {
+test("rejects a guessable key and ignores a key on a read request", async () => {
   const headers = { "idempotency-key": "1" };
   const reply = await change("POST /services/create", body, headers);
   expect(reply).toMatchObject({ status: 400, value: { message: expect.stringContaining("invalid Idempotency-Key") } });
   expect((await endpoint.get("/services", headers)).status).toBe(200);
 });
 
-test("a change without a key carries none", async () => {
+test("submits no key when the request has none", async () => {
   await change("POST /services/create", body, {});
   expect(endpoint.manager.commands[0]).not.toHaveProperty("key");
 });
 
-test("nobody but the manager that was asked says what was asked of it", async () => {
+test("ignores a request digest sent by the client", async () => {
   const forged = { "idempotency-key": key, "skein-change-digest": "forged" };
   await change("POST /services/create", body, forged);
   expect(endpoint.manager.commands[0]?.key?.digest).toMatch(/^[\w-]{22}$/);
@@ -116,12 +116,12 @@ function losing(code: "NO_LEADER" | "OUTCOME_UNKNOWN"): void {
   };
 }
 
-test("a change that was certainly not done is made at the next leader", async () => {
+test("retries at the next leader when the change was definitely not applied", async () => {
   losing("NO_LEADER");
   expect((await change("POST /services/create", body, {})).status).toBe(201);
 });
 
-test("one that may have been done is asked again under its key, and left to the client without one", async () => {
+test("retries a change with an unknown outcome only if it has an idempotency key", async () => {
   losing("OUTCOME_UNKNOWN");
   expect((await change("POST /services/create", body)).status).toBe(201);
   losing("OUTCOME_UNKNOWN");
@@ -130,7 +130,7 @@ test("one that may have been done is asked again under its key, and left to the 
   expect(reply.headers["retry-after"]).toBeUndefined();
 });
 
-test("who may simply ask again is told so", async () => {
+test("tells the client when a retry is safe", async () => {
   endpoint.node.route = () => {
     throw new SkeinError("NO_LEADER", {});
   };

@@ -5,14 +5,11 @@ import { getStoredResult, type IdempotencyKey } from "../../model/cluster/idempo
 import { type Answer, type Call, type ClusterRoute, empty, json } from "./call.ts";
 import { submittingBy } from "./presumed-leader.ts";
 
-/**
- * The client sends this header with a change. If it sends the same change with the same key again, it gets the first
- * answer.
- */
+/** A client that repeats a write with the same value in this header gets the response to the first attempt. */
 const keyHeader = "idempotency-key";
 /**
- * Sent between managers: the digest of the call as the client sent it. Some calls are changed on their way, for example
- * when a name is looked up first.
+ * Sent between managers. Holds the digest of the client's original request, because some requests are rewritten on the
+ * way, for example to resolve a name.
  */
 const digestHeader = "skein-change-digest";
 
@@ -26,19 +23,19 @@ export function isRead({ method }: Pick<Call, "method">): boolean {
   return method === "GET" || method === "HEAD";
 }
 
-/** Whether the call is a change that managers make only once, however often they get it. */
+/** Whether the call is a write with an idempotency key, which managers apply at most once. */
 export function hasKey(call: Outline): boolean {
   return !isRead(call) && keyHeader in call.headers;
 }
 
-/** Whether the call may reach managers twice without anything being done twice. */
+/** Whether the call can safely reach the managers twice. */
 export function isRepeatable(call: Outline): boolean {
   return isRead(call) || hasKey(call);
 }
 
 /**
- * The client's headers as they are passed on. Only the manager that the client asked may set the digest, so a digest
- * from the client is dropped.
+ * Returns the client's headers with the request digest added. Only the receiving manager may set the digest, so a
+ * client's value is dropped.
  */
 export function withDigest({ method, url, headers, body }: Sent): Call["headers"] {
   const { [digestHeader]: _, ...own } = headers;
@@ -48,8 +45,8 @@ export function withDigest({ method, url, headers, body }: Sent): Call["headers"
 }
 
 /**
- * The route for this call. A change with a key is made once; after that, calls only get its answer. Throws BAD_REQUEST
- * for an invalid key.
+ * Wraps the route so that a write with an idempotency key is applied once, and retries get the stored response. Throws
+ * BAD_REQUEST for an invalid key.
  */
 export function underKey(route: ClusterRoute, call: Call): ClusterRoute {
   const key = isRead(call) ? undefined : keyOf(call);
@@ -57,7 +54,7 @@ export function underKey(route: ClusterRoute, call: Call): ClusterRoute {
   return {
     ...route,
     handle: async (manager, matched) => {
-      // Checked before the route looks for the object of the change, which the first call may have removed.
+      // Checked before the route looks up its target, which the first attempt may have removed.
       const made = getStoredResult(key, manager.view().keyedChange(key.id));
       if (made !== undefined) return answerOf(route, made);
       const keyed = submittingBy(manager, (command, signal) => manager.submit({ ...command, key }, signal));
@@ -70,19 +67,20 @@ function keyOf(call: Sent): IdempotencyKey | undefined {
   const id = call.headers[keyHeader];
   if (id === undefined) return undefined;
   if (!/^[\w.:+/="-]{16,128}$/.test(id)) {
-    const reason = "invalid Idempotency-Key: send 16 to 128 letters, digits or -, chosen at random for each change";
+    const reason =
+      "invalid Idempotency-Key: use 16 to 128 letters, digits or dashes, generated randomly for each change";
     throw new SkeinError("BAD_REQUEST", { reason });
   }
   return { id, digest: call.headers[digestHeader] ?? digestOf(call) };
 }
 
-/** The digest includes the key, so that it does not tell anybody whether two secrets are the same. */
+/** The digest includes the key, so that it cannot reveal whether two secrets are equal. */
 function digestOf({ method, url, headers, body }: Sent): string {
   const head = JSON.stringify([headers[keyHeader], method, url]);
   return createHash("sha256").update(head).update(body).digest("base64url").slice(0, 22);
 }
 
-/** The route's answer to the first call. It follows from the route and from the result of the command. */
+/** Reconstructs the response to the first attempt from the route and the command's stored result. */
 function answerOf({ method, path }: ClusterRoute, { id, warnings }: CommandResult): Answer {
   const noun = path.split("/")[1] ?? "";
   const isPayload = noun === "secrets" || noun === "configs";

@@ -22,7 +22,7 @@ function taskOf(stack: string): Task {
   return { ...task, nodeId: asId("far"), status: { ...task.status, containerId: stack } };
 }
 
-/** Asks as one run of docker's command does. */
+/** Sends the same requests as one invocation of the docker CLI. */
 async function command(name = "Docker-Client/28.2.2 (linux)") {
   const options = {
     socketPath: endpoint.socketPath,
@@ -37,14 +37,14 @@ async function command(name = "Docker-Client/28.2.2 (linux)") {
   };
 }
 
-test("docker stats lists other nodes' tasks, and a docker ps at the same moment does not", async () => {
+test("docker stats lists other nodes' tasks, but a concurrent docker ps does not", async () => {
   const stats = await command();
   await stats.events();
   expect(await (await command()).list()).toEqual([]);
   expect(await stats.list()).toMatchObject([{ Id: "shop" }, { Id: "bank" }]);
 });
 
-test("other programs that ask the same get this node's containers", async () => {
+test("lists only local containers for other clients that send the same requests", async () => {
   const other = await command("Traefik");
   await other.events();
   expect(await other.list()).toEqual([]);

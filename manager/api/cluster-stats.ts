@@ -8,12 +8,18 @@ import { type Answer, type Call, type Here, json, type LocalRoute, whole } from 
 import { listOf } from "./json.ts";
 import { mergeInto } from "./merge.ts";
 
-/** How long after its events `docker stats` may ask for the list. It does so at once. */
+/**
+ * The longest time that `docker stats` may take between subscribing to events and listing containers. In practice it
+ * does so immediately.
+ */
 const listMs = 2_000;
-/** The command holds a connection for each container, and all of them pass through the leader. */
+/**
+ * Limits the remote containers, because the CLI holds a connection for each, and all connections pass through the
+ * leader.
+ */
 const othersMax = 200;
 
-/** A stream of events that may be that of `docker stats`. */
+/** An event stream that may belong to `docker stats`. */
 interface Watch {
   readonly at: number;
   readonly call: Call;
@@ -21,10 +27,10 @@ interface Watch {
 }
 
 /**
- * Lets `docker stats` on a manager show other nodes' tasks, too. The command asks for the same list as `docker ps`, which must
- * stay this node's: scripts remove what it names. They differ in their connections. Each of docker's commands pings first, and
- * sends its next request on that connection. For `stats` that is the endless one for containers' events, so its list alone
- * comes first on a new connection.
+ * Lets `docker stats` on a manager include other nodes' tasks. It requests the same list as `docker ps`, which must
+ * stay local because scripts remove the containers it lists. The two commands differ in how they use connections. Every
+ * docker command pings first and sends its next request on the same connection. For `stats`, that request is the
+ * endless event stream, so only its list request arrives first on a new connection.
  */
 export function withClusterStats(routes: readonly LocalRoute[], clock: Clock): LocalRoute[] {
   const watches = new Set<Watch>();
@@ -79,7 +85,7 @@ function containerOf({ serviceName, slot, nodeId, id, status, spec }: Task): obj
   return { Id: status.containerId, Names, Image: spec.ContainerSpec.Image, State: "running" };
 }
 
-/** Tells the command of other nodes' containers that start and end. */
+/** Sends start and die events for other nodes' containers to `docker stats`. */
 function follow(here: Here, { call, events }: Watch, listed: readonly Task[]): void {
   if (call.signal.aborted) return;
   const shown = new Map<string, string | undefined>(listed.map(({ id, status }) => [id, status.containerId]));

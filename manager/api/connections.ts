@@ -5,27 +5,27 @@ import { type Document, type Leg, legAt, withoutGateway } from "./engine/contain
 import { listOf, memberOf, objectOf, textOf } from "./json.ts";
 import { isOwn, isPrivateGateway, swarmIdOf } from "./network-lookup.ts";
 
-/** A container that exists, with its networks. */
+/** An existing container and its network connections. */
 export interface Container {
   readonly id: string;
   readonly name: string;
   readonly labels: Document;
   readonly isRunning: boolean;
   readonly exposedPorts: Document;
-  /** The DNS servers that it was created with. */
+  /** The DNS servers that the container was created with. */
   readonly dns: readonly unknown[];
   readonly connections: readonly Connection[];
 }
 
 interface Connection extends Leg {
-  /** "" unless the network is the swarm's. */
+  /** The swarm network's ID, or "" for other networks. */
   readonly swarmId: string;
-  /** Skein has made it: it leads to a network of the swarm, or to the container's gateway network. */
+  /** Whether Skein created this connection, either to a swarm network or to the container's gateway network. */
   readonly isSkeins: boolean;
   readonly isInternal: boolean;
 }
 
-/** Reads the engine's description of a container. `networks` are all of the engine's. */
+/** Parses the engine's container inspect response. `networks` lists all of the engine's networks. */
 export function containerFrom(inspected: unknown, networks: readonly unknown[]): Container {
   const endpoints = Object.entries(objectOf(memberOf(memberOf(inspected, "NetworkSettings"), "Networks")));
   return {
@@ -54,8 +54,8 @@ function hasSkeinOptions(endpoint: unknown): boolean {
 }
 
 /**
- * What the engine must do so that a container has the connections of its attachment. A driver can set routes only while
- * it connects, so a connection that becomes the way outside, or ceases to be, is made again.
+ * Returns the connects and disconnects that make a container match its attachment. A driver can set routes only while
+ * connecting, so a connection that gains or loses the default route is recreated.
  */
 export function connectionChanges(
   container: Container,
@@ -85,7 +85,7 @@ function wantedLegs(
   const isAside = hasWayOut || bare.attachments.length === 0;
   return (needsGateway ? networking : bare).attachments.map((one) => {
     if (localDrivers.includes(one.network.driver)) return legAt(one);
-    // At the container's next start, eth0 stays with the network that it has had.
+    // Keeps eth0 on its current network when the container next starts.
     const own = { [connectedOption]: "true", ...(others.length > 0 && { "skein.interface": "eth1" }) };
     return legAt({
       ...one,
@@ -94,7 +94,7 @@ function wantedLegs(
   });
 }
 
-/** All that decides a connection's address and routes. */
+/** Returns a key made of the settings that determine a connection's address and routes. */
 function essenceOf({ network, endpoint }: Leg): string {
   const { "skein.mesh-address": mesh, [defaultRouteOption]: route } = objectOf(endpoint["DriverOpts"]);
   const hasRoutes = mesh !== undefined || network.startsWith("skein_gateway_");

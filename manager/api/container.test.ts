@@ -55,7 +55,7 @@ const onShop = {
   NetworkingConfig: { EndpointsConfig: { shop: { Aliases: ["db"] } } },
 };
 
-test.each(["default", "bridge"])("networks that every engine has are nobody else's: %s", async (network) => {
+test.each(["default", "bridge"])("does not query the managers for the predefined network %s", async (network) => {
   const PortBindings = { "80/tcp": [{ HostIp: "127.0.0.1", HostPort: "8080" }] };
   const NetworkingConfig = { EndpointsConfig: { [network]: { MacAddress: "" } } };
   const reply = await run({ Image: "busybox", HostConfig: { NetworkMode: network, PortBindings }, NetworkingConfig });
@@ -63,7 +63,7 @@ test.each(["default", "bridge"])("networks that every engine has are nobody else
   expect(endpoint.node.attached).toEqual([]);
 });
 
-test("a container gets its address from the managers, and all that tasks have on their networks", async () => {
+test("gives a container an address from the managers and the same network settings as a task", async () => {
   const reply = await run(onShop);
   expect(reply).toMatchObject({ status: 201, value: { Id: "c".repeat(64) } });
   expect(endpoint.node.attached).toEqual([
@@ -107,11 +107,11 @@ test.each(["lan", "idoflan"])(
     const attachments = [{ network, address: "192.168.1.53" }, ...place.networking.attachments];
     endpoint.node.place = () => ({ ...place, networking: { ...place.networking, attachments } });
     const sysctl = { "com.docker.network.endpoint.sysctls": "net.ipv4.conf.IFNAME.arp_notify=1" };
-    // Programs that create a container again send what they have found on the former one.
+    // Tools that recreate a container send the settings of the previous container.
     const copied = { MacAddress: "02:42:0a:00:01:04", DriverOpts: { ...sysctl, "skein.mesh-address": "10.200.1.8" } };
     const EndpointsConfig = { shop: copied, [name]: { MacAddress: "02:00:00:00:00:53", DriverOpts: sysctl } };
     expect((await run({ Image: "busybox", NetworkingConfig: { EndpointsConfig } })).value).toMatchObject({
-      Warnings: ["MacAddress has no effect on shop: on an overlay it follows from the IP address"],
+      Warnings: ["MacAddress has no effect on shop: on an overlay network it is derived from the IP address"],
     });
     expect(endpoint.node.attached[0]?.Networks.map(({ DriverOpts }) => DriverOpts)).toMatchObject([sysctl, sysctl]);
     const [created = "", connected = ""] = endpoint.engine.bodies;
@@ -122,7 +122,7 @@ test.each(["lan", "idoflan"])(
   },
 );
 
-test("what the engine refuses is said in its words, and the place is given back", async () => {
+test("returns the engine's error unchanged and releases the attachment when creation fails", async () => {
   expect(await run({ ...onShop, Image: "absent" })).toMatchObject({
     status: 404,
     value: { message: "No such image: absent" },
@@ -145,13 +145,13 @@ test.each([
   [publishing({ "80/tcp": [{ HostPort: "90-80" }] }), "invalid HostPort for port 80"],
   [publishing({ "0/tcp": [{ HostPort: "80" }] }), "invalid container port"],
   [publishing({ "80/icmp": [{ HostPort: "80" }] }), "use tcp, udp or sctp"],
-])("%j is refused, and nobody is asked", async (body, message) => {
+])("rejects %j without contacting the managers or the engine", async (body, message) => {
   expect(await run(body)).toMatchObject({ status: 400, value: { message: expect.stringContaining(message) } });
   expect(endpoint.node.attached).toEqual([]);
   expect(endpoint.engine.bodies).toEqual([]);
 });
 
-test("beside a network of the engine, that one leads outside and publishes ports", async () => {
+test("uses an engine network for the default route and published ports when the container has one", async () => {
   const EndpointsConfig = { mine: { Aliases: ["own"] }, shop: {} };
   await run({
     ...onShop,
@@ -172,7 +172,7 @@ test("beside a network of the engine, that one leads outside and publishes ports
   });
 });
 
-test("an engine that takes one network at a time gets them one after the other", async () => {
+test("connects networks one at a time when the engine accepts only one at creation", async () => {
   endpoint.engine.networks.push({ Name: "other", Id: "f".repeat(64) });
   const EndpointsConfig = { mine: {}, other: { Aliases: ["b"] } };
   await run({ Image: "busybox", HostConfig: { NetworkMode: "other" }, NetworkingConfig: { EndpointsConfig } });
@@ -184,7 +184,7 @@ test("an engine that takes one network at a time gets them one after the other",
   });
 });
 
-test("a container whose second network fails is not left behind", async () => {
+test("removes the container when connecting its second network fails", async () => {
   endpoint.engine.replyTo = (path) => {
     if (path.includes("/containers/create")) return { status: 201, value: { Id: "c1" } };
     return path.includes("/connect") ? { status: 404, value: { message: "network shop not found" } } : undefined;
@@ -194,13 +194,13 @@ test("a container whose second network fails is not left behind", async () => {
   expect(endpoint.node.detached).toEqual([place.id]);
 });
 
-test("containers on the engine's own networks are the engine's business", async () => {
+test("passes containers that use only engine networks straight to the engine", async () => {
   const body = { Image: "busybox", HostConfig: { NetworkMode: "bridge" } };
   expect(await run(body)).toMatchObject({ status: 201 });
   expect(JSON.parse(endpoint.engine.bodies[0] ?? "")).toEqual(body);
 });
 
-test("a network that nobody has is the engine's to speak of", async () => {
+test("lets the engine report an unknown network", async () => {
   endpoint.node.place = () => {
     throw new SkeinError("NOT_FOUND", { kind: "network", name: "shop" });
   };
@@ -208,14 +208,14 @@ test("a network that nobody has is the engine's to speak of", async () => {
   expect(JSON.parse(endpoint.engine.bodies[0] ?? "")).toEqual(onShop);
 });
 
-test("the start of the id of an engine's network is not the managers' matter", async () => {
+test("does not query the managers for an ID prefix of an engine network", async () => {
   const PortBindings = { "80/tcp": [{ HostIp: "127.0.0.1", HostPort: "8080" }] };
   const reply = await run({ Image: "busybox", HostConfig: { NetworkMode: "eeeee", PortBindings } });
   expect(reply.status).toBe(201);
   expect(endpoint.node.attached).toEqual([]);
 });
 
-test("without a leader nothing is connected, and the answer says what to check", async () => {
+test("connects nothing and explains what to check when there is no leader", async () => {
   endpoint.engine.replyTo = (path) =>
     path.endsWith("/json") ? { status: 200, value: { Id: "c1", Name: "/box" } } : undefined;
   endpoint.node.place = () => {
@@ -223,7 +223,7 @@ test("without a leader nothing is connected, and the answer says what to check",
   };
   expect(await endpoint.post("/v1.41/networks/shop/connect", { Container: "box" })).toMatchObject({
     status: 503,
-    value: { message: expect.stringContaining("networks of box now; check that it has a leader") },
+    value: { message: expect.stringContaining("networks of box; check that the swarm has a leader") },
   });
   expect(endpoint.engine.requests.filter((request) => request.startsWith("POST"))).toEqual([]);
 });

@@ -4,7 +4,7 @@ import { ownerLabel } from "../rights/stack-owner.ts";
 import type { CommittedChange, SwarmEvent } from "./port.ts";
 import { hostnameOf } from "./rows.ts";
 
-/** The event that Docker clients get for a committed change; undefined if Docker has none. */
+/** Converts a committed change to a Docker event. Returns undefined if Docker has no such event. */
 export function convertEvent(committed: CommittedChange): SwarmEvent | undefined {
   const { change, at, by } = committed;
   const described = describe(committed);
@@ -35,7 +35,7 @@ function describe({ change, before, by }: CommittedChange): Described | undefine
     case "keyedChange":
       return undefined;
     case "cluster":
-      // Managers keep more in this row than the settings, and change it by themselves.
+      // This row also holds internal state that managers update automatically. Only user changes produce an event.
       return by === undefined
         ? undefined
         : compare(
@@ -58,7 +58,7 @@ function describe({ change, before, by }: CommittedChange): Described | undefine
     case "network": {
       const name = ({ spec }: Rows["network"]): string => spec.Name;
       const described = compare("network", pair(change, before), name, () => ({}));
-      // Users cannot change a network: its row changes only as addresses are given out.
+      // Users cannot update a network. Its row changes only when addresses are allocated.
       return described?.action === "update" ? undefined : described;
     }
     case "secret":
@@ -81,13 +81,13 @@ function pair<Table extends TableName>(
   change: { readonly table: Table; readonly row?: Rows[Table] },
   before: CommittedChange["before"],
 ): Pair<Rows[Table]> {
-  // ManagerPort gives the row before the change, which is of the same table.
+  // The cast is safe because the previous row is always from the same table.
   return { before: before as Rows[Table] | undefined, after: change.row };
 }
 
 /**
- * Describes the change of a row. Clients no longer see a row whose removal was asked for: they get the remove event
- * then, and none when the row is deleted.
+ * Describes a row change as an event. A row is hidden from clients once its removal is requested, so the remove event
+ * is sent then and not when the row is deleted.
  */
 function compare<Row extends object>(
   type: SwarmEvent["Type"],
@@ -110,7 +110,7 @@ function compare<Row extends object>(
   };
 }
 
-/** The stack's label, by which events can be filtered as those of containers can. */
+/** Returns the stack labels, so that swarm events can be filtered by stack like container events. */
 function stackOf(row: object): Record<string, string> {
   const labels = "spec" in row ? (row as Rows["service"]).spec.Labels : {};
   return Object.fromEntries(

@@ -4,7 +4,7 @@ import { laxFlag } from "./http/query.ts";
 import type { LogOrigin, LogRecord } from "./port.ts";
 
 export interface LogFormat {
-  /** Whether each line is in a frame whose header tells the stream. A terminal's output has no frames. */
+  /** Whether each line is framed with a header that identifies its stream. TTY output is not framed. */
   readonly framed: boolean;
   readonly timestamps: boolean;
   readonly details: boolean;
@@ -21,7 +21,9 @@ export function logHeaders({ minor }: Call, { framed }: LogFormat): Readonly<Rec
   return { "content-type": `application/vnd.docker.${framed && minor >= 42 ? "multiplexed-stream" : "raw-stream"}` };
 }
 
-/** One log record as bytes of Docker's log stream: timestamp, then details, then text. Empty for a record that clients do not see. */
+/**
+ * Encodes a log record in Docker's log stream format: timestamp, details, text. Returns no bytes for internal records.
+ */
 export function convertLog(record: LogRecord, format: LogFormat): Uint8Array {
   switch (record.kind) {
     case "line":
@@ -45,7 +47,7 @@ function convertLine({ stream, timestamp, text }: TimedLine, details: string, fo
   return frame(streams[stream], Buffer.concat([Buffer.from(prefix), text]), format);
 }
 
-/** The details of a line. `docker service logs` cannot print a line without these three, sorted by key. */
+/** Formats a line's details. `docker service logs` requires these three keys, in sorted order. */
 function detailsOf(line: LogOrigin): string {
   return [
     ["com.docker.swarm.node.id", line.nodeId],

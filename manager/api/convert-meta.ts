@@ -3,7 +3,7 @@ import type { Instant } from "../../base/clock.ts";
 import type * as answer from "../../model/api/responses.ts";
 import type { Meta } from "../../model/cluster/meta.ts";
 
-/** The members that every swarm object of Docker's API begins with. */
+/** Returns the fields common to all swarm objects in Docker's API. */
 export function convertMeta(id: string, meta: Meta): answer.Meta {
   return {
     ID: id,
@@ -13,12 +13,12 @@ export function convertMeta(id: string, meta: Meta): answer.Meta {
   };
 }
 
-/** The id of the object that a command has created. */
+/** Returns the ID of the object that a command created. */
 export function madeId(id: string | undefined): string {
-  return assertPresent(id, "a command that makes something answers its id");
+  return assertPresent(id, "the ID of the created object");
 }
 
-/** Without warnings, Docker answers null, not an empty list. */
+/** Docker returns null rather than an empty list when there are no warnings. */
 export function convertWarnings(warnings: readonly string[]): answer.Warnings {
   return { Warnings: warnings.length === 0 ? null : warnings };
 }
@@ -28,17 +28,17 @@ type Members<Answer> = {
 };
 
 /**
- * The answer without its undefined members. Every member has to be passed, even one that is often undefined, so that
- * the compiler finds those that are forgotten here, or have another name in model/api/responses.ts.
+ * Builds a response object without its undefined fields. Even optional fields must be passed, so that the compiler
+ * catches fields that are missing or misspelled.
  */
 export function answerOf<Answer extends object>(members: Members<Answer>): Answer {
   const given: Record<string, unknown> = {};
-  // Without Object.entries, which is slower: this runs for every task of a long list.
+  // Avoids the slower Object.entries, because this runs for every task in a long list.
   for (const name in members) if (members[name] !== undefined) given[name] = members[name];
-  return given as Answer; // Only optional members can be undefined.
+  return given as Answer; // The cast is safe because only optional fields can be undefined.
 }
 
-/** RFC 3339 as Go prints it: no trailing zeros in the fraction. */
+/** Formats a time as RFC 3339 like Go does, without trailing zeros in the fraction. */
 export function rfc3339(at: Instant): string {
   return new Date(at).toISOString().replace(/\.?0*Z$/, "Z");
 }
@@ -47,7 +47,7 @@ export function rfc3339IfAny(at: Instant | undefined): string | undefined {
   return at === undefined ? undefined : rfc3339(at);
 }
 
-/** Docker's "no time". */
+/** Go's zero time, which Docker uses for an unset timestamp. */
 export const noTime = "0001-01-01T00:00:00Z";
 
 /** The option under which container and network drivers see a network's VXLAN identifier. */

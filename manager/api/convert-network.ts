@@ -4,9 +4,7 @@ import { getVni } from "../../model/network/encryption.ts";
 import type { Network } from "../../model/network/network.ts";
 import { rfc3339, vniOption } from "./convert-meta.ts";
 
-/**
- * A network of the swarm as Docker's API shows it. `containers` are those of the asked node, as its engine shows them.
- */
+/** Converts a swarm network to Docker's API format. `containers` comes from the receiving node's engine. */
 export function convertNetwork(network: Network, containers: unknown = {}): answer.Network {
   const { spec } = network;
   const asked = [...getIpv4Pools(network).map((_, at) => getIpamConfigs(spec, 4)[at]), ...getIpamConfigs(spec, 6)];

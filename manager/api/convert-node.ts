@@ -8,7 +8,7 @@ export interface ManagerState {
   readonly reachable: boolean;
 }
 
-/** A node as Docker's API shows it; `state` is what the leader knows of it as a manager. */
+/** Converts a node to Docker's API format. `state` is the leader's view of the node if it is a manager. */
 export function convertNode(node: Node, state: ManagerState | undefined): answer.Node {
   const { manager, status, spec } = node;
   return answerOf<answer.Node>({
@@ -67,7 +67,7 @@ export function convertTls(tls: NonNullable<NodeDescription["tls"]>): answer.Tls
   };
 }
 
-/** Docker shows a node's address without port. */
+/** Strips the port, because Docker shows node addresses without it. */
 function hostOf(address: string): string {
   return /^(\d+(?:\.\d+){3}):\d+$/.exec(address)?.[1] ?? address;
 }

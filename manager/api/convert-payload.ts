@@ -2,7 +2,7 @@ import type * as answer from "../../model/api/responses.ts";
 import type { Config, Secret } from "../../model/service/secret.ts";
 import { convertMeta } from "./convert-meta.ts";
 
-/** A secret without its data, which the API never shows. */
+/** Converts a secret to Docker's API format. The API never returns a secret's data. */
 export function convertSecret(secret: Secret): answer.SecretOrConfig {
   const { Data: _, ...spec } = secret.spec;
   return { ...convertMeta(secret.id, secret.meta), Spec: spec };

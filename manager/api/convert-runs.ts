@@ -3,7 +3,7 @@ import type { JobRun } from "../../model/service/job-run.ts";
 import type { Service } from "../../model/service/service.ts";
 import { answerOf, rfc3339, rfc3339IfAny } from "./convert-meta.ts";
 
-/** The runs of a scheduled job, oldest first. A run that waits for the previous one to end comes last. */
+/** Returns the runs of a scheduled job, oldest first. A queued run comes last. */
 export function convertRuns({ runs }: Service): readonly answer.JobRun[] {
   const past = (runs?.history ?? []).map(convertRun);
   return runs?.queued === undefined ? past : [...past, { Due: rfc3339(runs.queued), Outcome: "queued" }];

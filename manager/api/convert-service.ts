@@ -13,13 +13,13 @@ import { convertTaskSpec } from "./convert-task.ts";
 export interface ServiceOptions {
   /** Fill in Docker's defaults where the user gave no value. */
   readonly insertDefaults?: boolean;
-  /** The last update changed nothing. Docker then shows the same spec as the previous one, too. */
+  /** Whether the last update was a no-op. Docker then reports the current spec as the previous spec too. */
   readonly wasAskedAgain?: boolean;
-  /** The service's tasks, when the counts were asked for. */
+  /** The service's tasks. Set only if the client requested task counts. */
   readonly tasks?: Iterable<Task>;
 }
 
-/** A service as Docker's API shows it. */
+/** Converts a service to Docker's API format. */
 export function convertService(service: Service, options: ServiceOptions = {}): answer.Service {
   const show = (spec: ServiceSpec): ServiceSpec => {
     const moved = withTaskNetworks(spec);
@@ -76,15 +76,15 @@ function convertJob(service: Service): answer.JobStatus | undefined {
 }
 
 /**
- * The status of a completed update, for a stopped service and for a job between two runs: there the docker CLI would
- * otherwise wait for tasks that do not come.
+ * Reports a completed update for a stopped service and for a job between runs. Otherwise the docker CLI would wait
+ * forever for tasks to start.
  */
 function restOf({ spec, runs }: Service): answer.UpdateStatus | undefined {
   if (isStopped(spec)) return { State: "completed", Message: "the service is stopped" };
   if (runs === undefined || findActiveRun(runs) !== undefined) return undefined;
   const next = runs.due === undefined ? "" : ` at ${rfc3339(runs.due)}`;
   const isSuspended = parseSchedule(spec.Labels)?.suspend === true;
-  const Message = isSuspended ? "its schedule is suspended" : `waiting for its next run${next}`;
+  const Message = isSuspended ? "the schedule is suspended" : `waiting for its next run${next}`;
   return { State: "completed", Message };
 }
 
@@ -92,7 +92,7 @@ function nextExecutionOf({ spec, runs }: Service): string | undefined {
   return parseSchedule(spec.Labels)?.suspend === false ? rfc3339IfAny(runs?.due) : undefined;
 }
 
-/** The counts of `docker service ls`: of a job only the current iteration counts. */
+/** Counts tasks for `docker service ls`. For a job, only the current iteration is counted. */
 export function countTasks(service: Service, tasks: Iterable<Task>): answer.TaskCounts {
   const mode = getMode(service.spec.Mode);
   const isJob = mode.kind === "replicated-job" || mode.kind === "global-job";
@@ -112,7 +112,7 @@ export function countTasks(service: Service, tasks: Iterable<Task>): answer.Task
         );
     }
   };
-  // Each slot or node counts once: a task on a lost node may have completed as well as its replacement.
+  // Counts each slot or node once, because both a task on a failed node and its replacement may have completed.
   const completed = (): number => {
     const complete = isJob ? counted.filter((task) => task.status.state === "complete") : [];
     return new Set(complete.map((task) => placeOf(mode.kind, task))).size;
@@ -124,7 +124,7 @@ export function countTasks(service: Service, tasks: Iterable<Task>): answer.Task
   };
 }
 
-/** The slot, or for global jobs the node, that a job's task completes. */
+/** Returns the slot of a replicated job's task, or the node of a global job's task. */
 function placeOf(kind: Mode["kind"], task: Task): string | number | undefined {
   return kind === "replicated-job" ? task.slot : task.nodeId;
 }

@@ -6,7 +6,7 @@ import type { Node } from "../../model/node/node.ts";
 import { convertMeta } from "./convert-meta.ts";
 import { convertTls } from "./convert-node.ts";
 
-/** The cluster as `/info` shows it; `GET /swarm` adds the join tokens. */
+/** Converts the cluster to the format of `/info`. `GET /swarm` adds the join tokens. */
 export function convertCluster(cluster: Cluster, nodes: Iterable<Node>): answer.Cluster {
   return {
     ...convertMeta(cluster.id, cluster.meta),
@@ -19,15 +19,15 @@ export function convertCluster(cluster: Cluster, nodes: Iterable<Node>): answer.
   };
 }
 
-/** The cluster with its join tokens, which only users of managers may see. */
+/** Like convertCluster, but includes the join tokens, which only manager API clients may see. */
 export function convertSwarm(cluster: Cluster, nodes: Iterable<Node>): answer.Swarm {
   const { worker, manager } = cluster.joinTokens;
   return { ...convertCluster(cluster, nodes), JoinTokens: { Worker: worker, Manager: manager } };
 }
 
 /**
- * The root that nodes trust, and the one whose certificates they are to have: another one while the root changes. The issuer's subject is
- * known from nodes that have such a certificate, because clients compare the bytes.
+ * Returns the trusted root CA and the issuer of new node certificates. The two differ during a CA rotation. The
+ * issuer's subject is copied from a node that has such a certificate, because clients compare the raw bytes.
  */
 function tlsOf(cluster: Cluster, nodes: Iterable<Node>): Partial<answer.TlsInfo> {
   const TrustRoot = cluster.rootCa.certificate;
@@ -39,7 +39,10 @@ function tlsOf(cluster: Cluster, nodes: Iterable<Node>): Partial<answer.TlsInfo>
   return { TrustRoot, ...(issuerPublicKey !== undefined && { CertIssuerPublicKey: issuerPublicKey }) };
 }
 
-/** Undefined for what is no certificate. Only for display: whoever uses the certificate checks it. */
+/**
+ * Returns undefined for an invalid certificate. The result is only for display; the certificate is validated where it
+ * is used.
+ */
 function publicKeyOf(certificate: string): string | undefined {
   try {
     return new X509Certificate(certificate).publicKey.export({ type: "spki", format: "der" }).toString("base64");

@@ -13,19 +13,19 @@ import { answerOf, convertMeta, rfc3339, vniOption } from "./convert-meta.ts";
 import type { IngressLookup } from "./ingress-attachment.ts";
 
 interface Surroundings {
-  /** Finds the rows that attachments name. */
+  /** Looks up the network of an attachment. */
   readonly networkOf: (id: NetworkId) => Network | undefined;
   readonly ingressOf?: IngressLookup;
   readonly now: Instant;
 }
 
-/** A task as Docker's API shows it. */
+/** Converts a task to Docker's API format. */
 export function convertTask(task: Task, { networkOf, ingressOf, now }: Surroundings): answer.Task {
   const ingress = ingressOf?.(task);
   const attachments = (ingress === undefined ? task.attachments : [ingress]).flatMap((attachment) => {
     const network = networkOf(attachment.networkId);
     if (network === undefined) return [];
-    const { address } = attachment; // Empty on an engine's own network, which clients cannot parse.
+    const { address } = attachment; // The address is empty on an engine-local network. It is then omitted, because clients cannot parse an empty address.
     const ipv6 = attachment.ipv6Address && { IPv6Addresses: [attachment.ipv6Address] };
     return [{ Network: convertAttached(network), ...(address !== "" && { Addresses: [address] }), ...ipv6 }];
   });
@@ -45,8 +45,8 @@ export function convertTask(task: Task, { networkOf, ingressOf, now }: Surroundi
 }
 
 /**
- * Leaves out nameservers that are not IP addresses. Older versions stored them, and one makes Go clients reject the
- * whole list.
+ * Omits nameservers that are not IP addresses. Older versions stored such values, and a single one makes Go clients
+ * reject the whole list.
  */
 export function convertTaskSpec(spec: TaskSpec): TaskSpec {
   const { DNSConfig } = spec.ContainerSpec;
@@ -56,8 +56,9 @@ export function convertTaskSpec(spec: TaskSpec): TaskSpec {
 }
 
 /**
- * The desired state that clients see. Clients count tasks with the desired state "running" as able to answer. So a task
- * whose node is down is shown as "shutdown" while it is replaced, although it is kept if the node returns with it.
+ * Returns the desired state to report. Clients assume that a task with the desired state "running" can serve traffic. A
+ * task on a down node is therefore reported as "shutdown" while it is being replaced, even though it is kept if the
+ * node returns.
  */
 export function shownDesired({ desiredState, away, status, serviceLabels }: Task, now: Instant): DesiredState {
   if (away === undefined || isTerminal({ status }) || desiredState === "remove") return desiredState;
@@ -67,7 +68,7 @@ export function shownDesired({ desiredState, away, status, serviceLabels }: Task
 
 function convertStatus(task: Task, now: Instant): answer.TaskStatus {
   const { status } = task;
-  // A task that has exited holds no process id and no ports, although its row keeps the values of its last report.
+  // An exited task has no PID or ports, although its row keeps the last reported values.
   const { hostPorts = [], pid = 0 } = isTerminal(task) ? {} : status;
   const error = retryText(task, now) ?? ((status.error ?? "") === "" ? waitOf(task, now) : status.error);
   // Docker's clients show a task's error, but not its message.
@@ -86,7 +87,9 @@ function convertStatus(task: Task, now: Instant): answer.TaskStatus {
   });
 }
 
-/** For a task that failed before its start time: the managers try its slot again at that time. */
+/**
+ * Returns the restart message for a task that failed before its start time. The managers retry its slot at that time.
+ */
 function retryText({ desiredState, status, startAfter = 0, restart, away }: Task, now: Instant): string | undefined {
   const isTried = isTerminal({ status }) && away === undefined && desiredState === "ready" && startAfter > now;
   if (!isTried) return undefined;
@@ -94,19 +97,19 @@ function retryText({ desiredState, status, startAfter = 0, restart, away }: Task
   return `restarting in ${formatWaitTime(startAfter - now)}, attempt ${attempt}: ${status.error ?? status.message}`;
 }
 
-/** What a task waits for. It goes into the error field, because lists of tasks show that. */
+/** Explains why a task is waiting. The text goes into the error field, because task lists show that field. */
 function waitOf(
   { desiredState, status, startAfter = 0, restart, away, serviceLabels }: Task,
   now: Instant,
 ): string | undefined {
   if (isTerminal({ status })) return undefined;
-  if (away !== undefined) return `its node is down for ${formatWaitTime(now - away)}; whether it runs is not known`;
+  if (away !== undefined) return `node has been down for ${formatWaitTime(now - away)}; task state is unknown`;
   if (desiredState !== "ready") return undefined;
   if (restart !== undefined && startAfter > now) {
     return `restarting in ${formatWaitTime(startAfter - now)}, attempt ${restart.attempt}: ${restart.error}`;
   }
   const isFenced = parseOnLost(serviceLabels).kind === "fence" && startAfter <= now;
-  return isFenced ? "waiting until the task before it is known to have stopped" : undefined;
+  return isFenced ? "waiting for confirmation that the previous task has stopped" : undefined;
 }
 
 function convertAttached(network: Network): answer.AttachedNetwork {

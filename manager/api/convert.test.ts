@@ -18,12 +18,12 @@ test.each([
   [1_230, "1970-01-01T00:00:01.23Z"],
   [10_005, "1970-01-01T00:00:10.005Z"],
   [100_000, "1970-01-01T00:01:40Z"],
-])("%d is %s", (instant, text) => {
+])("formats %d as %s", (instant, text) => {
   expect(rfc3339(instant)).toBe(text);
 });
 
-describe("a service", () => {
-  test("as small as it can be", () => {
+describe("service conversion", () => {
+  test("converts a minimal service", () => {
     expect(convertService(web)).toEqual({
       ID: web.id,
       ...meta,
@@ -32,7 +32,7 @@ describe("a service", () => {
     });
   });
 
-  test("with everything", () => {
+  test("converts a service with every field set", () => {
     const port = { Protocol: "tcp", TargetPort: 80, PublishedPort: 30000, PublishMode: "ingress" } as const;
     const shown = convertService({
       ...web,
@@ -50,11 +50,11 @@ describe("a service", () => {
     expect(JSON.stringify(shown)).not.toContain("registryAuth");
   });
 
-  test("credentials are never shown", () => {
+  test("never includes registry credentials", () => {
     expect(JSON.stringify(convertService({ ...web, registryAuth: "hidden" }))).not.toContain("hidden");
   });
 
-  test("networks of its tasks, wherever an older client put them", () => {
+  test("reports networks in the task template, even if an older client set them on the service", () => {
     const [old, Networks] = [sample.spec("web", { Networks: [{ Target: "net1" }] }), [{ Target: "net1" }]];
     const { Spec, PreviousSpec } = convertService({ ...web, spec: old, previousSpec: old });
     for (const shown of [Spec, PreviousSpec]) {
@@ -63,7 +63,7 @@ describe("a service", () => {
     }
   });
 
-  test("no nameserver that is no address, though one may be stored: Go clients would read no service at all", () => {
+  test("omits stored nameservers that are not IP addresses, which Go clients cannot parse", () => {
     const spec = sample.spec("web");
     const container = { ...spec.TaskTemplate.ContainerSpec, DNSConfig: { Nameservers: ["dns.lan", "9.9.9.9"] } };
     const stored = { ...spec, TaskTemplate: { ...spec.TaskTemplate, ContainerSpec: container } };
@@ -78,7 +78,7 @@ describe("a service", () => {
     });
   });
 
-  test("defaults, where they are asked for and nothing was said", () => {
+  test("fills unset fields with defaults when requested", () => {
     const { Spec: spec } = convertService(web, { insertDefaults: true });
     const update = {
       Parallelism: 1,
@@ -104,10 +104,10 @@ describe("a service", () => {
   });
 });
 
-describe("counts", () => {
+describe("task counts", () => {
   const status = (state: "running" | "complete" | "failed") => ({ state, timestamp: 0, message: "" });
 
-  test("of a global service: what is wanted is what has a task", () => {
+  test("derives a global service's desired count from its tasks", () => {
     const service = { ...web, spec: sample.spec("web", { Mode: { Global: {} } }) };
     const tasks = [
       sample.task("t1", service),
@@ -121,7 +121,7 @@ describe("counts", () => {
     expect(countTasks(service, [...tasks, ended])).toEqual(countTasks(service, tasks));
   });
 
-  test("of jobs: this iteration only", () => {
+  test("counts only the current iteration of a job", () => {
     const job = {
       ...web,
       spec: sample.spec("job", { Mode: { ReplicatedJob: { MaxConcurrent: 2, TotalCompletions: 5 } } }),
@@ -142,8 +142,8 @@ describe("counts", () => {
   });
 });
 
-describe("a task", () => {
-  test("with its networks", () => {
+describe("task conversion", () => {
+  test("includes network attachments", () => {
     const network = sample.network("net1", "shop");
     const attachments = [
       { networkId: network.id, address: "10.0.1.3/24", aliases: [] },
@@ -190,14 +190,14 @@ describe("a task", () => {
     });
   });
 
-  test("on a network of the engines has no address there", () => {
+  test("omits the address on an engine-local network", () => {
     const host = sample.network("net1", "host", { kind: "predefined", subnet: "", gateway: "" });
     const attachments = [{ networkId: host.id, address: "", aliases: [] }];
     const shown = convertTask(sample.task("t1", web, { attachments }), { networkOf: () => host, now: sample.at });
     expect(shown["NetworksAttachments"]).toEqual([{ Network: expect.objectContaining({ ID: "net1" }) }]);
   });
 
-  test("of a global service has no slot; before it is placed, no node; failed, its error and exit code", () => {
+  test("omits the slot of a global task and the node of an unassigned task, and includes a failed task's error and exit code", () => {
     const { nodeId: _, ...unplaced } = sample.task("t1", web, {
       slot: 0,
       status: { state: "failed", timestamp: 0, message: "started", error: "boom", exitCode: 3 },
@@ -211,7 +211,7 @@ describe("a task", () => {
   });
 
   test.each(["running", "complete", "failed", "shutdown"] as const)(
-    "has a process id and host ports only while it runs: %s",
+    "includes the PID and host ports only while the task runs: %s",
     (state) => {
       const hostPorts = [{ Protocol: "tcp", TargetPort: 80, PublishedPort: 32768, PublishMode: "host" }] as const;
       const status = { state, timestamp: 0, message: "", containerId: "c0ffee", pid: 42, hostPorts };
@@ -247,19 +247,22 @@ test.each([
   [{ away: sample.at - 30_000 }, { "skein.lost-after": "30s" }, "shutdown"],
   [{ away: sample.at - 30_000 }, { "skein.on-lost": "keep" }, "running"],
   [{ away: sample.at - 30_000 }, { "skein.on-lost": "fence" }, "running"],
-] as const)("a task that is replaced because its node is down is shown as stopped: %j %j", (part, labels, shown) => {
-  const task = sample.task("t1", web, { ...part, serviceLabels: labels });
-  expect(convertTask(task, { networkOf: () => undefined, now: sample.at })["DesiredState"]).toBe(shown);
-});
+] as const)(
+  "reports a task as shut down while it is replaced because its node is down: %j %j",
+  (part, labels, shown) => {
+    const task = sample.task("t1", web, { ...part, serviceLabels: labels });
+    expect(convertTask(task, { networkOf: () => undefined, now: sample.at })["DesiredState"]).toBe(shown);
+  },
+);
 
 test.each([
   [{}, "restarting in 2m40s, attempt 6: task: non-zero exit (1)"],
   [{ startAfter: sample.at }, undefined],
   [{ desiredState: "running" }, undefined],
-  [{ desiredState: "running", away: sample.at - 20_000 }, "its node is down for 20s; whether it runs is not known"],
+  [{ desiredState: "running", away: sample.at - 20_000 }, "node has been down for 20s; task state is unknown"],
   [
     { startAfter: sample.at, serviceLabels: { "skein.on-lost": "fence" } },
-    "waiting until the task before it is known to have stopped",
+    "waiting for confirmation that the previous task has stopped",
   ],
   [{ status: over, away: sample.at - 20_000 }, undefined],
   [
@@ -267,16 +270,16 @@ test.each([
     "restarting in 2m40s, attempt 7: No such image: nix",
   ],
   [{ status: { state: "pending", timestamp: 0, message: "", error: "no suitable node" } }, "no suitable node"],
-] as const)("a task that waits after failures says how long, and why: %j", (part, Err) => {
+] as const)("reports the restart delay and the last error of a failing task: %j", (part, Err) => {
   const restart = { attempt: 6, error: "task: non-zero exit (1)" };
   const status = { state: "ready", timestamp: 0, message: "prepared" } as const;
   const waiting = { desiredState: "ready", startAfter: sample.at + 159_500, restart, status, ...part } as const;
   const shown = convertTask(sample.task("t1", web, waiting), { networkOf: () => undefined, now: sample.at });
-  expect((shown["Status"] as Record<string, unknown>)["Err"]).toBe(Err); // A task's answer has a status.
+  expect((shown["Status"] as Record<string, unknown>)["Err"]).toBe(Err); // The cast is safe because a converted task always has a status.
 });
 
-describe("a node", () => {
-  test("a worker has no manager status; an address has no port", () => {
+describe("node conversion", () => {
+  test("omits the manager status of a worker and the port of its address", () => {
     const shown = convertNode(
       sample.node("n1", "one", { status: { state: "down", message: "heartbeat failure", address: "10.0.0.1:4242" } }),
       undefined,
@@ -299,13 +302,13 @@ describe("a node", () => {
     ],
     [{ leader: false, reachable: false }, { Reachability: "unreachable" }],
     [undefined, { Reachability: "unknown" }],
-  ])("a manager known as %j", (state, status) => {
+  ])("reports the reachability of a manager in state %j", (state, status) => {
     const node = sample.node("n1", "one", { manager: { raftId: 1, address: "10.0.0.1:2377" } });
     expect(convertNode(node, state)["ManagerStatus"]).toEqual({ ...status, Addr: "10.0.0.1:2377" });
   });
 });
 
-test("a network shows the subnet that it got", () => {
+test("reports the subnet allocated to a network", () => {
   expect(
     convertNetwork(sample.network("net1", "shop", { spec: { Options: { "com.docker.network.driver.mtu": "1400" } } })),
   ).toEqual({
@@ -328,8 +331,8 @@ test("a network shows the subnet that it got", () => {
   });
 });
 
-describe("an event", () => {
-  test("tells what changed in a service", () => {
+describe("event conversion", () => {
+  test("includes the changed fields of a service", () => {
     const before = { ...web, updateStatus: { state: "updating", startedAt: 0, message: "" } } as const;
     const row = sample.service(web.id, sample.spec("web", { Mode: { Replicated: { Replicas: 5 } } }));
     expect(convertEvent({ change: { table: "service", id: web.id, row }, before, at: 0 })).toMatchObject({
@@ -346,7 +349,7 @@ describe("an event", () => {
     });
   });
 
-  test("tells a node's state and availability", () => {
+  test("includes a node's state and availability", () => {
     const before = sample.node("n1", "one");
     const row = sample.node("n1", "one", {
       status: { ...before.status, state: "down" },
@@ -361,7 +364,7 @@ describe("an event", () => {
     });
   });
 
-  test("of a removal comes once: when it is asked", () => {
+  test("emits a single remove event, when the removal is requested", () => {
     const removed = { ...web, removedAt: 5 };
     expect(convertEvent({ change: { table: "service", id: web.id, row: removed }, before: web, at: 5 })?.Action).toBe(
       "remove",
@@ -369,20 +372,20 @@ describe("an event", () => {
     expect(convertEvent({ change: { table: "service", id: web.id }, before: removed, at: 6 })).toBeUndefined();
   });
 
-  test("of a network that gives out an address there is none", () => {
+  test("emits no event when a network allocates an address", () => {
     const before = sample.network("net1", "shop");
     const row = { ...before, nextHost: before.nextHost + 1 };
     expect(convertEvent({ change: { table: "network", id: "net1", row }, before, at: 0 })).toBeUndefined();
     expect(convertEvent({ change: { table: "network", id: "net1", row }, at: 0 })?.Action).toBe("create");
   });
 
-  test("of a task there is none", () => {
+  test("emits no event for a task", () => {
     const row = sample.task("t1", web);
     expect(convertEvent({ change: { table: "task", id: "t1", row }, at: 0 })).toBeUndefined();
   });
 });
 
-test("clients are told why a task waits, and nothing of what managers note beside it", () => {
+test("reports why a task is pending without exposing internal scheduler fields", () => {
   const error = "no suitable node (host-mode port already in use on 1 node)";
   const status = { state: "pending", timestamp: sample.at, message: "pending task scheduling", error } as const;
   const shown = [status, { ...status, blocked: { kind: "noNode", filters: ["hostPort"], error } } as const].map((one) =>

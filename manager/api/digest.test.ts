@@ -19,7 +19,7 @@ const work = (Image: string) => ({
   },
 });
 
-/** Updates a service from one image to another; returns the task template that the leader gets. */
+/** Updates a service to another image and returns the task template that the leader receives. */
 async function updated(stored: string, asked: string, query = ""): Promise<unknown> {
   endpoint.manager.put("service", sample.service("aaa1aaaaaaaaaaaaaaaaaaaaa", sample.spec("web", work(stored))));
   const body = { ...sample.spec("web"), ...work(asked) };
@@ -33,7 +33,7 @@ test.each([
   ["its tag has moved", `busybox:latest@${former}`, "busybox"],
   ["the tag is another", `busybox:1@${former}`, "busybox:latest"],
   ["the tag is another name for the same", `busybox:1@${busyboxDigest}`, "busybox:latest"],
-])("a service that is pinned stays so when a client names a tag alone: %s", async (_, stored, asked) => {
+])("keeps a service pinned to a digest when the client sends only a tag: %s", async (_, stored, asked) => {
   expect(await updated(stored, asked)).toMatchObject({
     ContainerSpec: { Image: `busybox:latest@${busyboxDigest}` },
     Placement: { Constraints: ["node.role==worker"], Platforms: [{ Architecture: "amd64", OS: "linux" }] },
@@ -45,11 +45,11 @@ test.each([
   ["the service was never pinned", "busybox:1", "busybox:latest", ""],
   ["the client has pinned it", `busybox:latest@${busyboxDigest}`, `busybox:latest@${former}`, ""],
   ["it is a rollback", `busybox:latest@${former}`, "busybox:latest", "&rollback=previous"],
-])("an update goes on as it came where %s", async (_, stored, asked, query) => {
+])("forwards an update unchanged when %s", async (_, stored, asked, query) => {
   expect(await updated(stored, asked, query)).toMatchObject(work(asked).TaskTemplate);
 });
 
-test("a service stays pinned when its tag has not moved", async () => {
+test("keeps the pinned digest when the tag still points to it", async () => {
   const stored = `busybox:latest@${busyboxDigest}`;
   expect(await updated(stored, "busybox")).toMatchObject(work(stored).TaskTemplate);
 });

@@ -9,8 +9,8 @@ import { busyboxDigest } from "./test/fake-engine.ts";
 import { sample } from "./test/fake-manager.ts";
 
 /*
- * Runs the stock docker CLI against the whole API. Its output shows that it can parse the answers; what it sends is
- * checked where a test says so.
+ * Runs the stock docker CLI against the whole API. The CLI's output shows that it can parse the responses. Some tests
+ * also check the requests that it sends.
  */
 
 const docker = "/usr/local/bin/docker";
@@ -88,7 +88,7 @@ describe.runIf(isHere)("the docker CLI", () => {
     expect(out).toMatch(/nodetwonodetwonodetwonode\s+two\s+Ready\s+Active\s+20\.10\.24/);
   });
 
-  test("over ssh, with the socket's path in the address as documented in docs/guides/security.md", async () => {
+  test("works over SSH with the socket path in the URL, as documented", async () => {
     // A fake ssh, which runs the command on this machine.
     const program = '#!/bin/sh\nwhile [ "$1" != -- ]; do shift; done\nshift 2\nunset DOCKER_HOST\nexec sh -c "$*"\n';
     await writeFile(`${endpoint.folder}/ssh`, program, { mode: 0o755 });
@@ -108,14 +108,14 @@ describe.runIf(isHere)("the docker CLI", () => {
     expect(out).toMatch(/shop_web\.2\s+busybox:latest\s+one\s+Shutdown\s+Failed .*"task: non-zero exit \(1\)"/);
   });
 
-  test("service inspect --pretty", async () => {
+  test("service inspect --pretty prints the service", async () => {
     const { out, err } = await run("service", "inspect", "--pretty", "shop_web");
     expect(err).toBe("");
     expect(out).toContain("Name:\t\tshop_web");
     expect(out).toContain("PublishedPort = 8080");
   });
 
-  test("after an update that changed nothing the previous spec is the same one, by which tools know it", async () => {
+  test("reports an identical previous spec after a no-op update, which tools use to detect it", async () => {
     const image = (spec: string): string => `{{.${spec}.TaskTemplate.ContainerSpec.Image}}`;
     const format = `${image("PreviousSpec")} ${image("Spec")}`;
     expect((await run("service", "inspect", "shop_web", "--format", format)).code).toBe(1);
@@ -124,7 +124,7 @@ describe.runIf(isHere)("the docker CLI", () => {
     expect({ out, err }).toEqual({ out: "busybox:latest busybox:latest\n", err: "" });
   });
 
-  test("a flag that takes away what is not there is no failure, but not silent", async () => {
+  test("warns without failing when a flag removes a value that is not set", async () => {
     const { code, err } = await run("service", "update", "--detach", "--secret-rm", "idofasecret", "shop_web");
     expect({ code, err }).toEqual({
       code: 0,
@@ -132,19 +132,19 @@ describe.runIf(isHere)("the docker CLI", () => {
     });
   });
 
-  test("stack ls, stack services and stack ps", async () => {
+  test("stack ls, stack services and stack ps list the stack's objects", async () => {
     expect((await run("stack", "ls")).out).toMatch(/shop\s+1/);
     expect((await run("stack", "services", "shop")).out).toContain("shop_web");
     expect((await run("stack", "ps", "shop")).out).toContain("shop_web.1");
   });
 
-  test("network ls shows both kinds once", async () => {
+  test("network ls lists each swarm and engine network once", async () => {
     const { out } = await run("network", "ls");
     expect(out).toMatch(/netonenetone\s+shop_default\s+overlay\s+swarm/);
     expect(out).toMatch(/bbbbbbbbbbbb\s+bridge\s+bridge\s+local/);
   });
 
-  test("info and version", async () => {
+  test("info and version print the swarm and server details", async () => {
     const info = await run("info");
     expect(info.out).toContain("Swarm: active");
     expect(info.out).toContain("NodeID: nodeonenodeonenodeonenode");
@@ -152,11 +152,11 @@ describe.runIf(isHere)("the docker CLI", () => {
     expect((await run("version")).out).toMatch(/Server:.*API version:\s+1\.55 \(minimum version 1\.24\).*Skein:/s);
   });
 
-  test("swarm join-token", async () => {
+  test("swarm join-token prints the token", async () => {
     expect((await run("swarm", "join-token", "-q", "worker")).out).toBe("SWMTKN-1-worker\n");
   });
 
-  test("service create sends what we take", async () => {
+  test("service create sends a spec that Skein accepts", async () => {
     const flags = [
       "--detach",
       "--name",
@@ -226,7 +226,7 @@ describe.runIf(isHere)("the docker CLI", () => {
     ["--mode=replicated-job", "skein.schedule=@hourly", scheduled, /waiting for its next run at 20\d\d-/],
     ["--mode=global-job", "skein.schedule=@hourly", scheduled, /waiting for its next run at 20\d\d-/],
     ["--replicas=2", "skein.stopped=true", {}, /the service is stopped/],
-  ])("service create %s with the label %s waits for no task", async (mode, label, state, message) => {
+  ])("service create %s with the label %s returns without waiting for tasks", async (mode, label, state, message) => {
     const { manager } = endpoint;
     manager.answer = () => {
       const command = manager.commands.at(-1);
@@ -241,7 +241,7 @@ describe.runIf(isHere)("the docker CLI", () => {
     expect((await run("service", "inspect", "--pretty", "backup")).out).toMatch(message);
   });
 
-  test("service rm and node update", async () => {
+  test("service rm and node update submit their commands", async () => {
     await run("service", "rm", "shop_web");
     await run("node", "update", "--availability", "drain", "two");
     expect(endpoint.manager.commands).toEqual([
@@ -255,7 +255,7 @@ describe.runIf(isHere)("the docker CLI", () => {
     ]);
   });
 
-  test("stack deploy makes networks, then services that name them", async () => {
+  test("stack deploy creates networks before the services that use them", async () => {
     const compose = `
 services:
   web:
@@ -296,7 +296,7 @@ networks: { default: { driver_opts: { com.docker.network.driver.mtu: "1400" } } 
     });
   });
 
-  test("swarm init, join and leave", async () => {
+  test("swarm init, join and leave reach the node backend", async () => {
     expect((await run("swarm", "init", "--advertise-addr", "192.168.9.11")).out).toContain("Swarm initialized");
     expect((await run("swarm", "join", "--token", "t", "192.168.9.12:2377")).code).toBe(0);
     expect((await run("swarm", "leave", "--force")).out).toContain("Node left the swarm.");

@@ -16,7 +16,7 @@ export class FailedLookups {
     this.#failures.set(`${image} ${name}`, { reason, until: performance.now() + keepMs });
   }
 
-  /** Returns the reason once. */
+  /** Returns the failure reason and removes it from the cache. */
   take({ name }: Caller, image: string): string | undefined {
     const failure = this.#failures.get(`${image} ${name}`);
     this.#failures.delete(`${image} ${name}`);

@@ -4,7 +4,7 @@ import { SkeinError } from "../../base/error.ts";
 import { limits } from "../../base/limit.ts";
 import type { Labels } from "../../model/cluster/meta.ts";
 
-/** The `filters` of a list call: each key's values. */
+/** The parsed `filters` parameter of a list request, as values by key. */
 export type Filters = ReadonlyMap<string, readonly string[]>;
 
 /**
@@ -19,7 +19,7 @@ export function filtersOf(query: URLSearchParams, known: readonly string[]): Fil
   return filters;
 }
 
-/** Like filtersOf, but accepts all keys. */
+/** Parses filters without checking their keys. */
 export function parseFilters(text: string): Filters {
   if (text === "") return new Map();
   const keys = recordOf(parsed(text) ?? {}) ?? fail(text);
@@ -41,23 +41,28 @@ function wordOf(value: unknown): string | undefined {
   return typeof value === "object" ? undefined : String(value);
 }
 
-/** Whether one of the filter's values is accepted; without the filter, everything is. */
+/** Whether any of the filter's values matches. Returns true if the filter is not set. */
 export function anyOf(filters: Filters, key: string, accepts: (value: string) => boolean): boolean {
   const values = filters.get(key) ?? [];
   return values.length === 0 || values.some(accepts);
 }
 
-/** Whether the labels have every wanted one: "key" or "key=value"; "key=" is any value, as in Swarm. */
+/**
+ * Whether the labels match every filter value, given as "key" or "key=value". As in Swarm, "key=" matches any value.
+ */
 export function hasLabels(filters: Filters, key: string, labels: Labels): boolean {
   return (filters.get(key) ?? []).every((wanted) => hasExactLabel(wanted.replace(/^([^=]*)=$/, "$1"), labels));
 }
 
-/** Like hasLabels, but "key=" asks for an empty value. For objects that engines have, too, and filter in this way. */
+/**
+ * Like hasLabels, but "key=" matches only an empty value. Used for object types that engines also have, because engines
+ * filter this way.
+ */
 export function hasExactLabels(filters: Filters, key: string, labels: Labels): boolean {
   return (filters.get(key) ?? []).every((wanted) => hasExactLabel(wanted, labels));
 }
 
-/** Whether one of the named labels is there. Prune spares such objects. */
+/** Whether the labels match any filter value. Prune skips such objects. */
 export function hasAnyLabel(filters: Filters, key: string, labels: Labels): boolean {
   return (filters.get(key) ?? []).some((named) => hasExactLabel(named, labels));
 }
@@ -69,10 +74,7 @@ function hasExactLabel(wanted: string, labels: Labels): boolean {
   return Object.hasOwn(labels, name) && labels[name] === wanted.slice(equals + 1);
 }
 
-/**
- * The values of a filter that accepts only these words, in any case; "" is ignored. Throws BAD_REQUEST for another
- * word.
- */
+/** Returns the values of a case-insensitive enum filter, ignoring "". Throws BAD_REQUEST for any other value. */
 export function wordsOf(filters: Filters, key: string, words: readonly string[]): readonly string[] {
   const values = (filters.get(key) ?? []).filter((value) => value !== "");
   return values.map((value) => {
@@ -82,7 +84,7 @@ export function wordsOf(filters: Filters, key: string, words: readonly string[])
   });
 }
 
-/** A filter that is true or false. Undefined when it is not given; throws BAD_REQUEST. */
+/** Parses a boolean filter. Returns undefined if it is not set, and throws BAD_REQUEST if it is invalid. */
 export function booleanFilter(filters: Filters, key: string): boolean | undefined {
   const [value] = filters.get(key) ?? [];
   if (value === undefined) return undefined;
@@ -92,8 +94,8 @@ export function booleanFilter(filters: Filters, key: string): boolean | undefine
 }
 
 /**
- * The time in the filter `until`: a duration before `now`, a Unix time, or a date, with as much of a time and zone as
- * is given. Undefined if there is no such filter. Throws BAD_REQUEST.
+ * Parses the `until` filter: a duration before `now`, a Unix timestamp, or a date with an optional time and zone.
+ * Returns undefined if it is not set, and throws BAD_REQUEST if it is invalid.
  */
 export function untilOf(filters: Filters, now: Instant): Instant | undefined {
   const [value, ...others] = filters.get("until") ?? [];
@@ -102,7 +104,7 @@ export function untilOf(filters: Filters, now: Instant): Instant | undefined {
   const instant = instantFrom(value, now);
   if (instant !== undefined) return instant;
   throw new SkeinError("BAD_REQUEST", {
-    reason: `invalid filter 'until=${value}': it is neither a time nor a duration`,
+    reason: `invalid filter 'until=${value}': expected a timestamp or a duration`,
   });
 }
 
@@ -121,13 +123,13 @@ function parsed(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    return fail(text); // The text itself tells more than the parser's error.
+    return fail(text); // The input is more useful in the message than the parser's error.
   }
 }
 
 function recordOf(value: unknown): Record<string, unknown> | undefined {
   if (typeof value !== "object" || value === null || Array.isArray(value)) return undefined;
-  return value as Record<string, unknown>; // An object that is no list.
+  return value as Record<string, unknown>; // The cast is safe because the value is a non-array object.
 }
 
 function fail(text: string): never {

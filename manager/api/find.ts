@@ -1,17 +1,14 @@
 import { SkeinError } from "../../base/error.ts";
 
 interface Findable<Row> {
-  /** Such as "service", for error messages. */
+  /** The object type for error messages, such as "service". */
   readonly kind: string;
   readonly rows: Iterable<Row>;
   readonly id: (row: Row) => string;
   readonly name: (row: Row) => string | undefined;
 }
 
-/**
- * The row that a user means by `key`: full id, else exact name, else the start of an id. Throws NOT_FOUND,
- * AMBIGUOUS.
- */
+/** Finds a row by full ID, then by exact name, then by ID prefix. Throws NOT_FOUND or AMBIGUOUS. */
 export function findOne<Row>(key: string, { kind, rows, id, name }: Findable<Row>): Row {
   const named: Row[] = [];
   const started: Row[] = [];

@@ -20,7 +20,7 @@ test.each([
   ["PRECONDITION", 400],
   ["FORBIDDEN", 403],
   ["UNKNOWN", 500],
-] as const)("an error that names another stack's service keeps its status: %s", async (code, status) => {
+] as const)("keeps the HTTP status when hiding another stack's service in an error: %s", async (code, status) => {
   endpoint.caller = callerOf("shop");
   endpoint.manager.answer = () => {
     throw new SkeinError(code, { reason: "port 80 is taken by 'bank_db' (bankdb), its task bank_db.1 runs" });
@@ -37,7 +37,7 @@ test.each([
   ["GET", "/networks/NAME"],
   ["DELETE", "/services/NAME"],
   ["POST", "/services/create"],
-])("another stack's object is as if it did not exist: %s %s", async (method, path) => {
+])("reports another stack's object as not found: %s %s", async (method, path) => {
   endpoint.caller = callerOf("shop");
   const labels = { Labels: labelsOf("bank") };
   const json = { "content-type": "application/json" };
@@ -56,7 +56,7 @@ test.each([
 test.each([
   ["shop", "remove", { name: "web", ...labelsOf("shop") }],
   ["bank", "create", { name: "web", ...labelsOf("bank") }],
-])("of a service that goes from one stack to another, %s hears a %s", async (stack, Action, Attributes) => {
+])("when a service moves between stacks, %s receives a %s event", async (stack, Action, Attributes) => {
   endpoint.caller = callerOf(stack);
   const reply = await endpoint.open("GET", "/events");
   const before = sample.service("web", sample.spec("web", { Labels: labelsOf("shop") }));
@@ -68,7 +68,7 @@ test.each([
   }
 });
 
-test("why a node does not fit is told without what others run there", async () => {
+test("explains why a node does not fit without naming other stacks' services", async () => {
   endpoint.caller = callerOf("shop");
   endpoint.manager.put("service", sample.service("shopweb", sample.spec("shop_web", { Labels: labelsOf("shop") })));
   const [verdict] = endpoint.manager.explain(sample.service("x", sample.spec("x")));
@@ -77,7 +77,10 @@ test("why a node does not fit is told without what others run there", async () =
   expect(text).toContain("beside (of another stack)");
 });
 
-/** A service of the stack shop that names no log driver. Its task and its container "c1" have the swarm's. */
+/**
+ * Adds a service without a log driver to the "shop" stack. Its task and its container "c1" use the swarm's default log
+ * driver.
+ */
 function runWithLogDriver(LogDriver: { readonly Name: string; readonly Options: Record<string, string> }): void {
   const service = sample.service("shopweb", sample.spec("shop_web", { Labels: labelsOf("shop") }));
   const task = { ...sample.task("t1", service), serviceLabels: labelsOf("shop") };
@@ -90,12 +93,12 @@ function runWithLogDriver(LogDriver: { readonly Name: string; readonly Options: 
   endpoint.caller = callerOf("shop");
 }
 
-test("a deployer runs commands in a container, wherever the swarm sends its logs", async () => {
+test("lets a deployer exec in a container regardless of the swarm's default log driver", async () => {
   runWithLogDriver({ Name: "awslogs", Options: {} });
   expect(await endpoint.post("/containers/c1/exec", { Cmd: ["true"] })).toMatchObject({ status: 200 });
 });
 
-test("a deployer is not told the token with which the swarm sends logs", async () => {
+test("hides the token in the swarm's default log options from a deployer", async () => {
   runWithLogDriver({ Name: "splunk", Options: { "splunk-token": "opal" } });
   for (const path of ["/tasks", "/tasks/t1", "/containers/c1/json"]) {
     expect((await endpoint.get(path)).text, path).toContain('"splunk-token":""');
@@ -103,7 +106,7 @@ test("a deployer is not told the token with which the swarm sends logs", async (
   expect((await endpoint.get("/containers/c1/json")).text).toContain("MODE=own");
 });
 
-test("a deployer sees the log options that the service itself has", async () => {
+test("shows a deployer the service's own log options", async () => {
   const LogDriver = { Name: "json-file", Options: { "max-size": "1m" } };
   runWithLogDriver(LogDriver);
   const spec = sample.spec("shop_web", { Labels: labelsOf("shop") });

@@ -13,8 +13,8 @@ import type { CommittedChange, ManagerPort, ReadPort, SwarmEvent } from "./port.
 import { submittingBy } from "./presumed-leader.ts";
 
 /**
- * The route with the rights of whoever calls it: it works on the rows that the caller may see, and makes only changes
- * that the caller may make.
+ * Wraps a route with the caller's permissions. The route reads only rows that the caller may see, and submits only
+ * changes that the caller may make.
  */
 export function guarded(route: ClusterRoute): ClusterRoute {
   const { read } = route;
@@ -37,14 +37,15 @@ export function guarded(route: ClusterRoute): ClusterRoute {
 }
 
 function authorOf({ name, from }: Caller): Pick<Command, "by" | "askedFrom"> {
-  // Managers of former versions pass on only what root asks, and do not say so.
+  // Older managers forward only root's requests and send no caller name.
   const by = name === "" ? "root" : name;
   return from === undefined ? { by } : { by, askedFrom: from };
 }
 
 /**
- * The leader decides by all rows, so its errors may name what is in the way, such as a service of another stack that
- * has the port. Other errors know only what the caller sees: they stay, because a changed one would tell what exists.
+ * Hides other stacks' names in the leader's errors, such as the service that already publishes a port. The leader
+ * validates against the full cluster state. Errors without hidden names pass unchanged, because rewriting them would
+ * reveal that something exists.
  */
 async function discreet<Result>(caller: Caller, all: View, work: () => Promise<Result>): Promise<Result> {
   try {
@@ -56,7 +57,7 @@ async function discreet<Result>(caller: Caller, all: View, work: () => Promise<R
   }
 }
 
-/** For each status the code of an error in words of its own. */
+/** Maps each HTTP status to an error code that takes a free-form message. */
 const codes: Readonly<Record<number, ErrorCode & ("FORBIDDEN" | "CONFLICT" | "UNKNOWN" | "UNAVAILABLE")>> = {
   403: "FORBIDDEN",
   409: "CONFLICT",
@@ -70,7 +71,7 @@ function limitedRows(caller: Caller, rows: ReadPort): ReadPort {
     view: () => new VisibleView(caller, rows.view()),
     now: () => rows.now(),
     managerStates: () => rows.managerStates(),
-    // These compare specs, so they need the rows as they are.
+    // These functions compare specs, so they need the unredacted rows.
     isUpToDate: (task) => rows.isUpToDate(all.task(task.id) ?? task),
     wasAskedAgain: (service) => rows.wasAskedAgain(all.service(service.id) ?? service),
   };
@@ -114,7 +115,7 @@ async function* visibleChanges(
   for await (const { change, before, at, by } of changes) {
     const isShown = (row: CommittedChange["before"]): boolean =>
       row !== undefined && isVisible(caller, change.table, row);
-    // An object that is given to another stack is gone for the one, and new for the other.
+    // An object that moves between stacks appears as removed in the old stack and as created in the new stack.
     const { row, ...removed } = change;
     const author = by === undefined ? {} : { by: visibleAuthor(caller, by) };
     const shown = { change: isShown(row) ? change : removed, at, ...author };

@@ -3,12 +3,12 @@ import type { Call } from "./call.ts";
 import { checkVersion, splitUrl, splitVersion } from "./http/api-version.ts";
 import type { HandedRequest } from "./port.ts";
 
-/** Sent between managers only: who the client is. From a client it is dropped. */
+/** Identifies the client in requests between managers. It is stripped from client requests. */
 export const callerHeader = "skein-caller";
 
 /**
- * The prefix for clients with limited rights. Leaders of versions that know no rights would do for them what root may
- * do: they answer 404 instead.
+ * The URL prefix for non-admin clients. Older leaders without access control would run their requests as root, and the
+ * prefix makes those leaders return 404 instead.
  */
 const limitedPrefix = "/skein/v1/as/";
 
@@ -19,7 +19,7 @@ const limitedPrefix = "/skein/v1/as/";
 const minorHeader = "skein-api-minor";
 const forwardedMinorMax = 50;
 
-/** A client's call as a follower hands it to the leader. */
+/** Encodes a client's call for forwarding from a follower to the leader. */
 export function handedRequest(call: Call): HandedRequest {
   const { method, body, caller, minor } = call;
   const url = minor > forwardedMinorMax ? call.url.replace(/^\/v\d+\.\d+/, `/v1.${forwardedMinorMax}`) : call.url;
@@ -29,7 +29,7 @@ export function handedRequest(call: Call): HandedRequest {
   return { method, path: url, headers: { ...headers, [callerHeader]: named }, body };
 }
 
-/** The call that a follower has handed over. Throws BAD_REQUEST. */
+/** Decodes a call that a follower forwarded. Throws BAD_REQUEST. */
 export function handedCall(request: HandedRequest, signal: AbortSignal): Call {
   const { method, body } = request;
   const { [callerHeader]: named, [minorHeader]: minor, ...headers } = request.headers;
@@ -52,8 +52,8 @@ export function handedCall(request: HandedRequest, signal: AbortSignal): Call {
   };
 }
 
-/** Followers of versions that know no rights serve root alone, and do not say who it is. */
+/** Older followers without access control serve only root and send no caller. */
 function callerIn(named: string | undefined): Caller {
   if (named === undefined) return { name: "", role: "admin" };
-  return JSON.parse(Buffer.from(named, "base64url").toString("utf8")) as Caller; // Another manager has written it.
+  return JSON.parse(Buffer.from(named, "base64url").toString("utf8")) as Caller; // The cast is safe because another manager wrote the value.
 }

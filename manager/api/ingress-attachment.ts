@@ -1,12 +1,13 @@
 import type { View } from "../../model/cluster/view.ts";
 import type { NetworkAttachment, Task } from "../../model/task/task.ts";
 
-/** Finds the attachment to `ingress` that clients see for a task; undefined if they see none. */
+/** Returns the `ingress` attachment to report for a task, if any. */
 export type IngressLookup = (task: Task) => NetworkAttachment | undefined;
 
 /**
- * Prometheus makes a target only for a task with an address, so a task that is reached through the routing mesh alone shows its mesh address
- * on `ingress`. Tasks with another address do not: proxies such as Traefik take any of a task's addresses.
+ * Prometheus creates targets only for tasks with an address, so a task that is reachable only through the routing mesh
+ * reports its mesh address on `ingress`. Tasks with another address do not, because proxies such as Traefik may pick
+ * any of a task's addresses.
  */
 export function createIngressLookup(view: View): IngressLookup {
   const ingress = [...view.networks()].find(({ kind, removedAt }) => kind === "ingress" && removedAt === undefined);

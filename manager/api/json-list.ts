@@ -17,7 +17,7 @@ export function jsonList<Row>(rows: readonly Row[], convert: Convert<Row>): Answ
   return { status: 200, headers: { "content-type": "application/json" }, body };
 }
 
-/** Inserts values at the start of a response that `jsonList` has made, without parsing the response. */
+/** Prepends values to a `jsonList` response without parsing it. */
 export function prependToList(values: readonly unknown[], list: WholeAnswer): Answer {
   const rest = list.body.subarray("[".length);
   const separator = values.length === 0 || rest.toString("utf8", 0, 1) === "]" ? "" : ",";

@@ -1,9 +1,9 @@
-/** A member of a JSON object, or undefined. */
+/** Returns a field of a JSON object, or undefined. */
 export function memberOf(value: unknown, key: string): unknown {
   return typeof value === "object" && value !== null ? Reflect.get(value, key) : undefined;
 }
 
-/** A JSON list, or an empty one. */
+/** Returns the value if it is an array, and otherwise an empty array. */
 export function listOf(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? value : [];
 }
@@ -12,8 +12,8 @@ export function textOf(value: unknown): string {
   return typeof value === "string" ? value : "";
 }
 
-/** A JSON object, or an empty one. */
+/** Returns the value if it is a JSON object, and otherwise an empty object. */
 export function objectOf(value: unknown): Readonly<Record<string, unknown>> {
   if (typeof value !== "object" || value === null || Array.isArray(value)) return {};
-  return value as Readonly<Record<string, unknown>>; // An object that is no list.
+  return value as Readonly<Record<string, unknown>>; // The cast is safe because the value is a non-array object.
 }

@@ -12,7 +12,10 @@ export function withLimitWarnings<Result extends { readonly warnings: readonly s
   return { ...result, warnings: [...result.warnings, ...added] };
 }
 
-/** The fixes for the cgroup controllers that an engine's `/info` reports as missing. The engine's own warnings name no fix. */
+/**
+ * Returns warnings with fixes for the cgroup controllers that an engine's `/info` reports as missing. The engine's own
+ * warnings suggest no fix.
+ */
 export function controllerWarningsOf(info: Readonly<Record<string, unknown>>): readonly string[] {
   const missing = [
     ...(info["MemoryLimit"] === false ? ["memory"] : []),

@@ -33,7 +33,7 @@ function commit(written) {
   for (const listener of endpoint.node.commitListeners) listener(written);
 }
 
-test("the stream begins with everything in short, and goes on with what changes", async () => {
+test("starts with a summary of the whole cluster and then streams changes", async () => {
   endpoint.manager.put("service", web);
   endpoint.manager.put("task", sample.task("t1", web));
   endpoint.manager.put(
@@ -58,7 +58,7 @@ test("the stream begins with everything in short, and goes on with what changes"
   await lines.return?.();
 });
 
-test("a reader of one stack is not even told that rows of others change", async () => {
+test("does not reveal other stacks' changes to a client limited to one stack", async () => {
   endpoint.caller = { name: "ci", role: "view", stacks: ["shop"] };
   const bank = sample.service("bankdb", sample.spec("bank_db", { Labels: { "com.docker.stack.namespace": "bank" } }));
   for (const row of [web, bank]) endpoint.manager.put("service", row);
@@ -71,7 +71,7 @@ test("a reader of one stack is not even told that rows of others change", async 
   await lines.return?.();
 });
 
-test("a reader that is far behind is sent everything again, instead of a list that grows", async () => {
+test("sends a full snapshot instead of an unbounded backlog to a client that falls far behind", async () => {
   const lines = live();
   await until(lines, ({ kind }) => kind === "alive");
   endpoint.manager.put("service", web);
@@ -82,7 +82,7 @@ test("a reader that is far behind is sent everything again, instead of a list th
   await lines.return?.();
 });
 
-test("a reader that leaves costs nothing more", async () => {
+test("releases its listener when the client disconnects", async () => {
   const lines = live();
   await until(lines, ({ kind }) => kind === "alive");
   expect(endpoint.node.commitListeners.size).toBe(1);
@@ -90,7 +90,7 @@ test("a reader that leaves costs nothing more", async () => {
   await expect.poll(() => endpoint.node.commitListeners.size).toBe(0);
 });
 
-test("a node without the rows says what it is", async () => {
+test("returns an error on a node that has no cluster state", async () => {
   endpoint.node.rows = undefined;
   endpoint.node.route = () => {
     throw new Error("worker");

@@ -6,7 +6,7 @@ type Result<Item> = IteratorResult<Item> | { readonly error: unknown };
  */
 export async function* mergeInto<Item>(main: AsyncIterable<Item>, side: AsyncIterable<Item>): AsyncGenerator<Item> {
   const mainItems = main[Symbol.asyncIterator]();
-  /** At most one result of each stream. */
+  /** Holds at most one result per stream. */
   const arrived: { readonly from: AsyncIterator<Item>; readonly result: Result<Item> }[] = [];
   let wake = (): void => undefined;
   const request = async (from: AsyncIterator<Item>): Promise<void> => {

@@ -16,31 +16,41 @@ import { usageMetrics } from "./usage-metrics.ts";
 const hourMs = 3_600_000;
 
 /**
- * This node's metrics for Prometheus. Names that begin with `swarm_` are those of Docker's engines. Only the leader
- * reports the cluster's numbers, so that a sum over all nodes counts them once.
+ * This node's Prometheus metrics. Names that begin with `swarm_` match Docker Engine's. Only the leader reports
+ * cluster-wide metrics, so that a sum over all nodes counts them once.
  */
 export class Metrics {
   readonly #registry = new Registry();
   readonly #node: NodePort;
   readonly #gauges = {
     build: this.#gauge("skein_build_info", "Version of skeind", ["version"]),
-    node: this.#gauge("swarm_node_info", "Ids of this node and its swarm", ["node_id", "swarm_id"]),
+    node: this.#gauge("swarm_node_info", "IDs of this node and its swarm", ["node_id", "swarm_id"]),
     isManager: this.#gauge("swarm_node_manager", "Whether this node is a manager"),
-    isLocked: this.#gauge("skein_node_locked", "Whether this manager waits for docker swarm unlock"),
-    isLeader: this.#gauge("swarm_manager_leader", "Whether this node leads"),
-    nodes: this.#gauge("swarm_manager_nodes", "Nodes by state", ["state"]),
-    tasks: this.#gauge("swarm_manager_tasks_total", "Tasks by state", ["state"]),
-    services: this.#gauge("swarm_manager_services_total", "Services"),
-    networks: this.#gauge("swarm_manager_networks_total", "Networks"),
-    secrets: this.#gauge("swarm_manager_secrets_total", "Secrets"),
-    configs: this.#gauge("swarm_manager_configs_total", "Configs"),
+    isLocked: this.#gauge("skein_node_locked", "Whether this manager is locked and waiting for docker swarm unlock"),
+    isLeader: this.#gauge("swarm_manager_leader", "Whether this node is the leader"),
+    nodes: this.#gauge("swarm_manager_nodes", "Number of nodes by state", ["state"]),
+    tasks: this.#gauge("swarm_manager_tasks_total", "Number of tasks by state", ["state"]),
+    services: this.#gauge("swarm_manager_services_total", "Number of services"),
+    networks: this.#gauge("swarm_manager_networks_total", "Number of networks"),
+    secrets: this.#gauge("swarm_manager_secrets_total", "Number of secrets"),
+    configs: this.#gauge("swarm_manager_configs_total", "Number of configs"),
     reachable: this.#gauge("skein_manager_reachable", "Whether a manager counts towards quorum", ["node"]),
-    diskFull: this.#gauge("skein_node_disk_full", "1 for a directory without space or inodes", ["node", "directory"]),
+    diskFull: this.#gauge("skein_node_disk_full", "1 for each directory that is out of disk space or inodes", [
+      "node",
+      "directory",
+    ]),
     logFull: this.#gauge("skein_manager_disk_full", "Whether this manager has no space for the Raft log"),
-    running: this.#gauge("skein_service_tasks_running", "Tasks that run of a service, jobs left out", ["service"]),
-    desired: this.#gauge("skein_service_tasks_desired", "Tasks that should run of it", ["service"]),
-    update: this.#gauge("skein_service_update_state", "1 for the state of its last update", ["service", "state"]),
-    run: this.#gauge("skein_job_last_run", "1 for how a scheduled job's last run was over", ["service", "outcome"]),
+    running: this.#gauge("skein_service_tasks_running", "Number of running tasks per service, excluding jobs", [
+      "service",
+    ]),
+    desired: this.#gauge("skein_service_tasks_desired", "Desired number of tasks per service, excluding jobs", [
+      "service",
+    ]),
+    update: this.#gauge("skein_service_update_state", "1 for the state of the service's last update", [
+      "service",
+      "state",
+    ]),
+    run: this.#gauge("skein_job_last_run", "1 for the outcome of a scheduled job's last run", ["service", "outcome"]),
   } as const;
 
   constructor(node: NodePort, version: string) {
@@ -50,8 +60,8 @@ export class Metrics {
   }
 
   /**
-   * In the text format of https://prometheus.io/docs/instrumenting/exposition_formats/. With `usage=1` the leader adds what
-   * all nodes and tasks use.
+   * Renders the metrics in the text format of https://prometheus.io/docs/instrumenting/exposition_formats/. With
+   * `usage=1`, the leader adds the resource usage of all nodes and tasks.
    */
   async text(query = new URLSearchParams()): Promise<string> {
     const { build: _, ...current } = this.#gauges;
@@ -72,8 +82,8 @@ export class Metrics {
   }
 
   /**
-   * The delays of the event loop between two scrapes are left out: Node.js measures them with a timer, and waking up a hundred times a second
-   * is most of what an idle node would do.
+   * Omits the event loop lag histogram. Node.js samples it with a timer, and waking up a hundred times a second would
+   * dominate an idle node's CPU usage.
    */
   #measureProcess(): void {
     collectDefaultMetrics({ register: this.#registry, eventLoopMonitoringPrecision: hourMs });
@@ -122,7 +132,7 @@ export class Metrics {
 
 const nodeStates: readonly Node["status"]["state"][] = ["unknown", "down", "ready", "disconnected"];
 
-/** Counts rows by state. A state without rows counts 0, so that an alert can distinguish this from a missing answer. */
+/** Counts rows by state. Unused states are reported as 0, so that an alert can distinguish them from missing data. */
 function countStates(
   gauge: Gauge<"state">,
   states: readonly string[],

@@ -8,13 +8,13 @@ import { strictFlag } from "./http/query.ts";
 import { listOf, memberOf, objectOf, textOf } from "./json.ts";
 
 /**
- * The label on networks that a node creates on its engine for networks of the swarm (overlay-net). Its value is the id
- * of the swarm's network.
+ * The label on engine networks that a node creates for swarm networks (see overlay-net). Its value is the swarm
+ * network's ID.
  */
 const ownLabel = "skein.network";
 /**
- * The label on the node's gateway network. Users see that network, as they see Docker's docker_gwbridge, but must not
- * prune it.
+ * The label on the node's gateway network. Like Docker's docker_gwbridge, this network is visible to users but must not
+ * be pruned.
  */
 export const gatewayLabel = "skein.slice";
 
@@ -22,18 +22,18 @@ export function isOwn(network: unknown): boolean {
   return swarmIdOf(network) !== "";
 }
 
-/** The swarm's id of a network on this node's engine; "" if the network is not the swarm's. */
+/** Returns the swarm ID of an engine network, or "" if it is not a swarm network. */
 export function swarmIdOf(network: unknown): string {
   return labelOf(network, ownLabel);
 }
 
-/** The networks that an engine has for those of the swarm, because its containers are on them. */
+/** Lists the swarm networks that exist on an engine because it has containers on them. */
 export async function ownNetworks(engine: Engine, signal: AbortSignal): Promise<readonly unknown[]> {
   const filters = encodeURIComponent(JSON.stringify({ label: [ownLabel] }));
   return listOf((await engine.get(`/networks?filters=${filters}`, signal)).value);
 }
 
-/** An engine's network, shown with the swarm's id and labels, for when no manager can be asked. */
+/** Presents an engine network as its swarm network. Used when no manager is reachable. */
 export function asInSwarm(network: unknown): Readonly<Record<string, unknown>> {
   const side = objectOf(network);
   const ipam = { ...objectOf(side["IPAM"]), Driver: "default" };
@@ -46,7 +46,7 @@ function withoutOurs(values: unknown): Readonly<Record<string, unknown>> {
   return Object.fromEntries(Object.entries(objectOf(values)).filter(([key]) => !key.startsWith("skein.")));
 }
 
-/** Whether this is the gateway network of a single container started by hand, which users never name. */
+/** Whether this is a standalone container's private gateway network, which users never refer to. */
 export function isPrivateGateway(network: unknown): boolean {
   return labelOf(network, attachmentLabel) !== "";
 }
@@ -60,25 +60,24 @@ export type FoundNetwork =
   | { readonly kind: "swarm"; readonly id: string; readonly value: unknown };
 
 /**
- * Finds the network that a user means, on this node's engine or in the swarm. An id wins over a name, a name over the
- * start of an id, and otherwise the engine's network over the swarm's.
+ * Resolves a network reference on the local engine or in the swarm. The precedence is full ID, then name, then ID
+ * prefix. On a tie, the engine's network wins.
  */
 export async function findNamed(here: Here, call: Call): Promise<FoundNetwork> {
   const key = call.params["id"] ?? "";
   const scope = call.query.get("scope") ?? "";
   if (scope === "swarm") return inSwarm(await askCluster(here, call, key), key);
   const local = await here.engine.get(`/networks/${encodeURIComponent(key)}`, call.signal);
-  // The engine's side of an overlay network belongs to the scope "swarm", too. Only the scopes "swarm" and "local"
-  // exist.
+  // Only the scopes "swarm" and "local" exist. The engine's copy of an overlay network has the scope "swarm".
   if (scope !== "" && (scope !== "local" || isOwn(local.value)))
     throw new SkeinError("NOT_FOUND", { kind: "network", name: key });
   if (scope === "local") return { kind: "engine" };
   if (local.status === 200 && isOwn(local.value)) {
-    // The engine has taken the key for the start of an id, but it may be another network's name.
+    // The engine matched the key as an ID prefix, but it may also be another network's name.
     const named = rankOf(local.value, key) === ranks.start ? await askCluster(here, call, key) : undefined;
     if (named?.status === 200) return inSwarm(named, key);
     const swarm = await askCluster(here, call, swarmIdOf(local.value));
-    // The engine loses a network a little later than the swarm: by now another one may have its name.
+    // The engine removes a network slightly later than the swarm does, so a new network may already have its name.
     return inSwarm(swarm.status === 404 ? await askCluster(here, call, key) : swarm, key);
   }
   const swarm = await askCluster(here, call, key);
@@ -88,8 +87,8 @@ export async function findNamed(here: Here, call: Call): Promise<FoundNetwork> {
 }
 
 /**
- * Throws NETWORK_EXISTS if a network of the other kind, of the swarm or of this node's engine, has this name: then
- * nobody could say any more which one is meant.
+ * Throws NETWORK_EXISTS if the name is taken in the other scope (swarm or local engine), because the name would become
+ * ambiguous.
  */
 export async function refuseTakenName(here: Here, call: Call, name: string, other: "swarm" | "engine"): Promise<void> {
   const asked =
@@ -97,18 +96,17 @@ export async function refuseTakenName(here: Here, call: Call, name: string, othe
       ? await askCluster(here, call, name)
       : await here.engine.get(`/networks/${encodeURIComponent(name)}`, call.signal);
   const isNamed = asked.status === 200 && memberOf(asked.value, "Name") === name;
-  // The predefined networks of every engine exist on both sides. And the engine may still have a network that the swarm
-  // is removing.
+  // Predefined networks exist in both scopes. The engine may also still have a network that the swarm is removing.
   const isShared = predefined.includes(name) || (other === "engine" && isOwn(asked.value));
   if (isNamed && !isShared) throw new SkeinError("NETWORK_EXISTS", { name });
 }
 
-/** Networks that come with every engine. */
+/** The networks that every engine creates. */
 export const predefined: readonly string[] = ["bridge", "host", "none"];
 
 /**
- * Whether the swarm surely has no such network: the leader says so, or this node is no manager and answers for its
- * engine only. A swarm that cannot answer may have it.
+ * Whether the network is definitely not in the swarm: either the leader returned 404, or this node is not a manager and
+ * serves only its own engine. An unreachable swarm may still have the network.
  */
 function isKnownAbsent({ status, refusal }: Attempt): boolean {
   return refusal === undefined ? status === 404 : refusal.code === "NOT_MANAGER" || refusal.code === "WORKER_ONLY";
@@ -130,8 +128,7 @@ function rankOf(network: unknown, key: string): number {
 }
 
 /**
- * Asks the managers for a network. If they cannot be asked, as on a worker, the answer is the network as this node's
- * engine has it.
+ * Requests a network from the managers. If they are unavailable, as on a worker, falls back to the local engine's copy.
  */
 async function askCluster(here: Here, call: Call, key: string): Promise<Attempt> {
   const path = `/networks/${encodeURIComponent(key)}`;
@@ -158,7 +155,7 @@ function inSwarm(swarm: Attempt, key: string): FoundNetwork {
   throw new SkeinError(swarm.status === 400 ? "BAD_REQUEST" : "UNKNOWN", { reason });
 }
 
-/** If the engine's error is not "not found", but for example an ambiguous start of an id, the engine answers itself. */
+/** For engine errors other than 404, such as an ambiguous ID prefix, lets the engine report the error. */
 function notFound(engineStatus: number, key: string): FoundNetwork {
   if (engineStatus === 404) throw new SkeinError("NOT_FOUND", { kind: "network", name: key });
   return { kind: "engine" };

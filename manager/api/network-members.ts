@@ -5,7 +5,10 @@ import { formatTaskName, type Service } from "../../model/service/service.ts";
 import { isAssigned, isTerminal, type Task } from "../../model/task/task.ts";
 import { servicesOf } from "./rows.ts";
 
-/** What `docker network inspect --verbose` adds: the services on a network with their tasks, and the nodes of these. */
+/**
+ * Returns the extra fields of `docker network inspect --verbose`: the network's services, their tasks, and the nodes
+ * that run them.
+ */
 export function membersOf(view: View, { id }: Network): Readonly<Record<string, unknown>> {
   const services = servicesOf(view).flatMap((service) => {
     const tasks = [...view.tasksOfService(service.id)].filter((task) => isAssigned(task) && !isTerminal(task));
@@ -36,7 +39,7 @@ function shown(view: View, task: Task, network: NetworkId): Readonly<Record<stri
   const host = nodeId === undefined ? undefined : view.node(nodeId)?.status.address;
   return {
     Name: formatTaskName(serviceName, slot, nodeId, id),
-    EndpointID: "", // Only the node's engine knows it.
+    EndpointID: "", // Only the node's engine has the endpoint ID.
     EndpointIP: addressOf(task, network) ?? "",
     Info: { "Host IP": host ?? "" },
   };

@@ -50,7 +50,7 @@ function rangeOf(cidr: string): Range {
   return { first, last: first + size - 1 };
 }
 
-/** Ignores a prefix length. */
+/** Converts an IPv4 address to a number, ignoring any prefix length. */
 function numberOf(address: string): number {
   return address.split(/[./]/, 4).reduce((number, octet) => number * 256 + Number(octet), 0);
 }

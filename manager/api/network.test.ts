@@ -34,11 +34,11 @@ afterEach(() => endpoint.stop());
 
 async function namesOf(path: string): Promise<unknown[]> {
   const { value } = await endpoint.get(path);
-  return (value as readonly { readonly Name: string }[]).map(({ Name }) => Name); // The list that was asked for.
+  return (value as readonly { readonly Name: string }[]).map(({ Name }) => Name); // The cast is safe because the request was for a list.
 }
 
-describe("the list", () => {
-  test("has the engine's and the swarm's, each once", async () => {
+describe("network list", () => {
+  test("includes engine and swarm networks once each", async () => {
     expect(await namesOf("/networks")).toEqual(["bridge", "host", "ingress", "shop"]);
     expect(await namesOf("/v1.41/networks/?x=1")).toEqual(["bridge", "host", "ingress", "shop"]);
   });
@@ -55,7 +55,7 @@ describe("the list", () => {
     [{ scope: ["swarm"], id: ["onenetone"] }, ["shop"]],
     [{ scope: ["swarm"], driver: ["bridge"] }, []],
     [{ scope: ["swarm"], dangling: ["true"] }, ["ingress"]],
-  ])("filters %j", async (filters, names) => {
+  ])("applies the filters %j", async (filters, names) => {
     const service = sample.service("aaa1aaaaaaaaaaaaaaaaaaaaa", sample.spec("web"));
     const attachments = [{ networkId: sample.network(shopId, "shop").id, address: "10.0.1.3/24", aliases: [] }];
     endpoint.manager.put("task", sample.task("taskonetaskonetaskonetask", service, { attachments }));
@@ -63,8 +63,8 @@ describe("the list", () => {
   });
 });
 
-describe("one network", () => {
-  test("of the swarm, with this node's containers", async () => {
+describe("network inspect", () => {
+  test("returns a swarm network with this node's containers", async () => {
     for (const key of [shopId, "shop", "netone", engineSide.Id]) {
       expect(await endpoint.get(`/networks/${key}`)).toMatchObject({
         status: 200,
@@ -73,7 +73,7 @@ describe("one network", () => {
     }
   });
 
-  test("with the services on it, where that is asked for", async () => {
+  test("includes the network's services when verbose is set", async () => {
     const { manager } = endpoint;
     const { id } = sample.network(shopId, "shop");
     const web = sample.service("aaa1aaaaaaaaaaaaaaaaaaaaa", sample.spec("web"));
@@ -92,12 +92,12 @@ describe("one network", () => {
     });
   });
 
-  test("of the engine", async () => {
+  test("returns an engine network", async () => {
     expect(await endpoint.get("/networks/bridge")).toMatchObject({ status: 200, value: { Scope: "local" } });
     expect(await endpoint.get("/networks/bbbb")).toMatchObject({ status: 200, value: { Name: "bridge" } });
   });
 
-  test("the name that both have is the engine's, unless the swarm's is asked for", async () => {
+  test("prefers the engine network when both have the name, unless the swarm scope is requested", async () => {
     expect(await endpoint.get("/networks/host")).toMatchObject({ value: { Scope: "local" } });
     expect(await endpoint.get("/networks/host?scope=swarm")).toMatchObject({
       value: { Id: "hosthosthosthosthosthosth", Scope: "swarm" },
@@ -117,7 +117,7 @@ describe("one network", () => {
     expect(reply.value).toMatchObject(message === undefined ? {} : { message });
   });
 
-  test("made anew under its name is found while the engine still has the old one", async () => {
+  test("finds a recreated network by name while the engine still has the old network", async () => {
     const side = {
       ...engineSide,
       Name: "old",
@@ -131,7 +131,7 @@ describe("one network", () => {
     expect(await endpoint.get("/networks/old")).toMatchObject({ status: 200, value: { Id: again } });
   });
 
-  test("the start of two ids is ambiguous", async () => {
+  test("rejects an ID prefix that matches two networks", async () => {
     endpoint.engine.networks.push({ Name: "x", Id: `neto${"0".repeat(60)}`, Labels: {} });
     expect(await endpoint.get("/networks/neto")).toMatchObject({
       status: 400,
@@ -139,7 +139,7 @@ describe("one network", () => {
     });
   });
 
-  test("that the engine does not have is not said to be absent while the cluster cannot answer", async () => {
+  test("does not report a network as missing while the cluster is unreachable", async () => {
     endpoint.node.route = () => {
       throw new SkeinError("NO_LEADER", {});
     };
@@ -148,7 +148,7 @@ describe("one network", () => {
   });
 });
 
-describe("on a worker", () => {
+describe("networks on a worker", () => {
   beforeEach(() => {
     endpoint.node.route = () => {
       throw new SkeinError("NOT_MANAGER", {});
@@ -156,40 +156,43 @@ describe("on a worker", () => {
   });
   const shown = { Id: shopId, Name: "shop", Scope: "swarm", Driver: "overlay", Labels: { stack: "s" } };
 
-  test.each([shopId, "shop", "netone", engineSide.Id, "shop?scope=swarm"])("%s is the swarm's", async (key) => {
-    const { status, value } = await endpoint.get(`/networks/${key}`);
-    expect({ status, value }).toMatchObject({ status: 200, value: { ...shown, Containers: engineSide.Containers } });
-  });
+  test.each([shopId, "shop", "netone", engineSide.Id, "shop?scope=swarm"])(
+    "resolves %s to the swarm network",
+    async (key) => {
+      const { status, value } = await endpoint.get(`/networks/${key}`);
+      expect({ status, value }).toMatchObject({ status: 200, value: { ...shown, Containers: engineSide.Containers } });
+    },
+  );
 
-  test("the list has those that its engine has", async () => {
+  test("lists the swarm networks that exist on the local engine", async () => {
     const { value } = await endpoint.get("/networks");
     expect(value).toMatchObject([{ Name: "bridge" }, { Name: "host" }, shown]);
     expect((await endpoint.get("/networks/nobody")).status).toBe(404);
   });
 
-  test("none is removed", async () => {
+  test("rejects removing a swarm network", async () => {
     expect((await endpoint.send("DELETE", "/networks/shop", undefined, {})).status).toBe(503);
     expect(endpoint.engine.requests.filter((request) => request.startsWith("DELETE"))).toEqual([]);
   });
 });
 
-describe("containers", () => {
+describe("containers on swarm networks", () => {
   const settings = (NetworkID: string) => ({ NetworkSettings: { Networks: { shop: { NetworkID } } } });
 
-  test.each(["/containers/json?all=1", "/containers/c1/json"])("%s names the swarm's id", async (path) => {
+  test.each(["/containers/json?all=1", "/containers/c1/json"])("%s reports the swarm network's ID", async (path) => {
     const [own, other] = [settings(engineSide.Id), settings("b".repeat(64))];
     endpoint.engine.replyTo = () => ({ status: 200, value: [own, other] });
     expect(await endpoint.get(path)).toMatchObject({ status: 200, value: [settings(shopId), other] });
   });
 
-  test.each([shopId, shopId.slice(0, 12)])("are found by it: %s", async (id) => {
+  test.each([shopId, shopId.slice(0, 12)])("can be filtered by the swarm network's ID: %s", async (id) => {
     await endpoint.get(`/v1.41/containers/json?all=1&filters=${encodeURIComponent(JSON.stringify({ network: [id] }))}`);
     const { searchParams } = new URL(endpoint.engine.requests.at(-1)?.slice(4) ?? "", "http://engine");
     expect(searchParams.get("all")).toBe("1");
     expect(JSON.parse(searchParams.get("filters") ?? "")).toEqual({ network: [id, engineSide.Id] });
   });
 
-  test("of tasks and others are told apart, which their engine cannot", async () => {
+  test("can be filtered with is-task, which the engine does not support", async () => {
     const [task, other, last] = [{ Labels: { "com.docker.swarm.task.id": "t" } }, { Labels: {} }, { Labels: null }];
     endpoint.engine.replyTo = () => ({ status: 200, value: [task, other, last] });
     const list = (query: string) => endpoint.get(`/v1.41/containers/json?${query}`);
@@ -201,7 +204,7 @@ describe("containers", () => {
     expect(JSON.parse(searchParams.get("filters") ?? "")).toEqual({ label: ["a", "com.docker.swarm.task.id"] });
   });
 
-  test("are taken off a network by it", async () => {
+  test("can be disconnected using the swarm network's ID", async () => {
     await endpoint.post(`/v1.41/networks/${shopId}/disconnect`, { Container: "c1" });
     expect(endpoint.engine.requests.at(-1)).toBe(`POST /v1.41/networks/${engineSide.Id}/disconnect`);
     await endpoint.post("/v1.41/networks/bridge/connect", { Container: "c1" });
@@ -209,14 +212,14 @@ describe("containers", () => {
   });
 });
 
-describe("create", () => {
-  test("an overlay is the swarm's", async () => {
+describe("network create", () => {
+  test("creates an overlay network in the swarm", async () => {
     const reply = await endpoint.post("/networks/create", { Driver: "overlay", Name: "a", Attachable: true });
     expect(reply).toMatchObject({ status: 201, value: { Id: "idofwhatwasmade0000000000", Warning: "" } });
     expect(endpoint.manager.commands).toMatchObject([{ kind: "createNetwork", spec: { Name: "a", Attachable: true } }]);
   });
 
-  test("anything else is the engine's, and its name may not be taken twice", async () => {
+  test("creates any other network on the engine, with duplicate names disallowed", async () => {
     await endpoint.post("/v1.50/networks/create", { Name: "a", Driver: "bridge" });
     await endpoint.post("/v1.41/networks/create", { Name: "b" });
     expect(endpoint.engine.bodies).toEqual(['{"CheckDuplicate":true,"Name":"a","Driver":"bridge"}', '{"Name":"b"}']);
@@ -226,13 +229,13 @@ describe("create", () => {
   test.each([
     [{ Driver: "overlay", Scope: "local" }, "cannot downgrade network scope for overlay networks"],
     [{ Driver: "bridge", Ingress: true }, "Ingress network can only be global scope network"],
-  ])("%j is refused in Docker's words", async (settings, message) => {
+  ])("rejects %j with Docker's error message", async (settings, message) => {
     const reply = await endpoint.post("/networks/create", { Name: "a", ...settings });
     expect(reply).toMatchObject({ status: 403, value: { message } });
     expect(endpoint.manager.commands).toEqual([]);
   });
 
-  test("a name is the engine's or the swarm's, not both", async () => {
+  test("rejects a name that is taken in the other scope", async () => {
     endpoint.engine.networks.push({ Name: "own", Id: "4".repeat(64), Labels: {} });
     for (const settings of [{ Name: "shop" }, { Name: "own", Driver: "overlay" }]) {
       const reply = await endpoint.post("/networks/create", settings);
@@ -241,11 +244,11 @@ describe("create", () => {
     }
     expect(endpoint.manager.commands).toEqual([]);
     expect(endpoint.engine.bodies).toEqual([]);
-    // A name may be the start of another network's id.
+    // A name is allowed to be a prefix of another network's ID.
     expect((await endpoint.post("/networks/create", { Name: "neto" })).status).toBe(200);
   });
 
-  test("the swarm's refusal comes as it is", async () => {
+  test("returns the swarm's error unchanged", async () => {
     endpoint.manager.answer = () => {
       throw new SkeinError("NETWORK_EXISTS", { name: "a" });
     };
@@ -254,20 +257,20 @@ describe("create", () => {
   });
 });
 
-describe("remove", () => {
-  test.each([shopId, "shop", engineSide.Id])("%s is the swarm's", async (key) => {
+describe("network remove", () => {
+  test.each([shopId, "shop", engineSide.Id])("resolves %s to the swarm network", async (key) => {
     expect(await endpoint.send("DELETE", `/networks/${key}`, undefined, {})).toMatchObject({ status: 204, text: "" });
     expect(endpoint.manager.commands).toEqual([{ kind: "removeNetwork", id: shopId }]);
   });
 
-  test("the engine's own go to the engine", async () => {
+  test("passes the removal of an engine network to the engine", async () => {
     await endpoint.send("DELETE", "/v1.50/networks/bridge", undefined, {});
     expect(endpoint.engine.requests).toContain("DELETE /v1.41/networks/bridge");
     expect(endpoint.manager.commands).toEqual([]);
   });
 });
 
-describe("prune", () => {
+describe("network prune", () => {
   const web = sample.service("aaa1aaaaaaaaaaaaaaaaaaaaa", sample.spec("web"));
   const ofEngine = (name: string, id: string, more: Readonly<Record<string, unknown>> = {}) => ({
     ...{
@@ -299,14 +302,14 @@ describe("prune", () => {
     manager.put("service", { ...web, spec: { ...web.spec, TaskTemplate: { ...web.spec.TaskTemplate, Networks } } });
   });
 
-  test("removes what nobody uses of the swarm and of the engine, and nothing that a node made for the swarm", async () => {
+  test("removes unused swarm and engine networks, but not the engine networks that Skein manages", async () => {
     expect(await prune()).toMatchObject({ status: 200, value: { NetworksDeleted: ["shop", "own"] } });
     expect(endpoint.manager.commands).toEqual([{ kind: "removeNetwork", id: shopId }]);
     const removals = endpoint.engine.requests.filter((request) => request.startsWith("DELETE"));
     expect(removals).toEqual([`DELETE /v1.41/networks/${"4".repeat(64)}`]);
   });
 
-  test("leaves what somebody has come to use meanwhile", async () => {
+  test("keeps a network that comes into use during the prune", async () => {
     endpoint.engine.replyTo = () => ({ status: 403, value: { message: "network own has active endpoints" } });
     endpoint.manager.answer = () => {
       throw new SkeinError("BAD_REQUEST", { reason: `network ${shopId} is in use by service x` });
@@ -314,7 +317,7 @@ describe("prune", () => {
     expect(await prune()).toMatchObject({ status: 200, value: { NetworksDeleted: null } });
   });
 
-  test("on a worker takes the engine's own", async () => {
+  test("removes only engine networks on a worker", async () => {
     endpoint.node.route = () => {
       throw new SkeinError("NOT_MANAGER", {});
     };
@@ -332,15 +335,15 @@ describe("prune", () => {
     [{ until: ["10h"] }, ["own"]],
     [{ until: ["100h"] }, null],
     [{ until: ["0s"] }, ["shop", "own"]],
-  ])("with %j", async (filters, names) => {
+  ])("applies the filters %j", async (filters, names) => {
     expect(await prune(filters)).toMatchObject({ status: 200, value: { NetworksDeleted: names } });
   });
 
   test.each([
     [{ dangling: ["true"] }, "invalid filter 'dangling'"],
-    [{ until: ["yesterday"] }, "invalid filter 'until=yesterday': it is neither a time nor a duration"],
+    [{ until: ["yesterday"] }, "invalid filter 'until=yesterday': expected a timestamp or a duration"],
     [{ until: ["1h", "2h"] }, "more than one until filter specified"],
-  ])("refuses %j", async (filters, message) => {
+  ])("rejects the filters %j", async (filters, message) => {
     expect(await prune(filters)).toMatchObject({ status: 400, value: { message } });
     expect(endpoint.manager.commands).toEqual([]);
   });

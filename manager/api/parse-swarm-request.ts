@@ -6,7 +6,7 @@ import { count, type Field, flag, keepZero, list, objectSchema, readDocument, te
 import { parseSwarmSpec, validateSwarmSpec } from "../../model/parse/swarm-spec.ts";
 import type { InitRequest, JoinRequest } from "./port.ts";
 
-/** Reads and checks the body of `POST /swarm/init`. Throws BAD_REQUEST, INVALID, 501. */
+/** Parses and validates the body of `POST /swarm/init`. Throws BAD_REQUEST, INVALID or a 501 error. */
 export function parseInitRequest(json: unknown): InitRequest {
   const body = readDocument(initBody, json);
   const spec = parseSwarmSpec(body.Spec);
@@ -17,7 +17,9 @@ export function parseInitRequest(json: unknown): InitRequest {
     );
   }
   if (body.ForceNewCluster && Object.values(encryptionLabels).some((name) => name in spec.Labels)) {
-    throw refuse("ForceNewCluster keeps the swarm's encryption as it is: change it afterwards with skein swarm update");
+    throw refuse(
+      "ForceNewCluster cannot change the swarm's encryption settings: change them afterwards with skein swarm update",
+    );
   }
   if (body.SubnetSize < 8 || body.SubnetSize > 29) {
     throw refuse(`invalid SubnetSize ${body.SubnetSize}: must be between 8 and 29`);
@@ -34,7 +36,7 @@ export function parseInitRequest(json: unknown): InitRequest {
     subnetSize: body.SubnetSize,
     forceNewCluster: body.ForceNewCluster,
     availability: parseAvailability(body.Availability),
-    // Docker's command sets both, and other clients either.
+    // The docker CLI sets AutoLockManagers in both places, but other clients may set only one.
     spec: body.AutoLockManagers ? { ...spec, EncryptionConfig: { AutoLockManagers: true } } : spec,
     ...(body.ForceNewCluster && { explicit: explicitSettings(body) }),
   };
@@ -55,7 +57,7 @@ function explicitSettings(body: InitBody): NonNullable<InitRequest["explicit"]> 
   };
 }
 
-/** Reads and checks the body of `POST /swarm/join`. Throws BAD_REQUEST. */
+/** Parses and validates the body of `POST /swarm/join`. Throws BAD_REQUEST. */
 export function parseJoinRequest(json: unknown): JoinRequest {
   const body = readDocument(joinBody, json);
   const remoteAddresses = body.RemoteAddrs.filter((address) => address.trim() !== "");
@@ -81,7 +83,7 @@ interface InitBody {
   readonly ForceNewCluster: boolean;
   readonly AutoLockManagers: boolean;
   readonly Availability: string;
-  /** Sent by the skein CLI with ForceNewCluster: the fields that apply although they have their default value. */
+  /** The fields to apply even though they have their default value. The skein CLI sends this with ForceNewCluster. */
   readonly ExplicitFields: readonly string[];
   /** Parsed separately, by parseSwarmSpec. */
   readonly Spec: unknown;

@@ -19,7 +19,7 @@ import type { PortBinding } from "../../model/task/standalone.ts";
 import type { Task } from "../../model/task/task.ts";
 import type { UsagePort } from "./usage-port.ts";
 
-/** This node's part in a swarm, whatever its role. The daemon implements it. */
+/** The API's interface to the local node, regardless of its role. The daemon implements it. */
 export interface NodePort {
   state(): SwarmState;
   /** Returns the new node's id. Throws SkeinError: ALREADY_IN_SWARM, BAD_REQUEST. */
@@ -31,34 +31,33 @@ export interface NodePort {
   reconnect(address: string, signal: AbortSignal): Promise<void>;
   leave(force: boolean, signal: AbortSignal): Promise<void>;
   /**
-   * Starts a manager that is locked after a restart. Throws SkeinError: NOT_IN_SWARM, CONFLICT if it is not locked,
-   * UNAUTHENTICATED if the key does not fit.
+   * Unlocks and starts a manager after a restart. Throws SkeinError: NOT_IN_SWARM, CONFLICT if it is not locked,
+   * UNAUTHENTICATED if the key is wrong.
    */
   unlock(unlockKey: string, signal: AbortSignal): Promise<void>;
-  /** Resolves when this manager's disk is locked with that key, which the swarm has now. Throws UNAVAILABLE. */
+  /** Resolves when this manager's disk is encrypted with the given current unlock key. Throws UNAVAILABLE. */
   lockedWith(unlockKey: string, signal: AbortSignal): Promise<void>;
   /**
-   * Resolves when `state` can tell what this node is and whether it has a leader: a second or two after the start, and
+   * Resolves when `state` reliably reports this node's role and leader. That takes a second or two after startup, and
    * at most five.
    */
   settled(): Promise<void>;
   /**
-   * Where cluster calls go. Throws SkeinError: NOT_MANAGER, LOCKED, WORKER_ONLY, MANAGER_STARTING, NO_LEADER (after waiting for
-   * one).
+   * Returns the destination for cluster calls. Throws SkeinError: NOT_MANAGER, LOCKED, WORKER_ONLY, MANAGER_STARTING,
+   * or NO_LEADER after waiting for a leader.
    */
   access(signal: AbortSignal): Promise<ClusterAccess>;
   /**
-   * Attaches a container that a user starts on this node to networks of the swarm. Resolves once the engine can connect
-   * the container. Throws SkeinError: NOT_FOUND, FORBIDDEN or BAD_REQUEST as the leader says, NO_LEADER, NOT_IN_SWARM;
-   * or the signal's reason.
+   * Attaches a local standalone container to swarm networks. Resolves once the engine can connect the container. Throws
+   * the leader's NOT_FOUND, FORBIDDEN or BAD_REQUEST error, NO_LEADER, NOT_IN_SWARM, or the signal's reason.
    */
   attach(request: AttachmentRequest, signal: AbortSignal): Promise<Attachment>;
-  /**
-   * Removes an attachment whose container was not created. Never rejects: without a leader, the node does it later by
-   * itself.
-   */
+  /** Removes an attachment whose container was not created. Never rejects: without a leader, the node retries later. */
   detach(id: ServiceId): Promise<void>;
-  /** The attachment of a container of this node, by the container's id and its label `skein.attachment`. Asks no manager. */
+  /**
+   * Finds a local container's attachment by the container's ID and its `skein.attachment` label, without contacting a
+   * manager.
+   */
   attachmentOf(container: StandaloneContainer, signal: AbortSignal): Promise<AttachedTask | undefined>;
   /**
    * Reports the current state of a standalone container, and waits briefly until the leader has committed the report. Does nothing for other
@@ -68,29 +67,29 @@ export interface NodePort {
   /** The host-mode ports of this node's running containers, by container id. */
   hostPorts(): ReadonlyMap<string, readonly PortConfig[]>;
   /**
-   * Connects this manager to another node's engine. Like a socket, the stream emits "connect" when the engine is
-   * reached, or an error that says why not. Throws NO_LEADER or NOT_MANAGER.
+   * Connects this manager to another node's engine. Like a socket, the stream emits "connect" on success and "error" on
+   * failure. Throws NO_LEADER or NOT_MANAGER.
    */
   engineOf(node: NodeId): Duplex;
-  /** The leader, if this node's manager believes that it leads itself; no other manager was asked. */
+  /** Returns the local manager if it considers itself the leader, without confirming that with a quorum. */
   presumedLeader(): PresumedLeader | undefined;
   /** The rows that this node's manager has applied so far. Undefined on workers, and outside of a swarm. */
   appliedRows(): View | undefined;
-  /** Calls `listener` after each entry that this node's manager has applied. Returns a function that removes it. */
+  /** Calls `listener` after each Raft entry that the local manager applies. Returns an unsubscribe function. */
   onCommit(listener: CommitListener): () => void;
 }
 
 export interface AttachmentRequest {
-  /** An attachment that is to have these networks instead of its present ones. */
+  /** The ID of an existing attachment whose networks are to be replaced. */
   readonly Id?: string;
-  /** The id of the container, if it exists already. */
+  /** The container's ID, if it already exists. */
   readonly Container?: string;
-  /** By id or name, in the container's order, with the container's aliases on each network. */
+  /** The networks by ID or name, in the container's order, each with the container's aliases. */
   readonly Networks: readonly NetworkAttachmentConfig[];
   /** For leaders of older versions, which ignore `Bindings`. */
   readonly Ports: readonly AttachedPort[];
   readonly Bindings?: readonly PortBinding[];
-  /** See the command "attach". */
+  /** See the "attach" command. */
   readonly Phase?: "start" | "stopped";
 }
 
@@ -105,16 +104,16 @@ export interface AttachedPort {
 export interface Attachment {
   readonly id: ServiceId;
   readonly taskId: TaskId;
-  /** How the engine must connect the container. */
+  /** The network settings that the engine must apply to the container. */
   readonly networking: ContainerNetworking;
 }
 
-/** A leader whose rows may be out of date, because another leader may have been elected meanwhile. */
+/** An unconfirmed leader. Its state may be stale, because another leader may have been elected. */
 export interface PresumedLeader {
   readonly manager: ManagerPort;
   /**
-   * Asks a quorum whether this manager has led all the time since it was returned. If so, what was read from it was up
-   * to date.
+   * Confirms with a quorum that this manager has been the leader continuously since this object was created. If so,
+   * earlier reads were up to date.
    */
   confirm(signal: AbortSignal): Promise<boolean>;
 }
@@ -125,22 +124,22 @@ export type ClusterAccess =
       readonly kind: "follower";
       forward: Forward;
       /**
-       * This manager's own rows, once they have everything that was committed before the call. Undefined when the call
-       * must be forwarded instead: the leader is older and cannot tell, or these rows are far behind.
+       * Returns the local state once it includes everything committed before the call. Returns undefined if the call
+       * must be forwarded, because the leader is too old to provide a read index or this follower is far behind.
        */
       rows(signal: AbortSignal): Promise<ReadPort | undefined>;
     };
 
 /**
- * Hands a request to the leader, and waits for a leader if need be. Throws SkeinError: NO_LEADER when nothing was done,
- * OUTCOME_UNKNOWN.
+ * Forwards a request to the leader, waiting for an election if necessary. Throws SkeinError: NO_LEADER if the request
+ * had no effect, or OUTCOME_UNKNOWN.
  */
 type Forward = (request: HandedRequest, signal: AbortSignal) => Promise<HandedResponse>;
 
-/** An HTTP request that a follower hands to the leader, and the answer to it. */
+/** An HTTP request that a follower forwards to the leader. */
 export interface HandedRequest {
   readonly method: string;
-  /** With version prefix and query, as the client sent it. */
+  /** The path as the client sent it, including the version prefix and query. */
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Uint8Array;
@@ -159,11 +158,11 @@ export interface SwarmState {
   readonly nodeAddress?: string;
   /** Whether this node is one of the swarm's managers, even if they have no leader. */
   readonly controlAvailable: boolean;
-  /** Whether this node is a manager that knows who leads. */
+  /** Whether this node is a manager with a known leader. */
   readonly hasLeader: boolean;
   /** Whether this node is a manager without space for the Raft log, so that `appliedRows` are out of date. */
   readonly isDiskFull?: boolean;
-  /** Names the managers without space for the Raft log, as far as this manager knows them. */
+  /** A message that names the known managers without disk space for the Raft log. */
   readonly fullDisks?: string | undefined;
   readonly remoteManagers: readonly { readonly nodeId: string; readonly address: string }[];
   readonly clusterId?: string;
@@ -179,7 +178,7 @@ export interface InitRequest {
   readonly forceNewCluster: boolean;
   readonly availability: Availability;
   readonly spec: SwarmSpec;
-  /** With `forceNewCluster`: the settings that the client has named, without defaults. The swarm keeps all other settings. */
+  /** With `forceNewCluster`, the settings that the client set explicitly. The swarm keeps all other settings. */
   readonly explicit?: Partial<
     Pick<InitRequest, "availability" | "dataPathPort" | "defaultAddressPool" | "subnetSize">
   > & {
@@ -202,60 +201,58 @@ export interface RestoreRequest extends Omit<JoinRequest, "remoteAddresses" | "t
   readonly snapshot: AsyncIterable<Uint8Array>;
 }
 
-/** All that an answer needs which follows from rows. Followers have it, too. */
+/** Read-only access to the cluster state. Both the leader and followers provide it. */
 export interface ReadPort {
   /**
-   * The committed rows. Reads are linearizable: a quorum has confirmed that the leader leads, or does so before
-   * anything is answered.
+   * Returns the committed rows. Reads are linearizable, because a quorum confirms the leader before any response is
+   * sent.
    */
   view(): View;
-  /** The leader's time, so that all managers give the same answer. */
+  /** Returns the leader's time, so that all managers give the same response. */
   now(): Instant;
   managerStates(): ReadonlyMap<NodeId, { readonly leader: boolean; readonly reachable: boolean }>;
-  /** Whether the task is as its service's current spec asks, so that a rolling update would leave it alone. */
+  /** Whether the task matches its service's current spec, so that a rolling update would not replace it. */
   isUpToDate(task: Task): boolean;
   /**
-   * Whether the last update asked for the spec that the service had already. A follower throws NO_LEADER if only the
-   * leader can tell.
+   * Whether the service's last update was a no-op. A follower throws NO_LEADER if only the leader has this information.
    */
   wasAskedAgain(service: Service): boolean;
 }
 
-/** The leader, as the API sees it. */
+/** The API's interface to the leader. */
 export interface ManagerPort extends ReadPort {
   readonly usage: UsagePort;
   /** Resolves when committed. Throws SkeinError. */
   submit(command: Command, signal: AbortSignal): Promise<CommandResult>;
   /**
-   * Called after an update that changed nothing. It is forgotten when the leader changes, which does no harm: tools look
-   * right after their update.
+   * Records a no-op update. The record is lost on a leader change, which is harmless because tools check right after
+   * their update.
    */
   noteAskedAgain(service: Service): void;
   /** The moves that would spread a service's tasks evenly. */
   moves(id: ServiceId): readonly Move[];
-  /** For every node, whether it could take the service's next task, and why not. */
+  /** Reports for each node whether it could run the service's next task, and if not, why. */
   explain(service: Service): readonly NodeVerdict[];
-  /** For every service with tasks on the node, what would become of them if it failed. */
+  /** Predicts what would happen to each service's tasks on the node if the node failed. */
   outage(node: NodeId, cause: OutageCause): readonly ServiceOutage[];
-  /** Undefined while the node has no session. */
+  /** Returns undefined while the node has no session. */
   questionsOf(node: NodeId): NodeQuestions | undefined;
-  /** A new join token for this cluster's root. */
+  /** Generates a join token for this cluster's root CA. */
   mintToken(): string;
   /**
-   * Makes the root certificate that a change of the CA's settings asks for, if any, and checks these settings. Throws
-   * SkeinError INVALID.
+   * Validates new CA settings and creates the root certificate that they require, if any. Throws SkeinError INVALID.
    */
   prepareCa(config: CaConfig): Promise<PreparedCa>;
-  /** A new key for managers that are locked after a restart. */
+  /** Generates an autolock unlock key. */
   mintUnlockKey(): string;
   /**
-   * The log lines of these tasks as they arrive. Ends when all logs have ended; with `follow`, a service's never.
-   * Problems are reported as `error` records, or with `follow` as `warning` records.
+   * Streams the log lines of the requested tasks. Ends when all their logs have ended, except when following a service.
+   * Problems are reported as `error` records, or as `warning` records with `follow`.
    */
   logs(request: LogsRequest, signal: AbortSignal): AsyncIterable<LogRecord>;
-  /** Committed changes from now on, each with the row before it. Ends with an error when the reader is too slow. */
+  /** Streams future committed changes, each with the previous row. Fails if the reader is too slow. */
   watch(signal: AbortSignal): AsyncIterable<CommittedChange>;
-  /** The newest events from before, as clients see them, in their order. */
+  /** Returns recent past events in Docker's format, oldest first. */
   latestEvents(): readonly SwarmEvent[];
   /** The whole cluster state at this moment, keys included, in the store's snapshot format. */
   snapshot(): { readonly index: number; readonly chunks: Iterable<Uint8Array> };
@@ -268,7 +265,7 @@ export interface LogsRequest {
   readonly follow: boolean;
   readonly stdout: boolean;
   readonly stderr: boolean;
-  /** "all" or a number, per task. */
+  /** The number of lines per task, or "all". */
   readonly tail: string;
   /** Unix seconds with fraction, or "". */
   readonly since: string;
@@ -295,9 +292,9 @@ export type LogRecord =
   | (LogOrigin & {
       readonly kind: "line";
       readonly stream: "stdout" | "stderr";
-      /** RFC 3339 with nine digits, as the engine gave it. */
+      /** The engine's timestamp, in RFC 3339 with nanoseconds. */
       readonly timestamp: string;
-      /** Without timestamp, with its newline. */
+      /** The line without its timestamp, including the newline. */
       readonly text: Uint8Array;
     })
   /** The docker CLI exits on an error, and continues after a warning. */
@@ -306,17 +303,17 @@ export type LogRecord =
       readonly kind: "warning";
       readonly at: Instant;
       readonly message: string;
-      /** Set if this ends the previous warning with the same node. */
+      /** Set if this record resolves the previous warning for the same node. */
       readonly isResumed?: boolean;
     })
-  /** For the manager that resumes the stream: the task's log is complete, or the task no longer exists. */
+  /** Informs the resuming manager that the task's log is complete or that the task no longer exists. */
   | { readonly kind: "finished" | "removed"; readonly taskId: TaskId }
   | { readonly kind: "heartbeat" };
 
 export interface CommittedChange {
   readonly change: Change;
   readonly before?: NonNullable<Change["row"]>;
-  /** Who asked for it; absent if managers or nodes did it by themselves. */
+  /** The user who requested the change. Undefined for automatic changes by managers or nodes. */
   readonly by?: string;
   /** The time of the Raft entry. */
   readonly at: number;
@@ -324,9 +321,9 @@ export interface CommittedChange {
 
 export type CommitListener = (changes: readonly CommittedChange[]) => void;
 
-/** An event as Docker's clients read it. */
+/** A swarm event in Docker's API format. */
 export interface SwarmEvent {
-  /** Docker has no events of the last two. */
+  /** "swarm" and "grant" are Skein extensions. */
   readonly Type: "node" | "service" | "network" | "secret" | "config" | "swarm" | "grant";
   readonly Action: "create" | "update" | "remove";
   readonly Actor: { readonly ID: string; readonly Attributes: Readonly<Record<string, string>> };
@@ -335,7 +332,7 @@ export interface SwarmEvent {
   readonly timeNano: number;
 }
 
-/** The leader's questions to one node: see manager/io/questions.ts. */
+/** Sends requests from the leader to a single node over its session. */
 export interface NodeQuestions {
   knows(topic: string): boolean;
   ask(topic: string, body: unknown, signal: AbortSignal): Promise<unknown>;

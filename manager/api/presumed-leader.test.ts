@@ -3,7 +3,7 @@ import { SkeinError } from "../../base/error.ts";
 import { FakeEndpoint } from "./test/fake-endpoint.ts";
 
 let endpoint: FakeEndpoint;
-/** When a quorum was asked, before or after the rows were read, and what it answers (`leads`). */
+/** Records whether the quorum check ran before or after the rows were read. `leads` is the check's result. */
 let asked: string[];
 let leads: boolean;
 
@@ -27,21 +27,21 @@ afterEach(() => endpoint.stop());
 
 const secret = { Name: "s1", Labels: {}, Data: "YQ==" };
 
-describe("a change at who leads as far as it knows", () => {
-  test("is proved by its own commit", async () => {
+describe("a write on an unconfirmed leader", () => {
+  test("needs no quorum check because its commit confirms leadership", async () => {
     const reply = await endpoint.post("/secrets/create", secret);
     expect(reply.status).toBe(201);
     expect(asked).toEqual([]);
     expect(endpoint.manager.commands.map(({ kind }) => kind)).toEqual(["createSecret"]);
   });
 
-  test("that is refused before anything was submitted is refused once a quorum has confirmed the rows", async () => {
+  test("confirms leadership with a quorum before returning an error raised before submission", async () => {
     const reply = await endpoint.send("DELETE", "/secrets/none", undefined, {});
     expect(reply.status).toBe(404);
     expect(asked).toEqual(["after"]);
   });
 
-  test("starts anew, as if nothing had been, when the rows were those of a leader of yesterday", async () => {
+  test("is retried from scratch when the leader turns out to be stale", async () => {
     leads = false;
     const reply = await endpoint.send("DELETE", "/secrets/none", undefined, {});
     expect(reply.status).toBe(404);
@@ -49,7 +49,7 @@ describe("a change at who leads as far as it knows", () => {
     expect(endpoint.manager.commands).toEqual([]);
   });
 
-  test("that the commit refused is not tried again", async () => {
+  test("is not retried when the commit rejects it", async () => {
     leads = false;
     endpoint.manager.answer = () => {
       throw new SkeinError("OUTCOME_UNKNOWN", {});
@@ -61,12 +61,12 @@ describe("a change at who leads as far as it knows", () => {
   });
 });
 
-test("a read asks first", async () => {
+test("confirms leadership before a read", async () => {
   await endpoint.get("/secrets");
   expect(asked).toEqual(["before"]);
 });
 
-test("a manager that knows it does not lead goes the usual way", async () => {
+test("takes the normal path on a manager that is not the leader", async () => {
   endpoint.node.presumed = undefined;
   await endpoint.post("/secrets/create", secret);
   expect(asked).toEqual(["before"]);

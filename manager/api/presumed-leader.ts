@@ -2,11 +2,10 @@ import type { Answer, Call, ClusterRoute } from "./call.ts";
 import type { ManagerPort, NodePort, PresumedLeader } from "./port.ts";
 
 /**
- * Makes a change on this node, if its manager believes that it leads. Undefined when nothing was done and the call has
- * to go the usual way, which asks a quorum before rows are read. A change does not need that: if its entry was proposed
- * after the rows were read, and is committed in the leader's own term, then no other leader had committed anything by
- * then (docs/adr/0007). An answer without such an entry, such as a refusal before anything was submitted, is confirmed
- * by a quorum first.
+ * Runs a write on this node if it considers itself the leader. Returns undefined if nothing was done and the call must
+ * take the normal path, which confirms leadership with a quorum before reading. A write can skip that check: if its
+ * entry was proposed after the read and commits in the leader's own term, no other leader had committed anything by
+ * then (docs/adr/0007). A response without such an entry, such as a validation error, is confirmed with a quorum first.
  */
 export async function changeAtPresumedLeader(
   node: NodePort,
@@ -27,10 +26,7 @@ export async function changeAtPresumedLeader(
   return (await isProved()) ? answer : undefined;
 }
 
-/**
- * Records whether the route has submitted a command. If it has, its answer, even a refusal, is based on rows that were
- * up to date.
- */
+/** Records whether the route submitted a command. If so, its response or error is based on up-to-date rows. */
 class WatchedManager {
   hasSubmitted = false;
   readonly manager: ManagerPort;
@@ -43,7 +39,7 @@ class WatchedManager {
   }
 }
 
-/** The same manager, but commands go to `submit`. */
+/** Returns a copy of the manager with `submit` replaced. */
 export function submittingBy(manager: ManagerPort, submit: ManagerPort["submit"]): ManagerPort {
   return {
     submit,

@@ -7,8 +7,8 @@ import { listOf, memberOf, objectOf, textOf } from "./json.ts";
 import { gatewayLabel, isOwn, isPrivateGateway, predefined } from "./network-lookup.ts";
 
 /**
- * Removes the unused networks of the swarm and of this node's engine. The engine's own prune would also remove what the
- * worker created for the swarm's networks, because it can be told to spare only one kind of those.
+ * Removes unused swarm networks and local engine networks. The engine's own prune would also remove the networks that
+ * Skein manages, because its filters can exclude only one kind of them.
  */
 export async function pruneNetworks(here: Here, call: Call, clock: Clock): Promise<Answer> {
   const filters = filtersOf(call.query, ["label", "label!", "until"]);
@@ -25,13 +25,13 @@ export async function pruneNetworks(here: Here, call: Call, clock: Clock): Promi
   return json(200, { NetworksDeleted: removed.length === 0 ? null : removed });
 }
 
-/** As in Docker, the swarm's networks are not pruned if the managers cannot be asked, for example on a worker. */
+/** As in Docker, swarm networks are not pruned if the managers are unavailable, for example on a worker. */
 async function unusedInSwarm(here: Here, call: Call): Promise<readonly unknown[]> {
   const query = unused({ scope: ["swarm"] });
   const path = "/networks";
   const url = `/v1.${call.minor}${path}?${query}`;
   const { status, value } = await attemptCluster(here, { ...call, method: "GET", path, url, query, body: nothing });
-  // The ingress network is removed only when a user names it.
+  // The ingress network can only be removed explicitly.
   return status === 200 ? listOf(value).filter((network) => memberOf(network, "Ingress") !== true) : [];
 }
 
@@ -53,7 +53,7 @@ function unused(more: Readonly<Record<string, readonly string[]>>): URLSearchPar
 }
 
 function isAsked(network: unknown, filters: Filters, until: Instant | undefined): boolean {
-  const labels = objectOf(memberOf(network, "Labels")) as Readonly<Record<string, string>>; // The API's shape.
+  const labels = objectOf(memberOf(network, "Labels")) as Readonly<Record<string, string>>; // The cast follows Docker's API schema.
   const isOldEnough = until === undefined || Date.parse(textOf(memberOf(network, "Created"))) <= until;
   return isOldEnough && hasExactLabels(filters, "label", labels) && !hasAnyLabel(filters, "label!", labels);
 }
@@ -64,7 +64,7 @@ function removal(call: Call, network: unknown): Call {
   return { ...call, method: "DELETE", path, url, query: new URLSearchParams(), body: nothing };
 }
 
-/** Whether the network was removed. If not, somebody has begun to use it meanwhile. */
+/** Whether the network was removed. Removal fails if the network came into use after it was listed. */
 async function isRemoved(asked: Promise<Answer>): Promise<boolean> {
   try {
     const answer = await asked;

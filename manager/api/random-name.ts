@@ -5,7 +5,7 @@ const adjectives =
 const surnames =
   "ampere bell bohr curie darwin euler faraday galileo hopper kepler lamport liskov newton noether pascal turing";
 
-/** A name for a service whose user gave none: adjective_surname. */
+/** Generates an adjective_surname name for an unnamed service. */
 export function randomName(random: Random): string {
   const pick = (words: string): string => {
     const choices = words.split(" ");

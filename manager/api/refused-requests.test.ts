@@ -20,7 +20,7 @@ function withLeader(status: number) {
   return { batches, log, refuse };
 }
 
-test("ten thousand refusals are two small batches, which count them all, and no timer stays", async () => {
+test("counts 10,000 denied requests in two small batches and leaves no timer running", async () => {
   const { batches, refuse } = withLeader(204);
   for (let at = 0; at < 10_000; at += 1) refuse(`user${at % 100}`, `/containers/${at}/kill`);
   await vi.runAllTimersAsync();
@@ -28,14 +28,14 @@ test("ten thousand refusals are two small batches, which count them all, and no 
   expect(batches.flat().reduce((sum, { count }) => sum + count, 0)).toBe(10_000);
 });
 
-test("what a leader of a former version does not take is logged", async () => {
+test("logs the denied requests when an older leader does not accept them", async () => {
   const { log, refuse } = withLeader(404);
   refuse("bob", "/v1.44/build?secret=1");
   await vi.runAllTimersAsync();
   expect(log.warn.mock.calls).toMatchObject([[expect.any(String), { by: "bob", asked: "POST /build" }]]);
 });
 
-test("counts denials together only when they have the same reason, also beyond the limit of requests", async () => {
+test("groups denied requests only by identical reason, even beyond the per-caller limit", async () => {
   const { batches, refuse } = withLeader(204);
   for (const reason of ["first", "privileged", "role", "role"]) refuse("bob", "/containers/1/exec", reason);
   for (let at = 0; at < 100; at += 1) refuse("bob", `/containers/${at}/kill`, "kill");

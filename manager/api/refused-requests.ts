@@ -9,19 +9,22 @@ import { handedCall } from "./handed-call.ts";
 import { splitUrl, splitVersion } from "./http/api-version.ts";
 import { readJson } from "./http/body.ts";
 
-/** For managers only. It is not served on any socket, so that no client can write into the audit list. */
+/** An internal route for managers. It is not served on any socket, so clients cannot write to the audit log. */
 export const refusalsRoute: ClusterRoute = {
   method: "POST",
   path: "/skein/v1/audit/refusals",
   handle: async (manager, call): Promise<Answer> => {
-    const requests = readJson(call) as readonly DeniedRequest[]; // A manager has written it.
+    const requests = readJson(call) as readonly DeniedRequest[]; // The cast is safe because a manager wrote the body.
     await manager.submit({ kind: "noteRefusedRequests", requests }, call.signal);
     return empty(204);
   },
 };
 
 const pauseMs = 5_000;
-/** Limits of one batch: a caller has lines for `kindsMax` requests, and then lines for further reasons, up to `linesMax`. */
+/**
+ * Batch limits. Each caller gets a line for each of `kindsMax` distinct requests, and then one per further reason, up
+ * to `linesMax`.
+ */
 const callersMax = 20;
 const kindsMax = 5;
 const linesMax = 25;
@@ -32,7 +35,9 @@ function keyOf({ asked, reason }: Line): string {
   return `${asked}\n${reason}`;
 }
 
-/** The line that counts a denied request. A line never shows the reason of one request for another request. */
+/**
+ * Returns the line under which a denied request is counted. Requests with different reasons never share a reason text.
+ */
 function lineFor(lines: ReadonlyMap<string, unknown>, line: Line): Line {
   if (lines.has(keyOf(line)) || lines.size < kindsMax) return line;
   const byReason = { asked: "other requests", reason: line.reason };
@@ -46,8 +51,8 @@ interface Request {
 }
 
 /**
- * Brings requests that a role does not allow into the audit list. They are sent in batches with a pause between them, so
- * that callers who may change nothing cannot keep Raft busy.
+ * Records denied requests in the audit log. They are sent in rate-limited batches, so that read-only callers cannot
+ * flood Raft.
  */
 export class RefusedRequests {
   readonly #cluster: Here["cluster"];
@@ -61,12 +66,12 @@ export class RefusedRequests {
     this.#log = log;
   }
 
-  /** Notes the request if it has failed for lack of a right. */
+  /** Records the request if it failed with a permission error. */
   note({ name, from }: Caller, { method, url = "/" }: Request, error: unknown): void {
     if (!(error instanceof MissingRight)) return;
     const by = this.#waiting.has(name) || this.#waiting.size < callersMax ? name : "other callers";
     const kinds = this.#waiting.get(by) ?? new Map<string, DeniedRequest>();
-    // The query is left out, because some clients put a request's whole content there.
+    // The query is omitted, because some clients put the whole request content there.
     const route = `${method} ${splitVersion(splitUrl(url).path).path}`.slice(0, limits.auditedTextMax);
     const reason = error.message.slice(0, limits.auditedTextMax);
     const line = lineFor(kinds, { asked: route, reason });
@@ -77,7 +82,7 @@ export class RefusedRequests {
 
   close(): void {
     this.#closed.abort();
-    this.#toLog(this.#take(), "skeind stops");
+    this.#toLog(this.#take(), "skeind is shutting down");
   }
 
   async #flush(): Promise<void> {
@@ -98,11 +103,12 @@ export class RefusedRequests {
     const { method, path } = refusalsRoute;
     const [headers, body] = [{ "content-type": "application/json" }, Buffer.from(JSON.stringify(requests))];
     const { status } = await whole(this.#cluster(handedCall({ method, path, headers, body }, this.#closed.signal)));
-    if (status !== 204) throw new Error(`the leader answered with status ${status}`);
+    if (status !== 204) throw new Error(`the leader responded with status ${status}`);
   }
 
-  /** Workers, and managers without a leader, cannot write the list. */
+  /** Falls back to the daemon log, because workers and leaderless managers cannot write to the audit log. */
   #toLog(requests: readonly DeniedRequest[], why: string): void {
-    for (const request of requests) this.#log.warn("a refused request is not in the audit list", { ...request, why });
+    for (const request of requests)
+      this.#log.warn("failed to record a denied request in the audit log", { ...request, why });
   }
 }

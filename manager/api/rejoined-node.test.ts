@@ -13,7 +13,7 @@ beforeEach(async () => {
 });
 afterEach(() => endpoint.stop());
 
-/** Stores an entry with the hostname w1. The entry "new" has joined last. */
+/** Stores a node entry with the hostname w1. The entry "new" joined last. */
 function putEntry(id: "old" | "new", state: Node["status"]["state"], dataPathAddress = "192.168.9.11"): void {
   const node = sample.node(id, "w1", { dataPathAddress });
   const meta = { ...node.meta, createdAt: id === "new" ? 2 : 1 };
@@ -63,7 +63,7 @@ test("node rm with the hostname removes nothing and names the previous entry", a
 test.each([
   ["with --force", "ready", "?force=1"],
   ["while the host is down", "down", ""],
-] as const)("node rm %s needs an id if the hostname has a previous entry", async (_, state, query) => {
+] as const)("node rm %s requires an ID when the hostname has a previous entry", async (_, state, query) => {
   putEntry("new", state);
   expect(await endpoint.send("DELETE", `/nodes/w1${query}`, undefined, {})).toMatchObject({
     status: 400,
@@ -73,7 +73,7 @@ test.each([
   expect(endpoint.manager.commands).toMatchObject([{ kind: "removeNode", id: "new" }]);
 });
 
-test("the metrics of a hostname are those of the live node", async () => {
+test("reports the live node's metrics under the shared hostname", async () => {
   endpoint.node.presumed = { manager: endpoint.manager, confirm: () => Promise.resolve(true) };
   endpoint.manager.states.set(asId("new"), { leader: true, reachable: true });
   endpoint.manager.states.set(asId("old"), { leader: false, reachable: false });
@@ -82,7 +82,7 @@ test("the metrics of a hostname are those of the live node", async () => {
   expect(text).toContain('reachable{node="old"} 0');
 });
 
-test("the previous entry is a warning with the command that removes it, not a node that is down", () => {
+test("reports the previous entry as a warning with a removal command, not as a down node", () => {
   const problems = problemsOfNodes(endpoint.manager.view(), sample.at).filter(({ about }) => about.kind === "node");
   expect(problems).toMatchObject([{ level: "warning", command: "skein node rm old" }]);
 });

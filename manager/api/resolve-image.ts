@@ -65,7 +65,7 @@ export function errorMessageOf({ status, body }: WholeAnswer): string {
   try {
     return textOf(memberOf(JSON.parse(body.toString("utf8")), "message")) || `status ${status}`;
   } catch {
-    return body.toString("utf8"); // Not the engine's JSON: the text is the message.
+    return body.toString("utf8"); // The body is not JSON, so use it as the message.
   }
 }
 
@@ -83,7 +83,7 @@ export async function resolveTag(here: Here, call: Call, image: string, serviceI
     if (digest === "") return { failure: "the registry returned no digest" };
     const platforms = listOf(memberOf(found, "Platforms")).map((platform) => {
       const architecture = textOf(memberOf(platform, "architecture"));
-      // Any architecture for 32-bit ARM, because nodes have many names for it.
+      // Leaves the architecture unconstrained for 32-bit ARM, because nodes report it under many names.
       return { Architecture: architecture === "arm" ? "" : architecture, OS: textOf(memberOf(platform, "os")) };
     });
     return { digest, platforms };

@@ -7,8 +7,8 @@ import { FakeEndpoint } from "./test/fake-endpoint.ts";
 import { sample } from "./test/fake-manager.ts";
 
 /*
- * Calls every route of the API as every role. The expected roles are written down a second time, because the table
- * under test cannot check itself.
+ * Calls every API route with every role. The expected roles are duplicated here on purpose, because the table under
+ * test cannot verify itself.
  */
 
 const meant: Readonly<Record<AccessRole, string>> = {
@@ -78,13 +78,13 @@ beforeAll(async () => {
   const service = sample.service("s1", sample.spec("web"));
   endpoint.manager.put("task", sample.task("t1", service));
   endpoint.node.rows = endpoint.manager.view();
-  // Whatever the engine is asked for is the container of a task, or belongs to it.
+  // The fake engine reports every object as belonging to a task's container.
   const Config = { Labels: { "com.docker.swarm.task.id": "t1" } };
   endpoint.engine.replyTo = () => ({ status: 200, value: { Id: "c1", ContainerID: "c1", Config } });
 });
 afterAll(() => endpoint.stop());
 
-test("the table has every route of Skein's and of Docker's, and no others", () => {
+test("the table lists exactly Skein's and Docker's routes", () => {
   const log = { warn: () => undefined, error: () => undefined };
   const ours = [
     ...localRoutesWith({ clock: realClock, log }),
@@ -94,10 +94,10 @@ test("the table has every route of Skein's and of Docker's, and no others", () =
   expect(table.map(({ route }) => route).sort()).toEqual([...new Set([...ours, ...docker])].sort());
 });
 
-test.each(table)("$route needs the role $role", async ({ role, route }) => {
+test.each(table)("$route requires the $role role", async ({ role, route }) => {
   for (const asking of ["view", "deploy", "admin"] as const) {
     const isAllowed = ranks[asking] >= ranks[role];
-    expect(await refusalOf(asking, route), asking).toBe(isAllowed ? undefined : `needs the role ${role}`);
+    expect(await refusalOf(asking, route), asking).toBe(isAllowed ? undefined : `requires the ${role} role`);
   }
 });
 
@@ -109,8 +109,9 @@ test.each([
   "GET /images/..%2fcontainers/web/json",
   "GET //plugins",
   "GET /plugins/%",
-])("what nobody knows is the admin's: %s", async (route) => {
-  for (const asking of ["view", "deploy"] as const) expect(await refusalOf(asking, route)).toBe("needs the role admin");
+])("requires the admin role for an unknown route: %s", async (route) => {
+  for (const asking of ["view", "deploy"] as const)
+    expect(await refusalOf(asking, route)).toBe("requires the admin role");
 });
 
 test.each([
@@ -121,11 +122,11 @@ test.each([
     "/_ping /info /version /containers/json /containers/{}/json /containers/{}/logs /containers/{}/stats /events " +
       "/networks /volumes /services/{}",
   ],
-])("%s needs no more than the role view", async (_, paths) => {
+])("%s requires only the view role", async (_, paths) => {
   for (const path of paths.split(" ")) expect(await refusalOf("view", `GET ${path}`)).toBeUndefined();
 });
 
-/** What a refusal says is missing; undefined if the route was allowed, whatever it answers. */
+/** Returns the missing role from the error, or undefined if the route was allowed, regardless of its response. */
 async function refusalOf(role: AccessRole, route: string): Promise<string | undefined> {
   endpoint.caller = { name: "someone", role };
   const [method = "", path = ""] = route.split(" ");
@@ -137,8 +138,8 @@ async function refusalOf(role: AccessRole, route: string): Promise<string | unde
     reply.destroy();
     return undefined;
   }
-  // The answer to HEAD has no text, and would be the same as the one to GET.
+  // A HEAD response has no body, and would otherwise match the GET response.
   const parts: unknown[] = [];
   for await (const part of method === "HEAD" ? await endpoint.open("GET", asked) : reply) parts.push(part);
-  return /needs the role \w+/.exec(parts.join(""))?.[0];
+  return /requires the \w+ role/.exec(parts.join(""))?.[0];
 }

@@ -17,7 +17,7 @@ import { answerOf, convertWarnings, madeId, rfc3339, rfc3339IfAny } from "./conv
 import { readJson } from "./http/body.ts";
 import type { ManagerPort, ReadPort } from "./port.ts";
 
-/** Who may call the API over the network. */
+/** Routes that manage grants for remote API access. */
 export function accessRoutes(): readonly ClusterRoute[] {
   return [
     readRoute("/skein/v1/access", listGrants),
@@ -26,7 +26,7 @@ export function accessRoutes(): readonly ClusterRoute[] {
   ];
 }
 
-/** Answered by every node, even by one that is in no swarm. */
+/** Served by every node, even outside a swarm. */
 export function whoamiRoutes(): readonly LocalRoute[] {
   return [{ method: "GET", path: "/skein/v1/access/whoami", handle: getWhoami }];
 }
@@ -44,12 +44,12 @@ async function grant(manager: ManagerPort, call: Call): Promise<Answer> {
   return json(201, created);
 }
 
-/** Takes only a whole name or id: to end somebody else's access by mistake would be bad. */
+/** Accepts only a full name or ID, so that a prefix cannot revoke the wrong user's access. */
 async function revoke(manager: ManagerPort, call: Call): Promise<Answer> {
   const { name = "" } = call.params;
   const grants = [...manager.view().grants()];
   const found = grants.find((row) => row.name === name) ?? grants.find(({ id }) => id === name);
-  if (found === undefined) throw new SkeinError("NOT_FOUND", { kind: "access of", name });
+  if (found === undefined) throw new SkeinError("NOT_FOUND", { kind: "grant for", name });
   await manager.submit({ kind: "removeGrant", id: found.id }, call.signal);
   return empty(204);
 }

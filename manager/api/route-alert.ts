@@ -8,7 +8,7 @@ import { findOne } from "./find.ts";
 import { readJson } from "./http/body.ts";
 import type { ManagerPort, ReadPort } from "./port.ts";
 
-/** Webhooks that are told what goes wrong. */
+/** Routes that manage alert webhooks. */
 export function alertRoutes(): readonly ClusterRoute[] {
   return [
     readRoute("/skein/v1/alerts", listAlerts),
@@ -41,7 +41,9 @@ const asked = objectSchema<Asked>({ URL: text, Format: text }, { defaults: { URL
 async function addAlert(manager: ManagerPort, call: Call): Promise<Answer> {
   const { URL: url, Format: given } = readDocument(asked, readJson(call));
   if (!/^https?:$/.test(URL.parse(url)?.protocol ?? "")) {
-    throw new SkeinError("BAD_REQUEST", { reason: `URL: "${url}" is not like https://example.com/hook` });
+    throw new SkeinError("BAD_REQUEST", {
+      reason: `URL: "${url}" is not an HTTP or HTTPS URL such as https://example.com/hook`,
+    });
   }
   const format = given === "" ? detectAlertFormat(url) : formatOf(given);
   const { id, warnings } = await manager.submit({ kind: "addAlert", alert: { url, format } }, call.signal);
@@ -52,10 +54,10 @@ async function addAlert(manager: ManagerPort, call: Call): Promise<Answer> {
 function formatOf(given: string): AlertFormat {
   const format = alertFormats.find((one) => one === given);
   if (format !== undefined) return format;
-  throw new SkeinError("BAD_REQUEST", { reason: `Format: "${given}" is none of ${alertFormats.join(", ")}` });
+  throw new SkeinError("BAD_REQUEST", { reason: `Format: "${given}" is not one of ${alertFormats.join(", ")}` });
 }
 
-/** By id or URL. */
+/** Removes an alert webhook by ID or URL. */
 async function removeAlert(manager: ManagerPort, { params, signal }: Call): Promise<Answer> {
   const rows = manager.view().alerts();
   const { id } = findOne(params["id"] ?? "", { kind: "alert", rows, id: (row) => row.id, name: (row) => row.url });

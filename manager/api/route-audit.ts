@@ -6,7 +6,7 @@ import { instantOf } from "./http/query.ts";
 import { jsonList } from "./json-list.ts";
 import type { ReadPort } from "./port.ts";
 
-/** `GET /skein/v1/audit?since=SECONDS&by=NAME`: what users have changed or tried to change, the newest first. */
+/** `GET /skein/v1/audit?since=SECONDS&by=NAME`: returns the audit log, newest first. */
 export function auditRoutes(): readonly ClusterRoute[] {
   return [readRoute("/skein/v1/audit", getAudit)];
 }

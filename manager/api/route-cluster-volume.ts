@@ -12,7 +12,7 @@ import { strictFlag } from "./http/query.ts";
 import type { ManagerPort } from "./port.ts";
 import { findNode } from "./rows.ts";
 
-/** The named volumes of all nodes. Docker's `/volumes` lists the volumes of one engine. */
+/** Routes for the named volumes of all nodes. Docker's `/volumes` covers only one engine. */
 export function clusterVolumeRoutes(): readonly ClusterRoute[] {
   return [
     { method: "GET", path: "/skein/v1/volumes", handle: listVolumes },
@@ -22,7 +22,7 @@ export function clusterVolumeRoutes(): readonly ClusterRoute[] {
   ];
 }
 
-/** A node measures for at most eight seconds. */
+/** A node spends at most eight seconds measuring volume sizes. */
 const usageTimeoutMs = 10_000;
 
 /** `node` selects one node's copies. `size=true` requests the sizes from the nodes. */
@@ -96,7 +96,7 @@ function copiesOn(view: View, copies: readonly Volume[], node: string): readonly
   return copies.filter(({ nodeId }) => nodeId === id);
 }
 
-/** By volume id. Sizes change all the time, so they are requested on demand and never stored. */
+/** Returns volume usage by volume ID. Sizes change constantly, so they are requested on demand and never stored. */
 async function requestUsage(
   manager: ManagerPort,
   copies: readonly Volume[],

@@ -21,20 +21,20 @@ interface Change {
   readonly here: Here;
   readonly call: Call;
   readonly body: Document;
-  /** As it was before. */
+  /** The container's state before the request. */
   readonly container: Container;
   readonly held: AttachedTask | undefined;
 }
 
-/** Changes the container's networks of the swarm. `target` is the name or id of the one that the user means. */
+/** Changes the container's swarm networks. `target` is the name or ID of the requested network. */
 type Action = (change: Change, target: string) => Promise<Answer>;
 
 /**
- * `docker network connect` and `disconnect`. A container has one attachment for all its networks of the swarm. The
- * managers change that first, and then the engine's connections are made to match it.
+ * Routes for `docker network connect` and `disconnect`. A container has a single attachment for all its swarm networks.
+ * The managers update the attachment first, and then the engine's connections are reconciled with it.
  */
 export function connectRoutes(): readonly LocalRoute[] {
-  // Each request reads what the one before it has made of the container.
+  // Requests are serialized per container, because each depends on the result of the previous request.
   const queues = new Map<string, Promise<unknown>>();
   const route = (path: string, action: Action): LocalRoute => ({
     method: "POST",
@@ -53,7 +53,7 @@ export function connectRoutes(): readonly LocalRoute[] {
 }
 
 async function perform(here: Here, asked: Call, id: string, action: Action): Promise<Answer> {
-  // A client that goes away must not leave the container half connected.
+  // A client that disconnects must not leave the container partially connected.
   const call = { ...asked, signal: AbortSignal.timeout(4 * times.requestMs) };
   const container = await inspect(here, call, id);
   const held = await here.node.attachmentOf({ id, taskId: textOf(container.labels[attachmentLabel]) }, call.signal);
@@ -62,11 +62,11 @@ async function perform(here: Here, asked: Call, id: string, action: Action): Pro
   try {
     if (target !== undefined) return await action(change, target);
   } catch (error) {
-    // The swarm has no such network: the engine has one whose id begins like this, or says that there is none.
+    // The swarm has no such network. The engine either matches the key as an ID prefix or reports the error.
     if (!(error instanceof SkeinError && error.code === "NOT_FOUND")) throw error;
   }
   const answer = await relay(here, call);
-  // The container may have got or lost another way outside.
+  // The container may have gained or lost a network that provides its default route.
   return answer.status === 200 && held !== undefined ? await match(change, held.networking) : answer;
 }
 
@@ -83,7 +83,7 @@ async function connect(change: Change, target: string): Promise<Answer> {
     });
   }
   const before = networksOf(change);
-  // What an interrupted request has left would keep its address and aliases.
+  // Drops leftovers from an interrupted request, which would otherwise keep their address and aliases.
   if (before.length < (change.held?.task.attachments.length ?? 0)) await attach(change, before);
   const endpoint = objectOf(body["EndpointConfig"]);
   const added = { Target: target, ...attachmentOf({ network: target, endpoint }, container.name) };
@@ -95,7 +95,8 @@ async function connect(change: Change, target: string): Promise<Answer> {
     await change.here.node.reportContainer({ id: container.id, taskId: made.taskId });
     return answer;
   } finally {
-    // The first failure is the one to tell, and the container's next change puts right what is left.
+    // Rollback errors are ignored so that the original failure is reported. The container's next change repairs any
+    // leftovers.
     if (answer?.status !== 200) await undo(change, made, before).catch(() => {});
   }
 }
@@ -127,7 +128,7 @@ async function disconnect(change: Change, target: string): Promise<Answer> {
     return await relay(here, call);
   }
   const answer = await match(change, networking);
-  // A container that was created on the swarm's networks has its DNS server and its ports by the attachment.
+  // A container created on swarm networks keeps its attachment, which provides its DNS server and published ports.
   if (rest.length === 0 && !(attachmentLabel in container.labels)) await here.node.detach(held.task.serviceId);
   return answer;
 }
@@ -138,14 +139,17 @@ function isTask({ labels }: Container): boolean {
 
 function connectionTo({ connections }: Container, target: string): Container["connections"][number] | undefined {
   const own = connections.filter(({ swarmId }) => swarmId !== "");
-  // A short name of another network may happen to be the start of an id.
+  // Requires a minimum prefix length, because another network's short name could match an ID prefix by chance.
   return (
     own.find(({ network }) => network === target) ??
     own.find(({ swarmId }) => target.length >= 5 && swarmId.startsWith(target))
   );
 }
 
-/** The container's networks of the swarm. Those that the managers do not know of are asked for with their addresses. */
+/**
+ * Returns the container's swarm networks. Networks missing from its attachment are requested with their current
+ * addresses.
+ */
 function networksOf({ container, held }: Change): readonly NetworkAttachmentConfig[] {
   const own = container.connections.filter(({ swarmId }) => swarmId !== "");
   const known = (held?.task.spec.Networks ?? []).filter(({ Target }) => own.some(({ swarmId }) => swarmId === Target));
@@ -168,13 +172,13 @@ function attach(
   return withTimeout(times.requestMs, call.signal, (signal) => here.node.attach(request, signal)).catch(
     (error: unknown) => {
       if (!(error instanceof SkeinError) || error.code !== "UNAVAILABLE") throw error;
-      const reason = `the swarm cannot change the networks of ${container.name} now; check that it has a leader (${error.message})`;
+      const reason = `failed to change the networks of ${container.name}; check that the swarm has a leader (${error.message})`;
       throw new SkeinError("UNAVAILABLE", { reason }, error);
     },
   );
 }
 
-/** Gives the container these connections. The answer is the engine's first refusal, if there is one. */
+/** Reconciles the container's connections with `networking`. Returns the engine's first error response, if any. */
 export async function match(
   change: Change,
   networking: ContainerNetworking,
@@ -199,12 +203,12 @@ export async function match(
   return empty(200);
 }
 
-/** Adds the user's settings that concern only the engine: those of the request, or of the connection that is made again. */
+/** Adds the user's engine-only endpoint settings, taken from the request or from the connection being recreated. */
 function settingsOf({ container, body }: Change, { network, endpoint }: Leg): Document {
   if (network.startsWith("skein_gateway_")) return endpoint;
   const former = container.connections.find((one) => one.network === network);
   const { Links, MacAddress, GwPriority, IPAMConfig } = former?.endpoint ?? objectOf(body["EndpointConfig"]);
-  // On an overlay, the MAC address follows from the IP address, which may have changed.
+  // On an overlay network, the MAC address is derived from the IP address, which may have changed.
   const isDerived = former !== undefined && "skein.interface" in objectOf(endpoint["DriverOpts"]);
   return {
     Links,
@@ -215,13 +219,13 @@ function settingsOf({ container, body }: Change, { network, endpoint }: Leg): Do
   };
 }
 
-/** The id is "" if the engine has no such container. */
+/** Inspects a container. The returned ID is "" if the engine has no such container. */
 export async function inspect({ engine }: Here, { signal }: Call, key: string): Promise<Container> {
   const { value } = await engine.get(`/containers/${encodeURIComponent(key)}/json`, signal);
   return containerFrom(value, listOf((await engine.get("/networks", signal)).value));
 }
 
-/** Leaves the request to the engine, which has its own ids for the swarm's networks. */
+/** Proxies the request to the engine, replacing a swarm network ID with the engine's own ID. */
 async function relay(here: Here, call: Call): Promise<Answer> {
   const { id = "" } = call.params;
   const side = (await ownNetworks(here.engine, call.signal)).find((network) => swarmIdOf(network) === id);

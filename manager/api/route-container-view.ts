@@ -7,10 +7,7 @@ import { withRequestedEndpoints } from "./standalone/endpoint-view.ts";
 import { parsePortFilter } from "./standalone/port-filter.ts";
 import { withInspectedPorts, withListedPorts } from "./standalone/port-view.ts";
 
-/**
- * Containers as their engine shows them, except that the swarm's networks have the ids by which clients find them
- * everywhere else.
- */
+/** Routes that return the engine's view of containers, with engine network IDs replaced by swarm network IDs. */
 export function containerViewRoutes(): readonly LocalRoute[] {
   return [
     { method: "GET", path: "/containers/json", handle: listContainers },
@@ -23,7 +20,7 @@ async function listContainers({ engine, node }: Here, call: Call): Promise<Answe
   const filters = parseFilters(call.query.get("filters") ?? "");
   const isTask = booleanFilter(filters, "is-task");
   const hostPorts = node.hostPorts();
-  // The engine does not know the ports that Skein publishes.
+  // The engine is unaware of the ports that Skein publishes.
   const hasPort = hostPorts.size === 0 ? undefined : parsePortFilter(filters);
   const url = urlFor(call, networks, { isTask, filtersPorts: hasPort !== undefined });
   const answer = await whole(engine.relay(call, url));
@@ -32,7 +29,7 @@ async function listContainers({ engine, node }: Here, call: Call): Promise<Answe
   const select = (list: unknown): unknown =>
     listOf(list)
       .map((container) => withListedPorts(objectOf(container), hostPorts))
-      // Outside of a swarm, the engine knows no tasks.
+      // The engine cannot apply is-task, because its own swarm mode is inactive.
       .filter((container) => isTask !== false || !(taskLabel in objectOf(container["Labels"])))
       .filter((container) => hasPort?.(container) ?? true)
       .slice(0, limit > 0 ? limit : undefined);
@@ -56,10 +53,7 @@ async function getContainer({ engines, node }: Here, call: Call): Promise<Answer
   return withSwarmIds(isManaged ? changed(answer, asRequested) : answer, await ownNetworks(engine, call.signal));
 }
 
-/**
- * Replaces the ids of networks in the answer's text, so that numbers beyond 2^53 and everything else stay as the engine
- * wrote them.
- */
+/** Replaces network IDs in the response text, so that integers above 2^53 and all other content stay unchanged. */
 function withSwarmIds(answer: WholeAnswer, networks: readonly unknown[]): Answer {
   const ids = new Map(networks.map((network) => [textOf(memberOf(network, "Id")), swarmIdOf(network)]));
   const text = answer.body.toString("utf8");
@@ -69,8 +63,8 @@ function withSwarmIds(answer: WholeAnswer, networks: readonly unknown[]): Answer
 }
 
 /**
- * The URL with filters that the engine understands: the engine's own id for `network=ID` (or the start of an id), and
- * the label of tasks for `is-task=true`.
+ * Translates filters for the engine: `network=ID` (or an ID prefix) becomes the engine's network ID, and `is-task=true`
+ * becomes a label filter.
  */
 function urlFor(
   { url, query, minor }: Call,
@@ -91,10 +85,10 @@ function urlFor(
   };
   const asked = new URLSearchParams(query);
   asked.set("filters", JSON.stringify(translated));
-  // The limit is applied later, because containers that are removed from the list must not count.
+  // The limit is applied later, because containers that Skein filters out must not count toward it.
   if ((isTask === false || filtersPorts) && Number(asked.get("limit") ?? 0) > 0) {
     asked.delete("limit");
-    asked.set("all", "1"); // As an engine understands a limit.
+    asked.set("all", "1"); // As in the engine, a limit implies `all`.
   }
   return `/v1.${minor}/containers/json?${asked}`;
 }

@@ -20,7 +20,7 @@ import { isOwn, swarmIdOf } from "./network-lookup.ts";
 import type { Attachment, AttachmentRequest } from "./port.ts";
 import { formatPortsLabel, parseBindings, portsLabel } from "./standalone/port-bindings.ts";
 
-/** Creates containers that users start by hand, perhaps on networks of the swarm. */
+/** Routes that create standalone containers, optionally on swarm networks, and exec sessions. */
 export function containerRoutes(): readonly LocalRoute[] {
   return [
     { method: "POST", path: "/containers/create", handle: createContainer },
@@ -28,7 +28,7 @@ export function containerRoutes(): readonly LocalRoute[] {
   ];
 }
 
-/** Creates an exec session. Later requests name only the session, so its node has to be remembered. */
+/** Creates an exec session and records its node, because later requests contain only the session ID. */
 async function createExec({ engines }: Here, asked: Call): Promise<Answer> {
   const call = asked.caller.role === "admin" ? asked : withoutPrivileges(asked);
   const { engine, url, nodeId } = await engines.targetOf(call.url, call.caller, call.signal);
@@ -38,13 +38,16 @@ async function createExec({ engines }: Here, asked: Call): Promise<Answer> {
   return answer;
 }
 
-/** The call with exactly what was checked. Throws FORBIDDEN for a privileged session, which has root on the node. */
+/**
+ * Re-serializes the body, so that the engine gets exactly what was checked. Throws FORBIDDEN for a privileged session,
+ * which has root access to the node.
+ */
 function withoutPrivileges(call: Call): Call {
   const body = objectOf(readJson(call));
-  // Engines read names in any case.
+  // Engines match field names case-insensitively.
   const wanted = Object.entries(body).some(([name, value]) => name.toLowerCase() === "privileged" && value === true);
   if (!wanted) return withBody(call, body);
-  const reason = `${call.caller.name} has the role ${call.caller.role}: Privileged needs the role admin`;
+  const reason = `${call.caller.name} has the role ${call.caller.role}: Privileged requires the admin role`;
   throw new MissingRight(reason);
 }
 
@@ -63,29 +66,29 @@ async function createContainer(here: Here, call: Call): Promise<Answer> {
   return await createOn(here, call, { body, legs: wanted });
 }
 
-/** The requested networks that are not the engine's own, each with the id or name to look for in the swarm. */
+/** Maps each requested non-engine network to the ID or name to look up in the swarm. */
 type Targets = ReadonlyMap<string, string>;
 
-/** Networks of every engine. Clients send "default" if the user named none. */
+/** The predefined engine networks. Clients send "default" if the user specified no network. */
 const everyEngines: ReadonlySet<string> = new Set(["default", "bridge", "host", "none"]);
 
-/** A name of this length is the start of an id once in a million times at most. */
+/** A name of this length matches an ID prefix by chance at most once in a million times. */
 const shortIdLength = 5;
 
 export async function targetsOf(here: Here, call: Call, wanted: readonly Leg[]): Promise<Targets> {
   if (here.node.state().local !== "active") return new Map();
-  // The managers are not asked about the engine's own networks, because they may have no leader.
+  // Engine networks are resolved without the managers, so that they work when there is no leader.
   const named = wanted.filter(({ network }) => !everyEngines.has(network));
   const found = await Promise.all(
     named.map(async ({ network }): Promise<readonly [string, string][]> => {
       const local = await here.engine.get(`/networks/${encodeURIComponent(network)}`, call.signal);
       if (local.status !== 200) return [[network, network]];
       const isName = memberOf(local.value, "Name") === network;
-      // The engine takes a name that it lacks, such as "db", for the start of an id.
+      // The engine treats an unknown name, such as "db", as an ID prefix.
       if (!isName && network.length < shortIdLength) return [[network, network]];
       if (!isOwn(local.value)) return [];
-      // If the user gave a name, the swarm is asked for that name: the engine loses a network a little later than the
-      // swarm, and another one may have the name by now.
+      // If the user gave a name, look up that name in the swarm. The engine removes a network slightly later than the
+      // swarm does, so a new network may already have the name.
       return [[network, isName ? network : swarmIdOf(local.value)]];
     }),
   );
@@ -99,10 +102,11 @@ interface Wish {
 }
 
 /**
- * Attaches the container to the swarm's networks. Undefined if the swarm has no such network: then the engine says so.
+ * Attaches the container to swarm networks. Returns undefined if a network does not exist, so that the engine reports
+ * the error.
  */
 async function placeOn(here: Here, call: Call, { wanted, targets, body }: Wish): Promise<Attachment | undefined> {
-  // If the container is also on a network of the engine, the engine publishes the ports.
+  // If the container is also on an engine network, the engine publishes the ports.
   const Bindings =
     targets.size === wanted.length ? parseBindings(objectOf(body["HostConfig"]), body["ExposedPorts"]) : [];
   const request: AttachmentRequest = {
@@ -147,7 +151,7 @@ async function createOnSwarm(
     },
     HostConfig: {
       ...host,
-      ...(ports !== undefined && { PortBindings: {}, PublishAllPorts: false }), // Skein publishes them.
+      ...(ports !== undefined && { PortBindings: {}, PublishAllPorts: false }), // Skein publishes the ports instead of the engine.
       Dns: [...dns, ...listOf(host["Dns"])],
       DnsOptions: [...dnsOptions, ...listOf(host["DnsOptions"])],
     },
@@ -165,12 +169,15 @@ async function createOnSwarm(
   }
 }
 
-/** Only warnings, because programs that create a container again send the former one's MAC addresses. */
+/** Only warns, because tools that recreate a container send the previous container's MAC addresses. */
 function macWarnings(wanted: readonly Leg[], given: readonly Leg[]): readonly string[] {
   const macOf = ({ endpoint }: Leg): string => textOf(endpoint["MacAddress"]);
   return wanted
     .filter((leg) => macOf(leg) !== "" && !given.some((other) => macOf(other) === macOf(leg)))
-    .map(({ network }) => `MacAddress has no effect on ${network}: on an overlay it follows from the IP address`);
+    .map(
+      ({ network }) =>
+        `MacAddress has no effect on ${network}: on an overlay network it is derived from the IP address`,
+    );
 }
 
 function withWarnings(answer: WholeAnswer, warnings: readonly string[]): Answer {
@@ -179,17 +186,14 @@ function withWarnings(answer: WholeAnswer, warnings: readonly string[]): Answer 
   return json(answer.status, { ...created, Warnings: [...listOf(created["Warnings"]), ...warnings] });
 }
 
-/**
- * Creates the container, and connects it to one network after the other. The engine's errors are answered in its own
- * words.
- */
+/** Creates the container and connects its networks one at a time. Engine error messages are returned unchanged. */
 async function createOn(
   here: Here,
   call: Call,
   { body, legs: [first, ...others] }: { readonly body: Document; readonly legs: readonly Leg[] },
 ): Promise<WholeAnswer> {
   const answer = await whole(here.engine.relay(withBody(call, first === undefined ? body : withFirstLeg(body, first))));
-  // Answered as it is: a client that reads "no such image" pulls the image and tries again.
+  // The error is returned unchanged, because a client that gets "no such image" pulls the image and retries.
   if (answer.status !== 201) return answer;
   const Container = textOf(memberOf(JSON.parse(answer.body.toString("utf8")), "Id"));
   for (const { network, endpoint } of others) {
@@ -199,7 +203,7 @@ async function createOn(
     if (connected.status === 200) continue;
     const removal = { method: "DELETE", body: new Uint8Array(), signal: AbortSignal.timeout(times.requestMs) };
     await here.engine.relay({ ...call, ...removal }, `/containers/${Container}?force=1`);
-    // Never 404, even if a network does not exist: clients would take that for a missing image.
+    // Never returns 404, even for a missing network, because clients would mistake it for a missing image.
     throw new SkeinError("UNKNOWN", {
       reason: textOf(memberOf(JSON.parse(connected.body.toString("utf8")), "message")),
     });

@@ -46,7 +46,7 @@ async function updateService(here: Here, call: Call, failures: FailedLookups): P
   const tag = /:[^/]+$/.test(image) ? image : `${image}:latest`;
   const resolution = await resolveTag(here, asGet(call, `/distribution/${tag}/json`), tag, service.ID);
   if ("failure" in resolution) return updateUnresolved(here, call, { service, tag, reason: resolution.failure });
-  // An unmoved tag keeps the stored spelling and platforms, so that it is no change.
+  // If the tag has not moved, keeps the stored image reference and platforms so that the update is a no-op.
   const isUnmoved = isTagOf(image, imageOf(service)) && imageOf(service).endsWith(`@${resolution.digest}`);
   return here.cluster(
     isUnmoved
@@ -121,7 +121,7 @@ async function readService(here: Here, call: Call): Promise<answer.Service | und
   const { status, body } = await whole(here.cluster(asGet(call, path)));
   const value: unknown = JSON.parse(body.toString("utf8"));
   if (status >= 500) throw new SkeinError("UNAVAILABLE", { reason: textOf(objectOf(value)["message"]) });
-  return status === 200 ? (value as answer.Service) : undefined; // Skein's own response.
+  return status === 200 ? (value as answer.Service) : undefined; // The cast is safe because Skein generated the response.
 }
 
 /** The update is committed, so a failure to read the service again must not fail the request. */
@@ -150,7 +150,7 @@ async function withWarning(
   more: Partial<answer.ServiceUpdateResponse> = {},
 ): Promise<Answer> {
   const { body } = await whole(Promise.resolve(response));
-  const { Warnings } = JSON.parse(body.toString("utf8")) as answer.Warnings; // Skein's own response.
+  const { Warnings } = JSON.parse(body.toString("utf8")) as answer.Warnings; // The cast is safe because Skein generated the response.
   return json(200, { Warnings: [...(Warnings ?? []), warning], ...more });
 }
 

@@ -5,7 +5,7 @@ import { anyOf, type Filters, hasExactLabels, parseFilters } from "./filters.ts"
 import { instantOf } from "./http/query.ts";
 import type { CommittedChange, ManagerPort, SwarmEvent } from "./port.ts";
 
-/** The leader sends the swarm's events; the asked node adds those of its engine. */
+/** The leader sends the swarm's events, and the receiving node adds its engine's events. */
 export function eventRoutes(clock: Clock): readonly ClusterRoute[] {
   return [{ method: "GET", path: "/events", streams: true, handle: (...asked) => watchEvents(clock, ...asked) }];
 }
@@ -15,10 +15,11 @@ async function watchEvents(clock: Clock, manager: ManagerPort, { query, signal }
   const until = instantOf(query, "until");
   const over = until === undefined ? [] : [AbortSignal.timeout(timerMs(until - clock.now()))];
   const changes = manager.watch(AbortSignal.any([signal, ...over]))[Symbol.asyncIterator]();
-  // Watches before the response head is sent, so that the client hears of changes that it makes after reading the head.
+  // Subscribes before the response headers are sent, so that the client receives events for changes that it makes right
+  // after the headers arrive.
   const first = changes.next();
-  first.catch(() => undefined); // linesOf throws it, too. Without a reader it must not end the process.
-  // What is committed from here on is in `changes`.
+  first.catch(() => undefined); // The body stream rethrows this error. Without a reader, it must not become an unhandled rejection.
+  // Everything committed from here on arrives through `changes`.
   const past = pastEvents(manager, instantOf(query, "since"), until);
   const body = linesOf({ past, changes, first, filters });
   return { status: 200, headers: { "content-type": "application/json" }, body };
@@ -34,7 +35,7 @@ function pastEvents(manager: ManagerPort, since?: Instant, until?: Instant): rea
 
 const nanosPerMs = 1_000_000;
 
-/** At most the longest delay of a timer, 24.8 days; a client that watches for longer has to ask again. */
+/** Clamps the delay to the timer maximum of 24.8 days. A client that watches longer must reconnect. */
 function timerMs(wanted: number): number {
   return Math.min(Math.max(0, Math.ceil(wanted)), 2 ** 31 - 1);
 }

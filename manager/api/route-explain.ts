@@ -4,7 +4,10 @@ import { type Answer, type Call, type ClusterRoute, json } from "./call.ts";
 import type { ManagerPort } from "./port.ts";
 import { findService } from "./rows.ts";
 
-/** `GET /skein/v1/services/{id}/explain`: which nodes could take the service's next task, and why the others not. */
+/**
+ * `GET /skein/v1/services/{id}/explain`: reports which nodes could run the service's next task, and why other nodes
+ * cannot.
+ */
 export function explainRoutes(): readonly ClusterRoute[] {
   return [{ method: "GET", path: "/skein/v1/services/:id/explain", handle: explainService }];
 }

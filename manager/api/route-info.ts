@@ -7,7 +7,7 @@ import { convertCluster } from "./convert-swarm.ts";
 import type { ReadPort } from "./port.ts";
 import { hostnameOf } from "./rows.ts";
 
-/** The leader's part of a node's `/info` and status. */
+/** Routes for the cluster-wide part of `/info` and `/skein/v1/status`. */
 export function infoRoutes(): readonly ClusterRoute[] {
   return [readRoute("/info", clusterInfo), readRoute("/skein/v1/status", clusterStatus)];
 }
@@ -18,7 +18,7 @@ const twoManagers =
   "         Refer to https://docs.docker.com/engine/swarm/admin_guide/ to configure the\n" +
   "         Swarm for fault-tolerance.";
 
-/** `skein doctor` shows all of them. */
+/** Limits the node warnings in `/info`. `skein doctor` shows all of them. */
 const nodeWarningsMax = 20;
 
 const suspendedSchedules =

@@ -15,23 +15,23 @@ import { type SummaryTable, summaries } from "./overview/summary.ts";
 import type { CommittedChange } from "./port.ts";
 
 /**
- * `GET /skein/v1/live`: the whole cluster in short, and then every change, as lines of JSON. Any manager answers from the
- * rows that it has applied, so that open dashboards cost the leader nothing.
+ * `GET /skein/v1/live`: streams a summary of the cluster followed by every change, as JSON lines. Any manager serves it
+ * from its applied state, so open dashboards put no load on the leader.
  */
 export function liveRoutes(clock: Clock): readonly LocalRoute[] {
   return [{ method: "GET", path: "/skein/v1/live", handle: (here, call) => follow(here, call, clock) }];
 }
 
-/** Changes are collected for so long before they are sent. */
+/** Changes are batched for this long before they are sent. */
 const collectMs = 250;
-/** How often a line comes even if nothing has changed: readers then know that what they show is up to date. */
+/** The keepalive interval. Keepalives confirm to clients that their data is current. */
 const aliveMs = 10_000;
-/** When more rows of a table wait for a slow reader, it is sent everything again. */
+/** If more rows of a table are pending for a slow client, it gets a full snapshot instead. */
 const writtenMax = 20_000;
 
 async function follow(here: Here, call: Call, clock: Clock): Promise<Answer> {
   await here.node.settled();
-  // On a worker this throws the error that tells so.
+  // On a worker, this throws the appropriate error.
   if (here.node.appliedRows() === undefined) await here.node.access(call.signal);
   const stale = whyStale(here);
   if (stale !== undefined) throw new SkeinError("UNAVAILABLE", { reason: stale });
@@ -56,7 +56,7 @@ async function* linesOf(here: Here, call: Call, clock: Clock): AsyncGenerator<Ui
       const now = clock.now();
       const applied = here.node.appliedRows();
       const view = applied && visible(caller, applied);
-      // Other rows than before: this manager has taken a snapshot, or has only now joined.
+      // The state object is replaced when this manager installs a snapshot or has just joined.
       if (view !== undefined && (applied !== rows || changes.areTooMany)) yield* everything(view, changes);
       else if (view !== undefined) yield* changes.take(view);
       rows = applied;
@@ -86,7 +86,7 @@ async function* everything(view: View, changes: Changes): AsyncGenerator<Uint8Ar
   yield line({ kind: "complete" });
 }
 
-/** Lines of the kind "rows", one per event loop iteration. The last line has `drop`. */
+/** Yields "rows" lines, one per event loop iteration. Only the last line includes `drop`. */
 async function* rowLines(
   table: SummaryTable,
   put: Iterable<LiveRow>,
@@ -103,7 +103,10 @@ async function* rowLines(
   }
 }
 
-/** Rows that were written since the last look: only which, so that a slow reader misses nothing and costs little memory. */
+/**
+ * Tracks the rows changed since the last send. Only IDs are stored, so a slow client misses nothing and uses little
+ * memory.
+ */
 class Changes {
   areTooMany = false;
   readonly #reader: Caller;
@@ -119,7 +122,7 @@ class Changes {
     for (const one of committed) {
       const { change } = one;
       if (this.areTooMany || !Object.hasOwn(summaries, change.table) || !concerns(this.#reader, one)) continue;
-      const table = change.table as SummaryTable; // The line above has checked it.
+      const table = change.table as SummaryTable; // The cast is safe because of the check above.
       const ids = this.#written.get(table) ?? new Set();
       this.#written.set(table, ids.add(change.id));
       this.areTooMany = ids.size > writtenMax;
@@ -147,7 +150,7 @@ class Changes {
     }
   }
 
-  /** Resolves when something was written, when the time is over, or when the reader has gone. */
+  /** Resolves on a change, on timeout, or when the client disconnects. */
   async wait(ms: number): Promise<void> {
     if (this.#written.size > 0) return;
     const { promise, resolve } = Promise.withResolvers<void>();
@@ -158,13 +161,13 @@ class Changes {
   }
 }
 
-/** Whether the reader sees the row, or did so before: even the id of another one would tell what others do. */
+/** Whether the row is or was visible to the client. Even the ID of a hidden row would leak other stacks' activity. */
 function concerns(reader: Caller, { change, before }: CommittedChange): boolean {
   const isShown = (row: typeof before): boolean => row !== undefined && isVisible(reader, change.table, row);
   return reader.role === "admin" || isShown(before) || isShown(change.row);
 }
 
-/** Who leads and which managers are reachable, as the leader sees them. */
+/** Returns the managers' leadership and reachability as seen by the leader. */
 async function managersOf(here: Here, call: Call): Promise<object> {
   const stale = whyStale(here);
   if (stale !== undefined) return { leaderless: stale };
@@ -174,7 +177,10 @@ async function managersOf(here: Here, call: Call): Promise<object> {
   return status === 200 ? { managers: memberOf(value, "Managers") } : { leaderless: memberOf(value, "message") };
 }
 
-/** A manager with a full disk applies no changes. Without a leader there are none, and readers are warned anyway. */
+/**
+ * A manager with a full disk applies no changes, so its data is stale. Without a leader nothing changes, and clients
+ * get a separate warning.
+ */
 function whyStale(here: Here): string | undefined {
   const { isDiskFull, fullDisks, hasLeader } = here.node.state();
   return isDiskFull && hasLeader ? `This manager's data is out of date; use another manager: ${fullDisks}.` : undefined;

@@ -2,15 +2,15 @@ import { MissingRight } from "../rights/route-right.ts";
 import type { Answer, Call, Here, LocalRoute } from "./call.ts";
 import type { Metrics } from "./metrics.ts";
 
-/** `GET /skein/v1/metrics`: what `--metrics-addr` serves, for those who reach the API and not that address. */
+/** `GET /skein/v1/metrics`: serves the same metrics as `--metrics-addr`, for clients that can reach only the API. */
 export function metricsRoutes(): readonly LocalRoute[] {
   let metrics: Promise<Metrics> | undefined;
   const handle = async ({ node, version }: Here, { caller, query }: Call): Promise<Answer> => {
     if (caller.stacks !== undefined) {
-      const reason = `${caller.name} sees only some stacks: metrics name all services, and need a grant without --stack`;
+      const reason = `${caller.name} is limited to specific stacks: metrics cover all services and require a grant without --stack`;
       throw new MissingRight(reason);
     }
-    // Imported on first use, because its library takes time and memory.
+    // Imported lazily, because the metrics library adds startup time and memory.
     metrics ??= import("./metrics.ts").then((module) => new module.Metrics(node, version));
     const body = Buffer.from(await (await metrics).text(query));
     return { status: 200, headers: { "content-type": "text/plain; version=0.0.4; charset=utf-8" }, body };

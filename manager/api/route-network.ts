@@ -42,7 +42,7 @@ import { pruneNetworks } from "./prune-networks.ts";
 import { connectRoutes } from "./route-connect.ts";
 import { findNetwork } from "./rows.ts";
 
-/** The swarm's networks, at the leader. */
+/** Routes for swarm networks, served by the managers. */
 export function clusterNetworkRoutes(): readonly ClusterRoute[] {
   return [
     readRoute("/networks", listNetworks),
@@ -52,7 +52,7 @@ export function clusterNetworkRoutes(): readonly ClusterRoute[] {
   ];
 }
 
-/** The same routes, with the networks of this node's engine in the answers. */
+/** Routes that combine swarm networks with the local engine's networks. */
 export function localNetworkRoutes(clock: Clock): readonly LocalRoute[] {
   return [
     { method: "GET", path: "/networks", handle: listAll },
@@ -72,8 +72,7 @@ async function listNetworks(manager: ReadPort, { query }: Call): Promise<Answer>
   const dangling = booleanFilter(filters, "dangling");
   const used = dangling === undefined ? new Set<string>() : usedNetworks(view);
   const types = wordsOf(filters, "type", ["builtin", "custom"]);
-  // Only the predefined networks of every engine are "builtin". All others of the swarm, even the ingress network, are
-  // "custom".
+  // Only predefined engine networks are "builtin". All swarm networks, including ingress, are "custom".
   const isShown = types.length === 0 || types.includes("custom");
   const rows = [...view.networks()].filter(
     (network) =>
@@ -96,19 +95,16 @@ function matches({ id, spec }: Network, filters: Filters): boolean {
   );
 }
 
-/** Engines treat the filter as a regular expression, and so do scripts that ask for `^web$`. */
+/** Treats the filter as a regular expression, as engines do. Scripts rely on patterns such as `^web$`. */
 function isFoundIn(name: string, value: string): boolean {
   try {
     return new RegExp(value).test(name);
   } catch {
-    return false; // Not a regular expression: it matches no name.
+    return false; // An invalid regular expression matches nothing.
   }
 }
 
-/**
- * Networks that cannot be removed now: those that services ask for, even before they have tasks, and those of live
- * tasks.
- */
+/** Returns the networks that are in use by a live task or by a service, even a service without tasks. */
 function usedNetworks(view: View): Set<string> {
   const tasks = [...view.tasks()].filter(isLive);
   const stopped = new Set(
@@ -158,7 +154,10 @@ function withoutSlash(call: Call): Call {
   return { ...call, path: "/networks", url: call.url.replace("/networks/", "/networks") };
 }
 
-/** A node that cannot ask the managers shows the swarm's networks as its own engine has them. */
+/**
+ * Lists engine and swarm networks. If the managers are unavailable, falls back to the swarm networks on the local
+ * engine.
+ */
 async function listAll(here: Here, call: Call): Promise<Answer> {
   const scopes = parseFilters(call.query.get("filters") ?? "").get("scope") ?? [];
   const wantsSwarm = scopes.length === 0 || scopes.includes("swarm");
@@ -194,7 +193,7 @@ async function createAnywhere(here: Here, call: Call): Promise<Answer> {
   const isLocal = (asked.Driver !== "overlay" || asked.ConfigOnly) && asked.Scope !== "swarm" && !asked.Ingress;
   if (asked.Name !== "") await refuseTakenName(here, call, asked.Name, isLocal ? "swarm" : "engine");
   if (isLocal) {
-    // From API 1.44 on, clients no longer ask for unique names, which an older engine would then not enforce.
+    // Since API 1.44, clients no longer send CheckDuplicate, so an older engine would allow duplicate names.
     const whole = Buffer.from(JSON.stringify({ CheckDuplicate: true, ...objectOf(body) }));
     return here.engine.relay({ ...call, body: call.minor >= 44 ? whole : call.body });
   }
@@ -204,9 +203,7 @@ async function createAnywhere(here: Here, call: Call): Promise<Answer> {
   });
 }
 
-/**
- * Refuses, in Docker's words, an overlay network that is local to a node, and an ingress network that is no overlay.
- */
+/** Rejects a node-local overlay network and a non-overlay ingress network, with Docker's messages. */
 function refuseMismatch({ Driver: driver, Scope: scope, Ingress: ingress }: Destination): void {
   if (driver === "overlay" && scope === "local") {
     throw new SkeinError("FORBIDDEN", { reason: "cannot downgrade network scope for overlay networks" });
@@ -230,7 +227,7 @@ async function removeAnywhere(here: Here, call: Call): Promise<Answer> {
   return here.cluster({ ...call, path, url: `/v1.${call.minor}${path}` });
 }
 
-/** The containers that this node's engine has on a network of the swarm. */
+/** Returns the local engine's containers on a swarm network. */
 async function containersOf(
   here: Here,
   { id, signal }: { readonly id: string; readonly signal: AbortSignal },
@@ -241,7 +238,7 @@ async function containersOf(
     const path = `/networks/${textOf(memberOf(side, "Id"))}`;
     return memberOf((await here.engine.get(path, signal)).value, "Containers") ?? {};
   } catch (error) {
-    // Without the engine, the answer is the network without its containers.
+    // If the engine is unavailable, the network is returned without containers.
     if (error instanceof SkeinError && error.code === "UNAVAILABLE") return {};
     throw error;
   }

@@ -26,7 +26,7 @@ async function listNodes(manager: ReadPort, { query }: Call): Promise<Answer> {
   const states = manager.managerStates();
   const roles = wordsOf(filters, "role", ["worker", "manager"]);
   const memberships = wordsOf(filters, "membership", ["pending", "accepted"]);
-  // Every node that has a row was accepted.
+  // Every stored node has been accepted.
   const isNone = memberships.length > 0 && !memberships.includes("accepted");
   const nodes = [...(isNone ? [] : manager.view().nodes())].filter(
     (node) => (roles.length === 0 || roles.includes(node.spec.Role)) && matches(node, filters),

@@ -8,8 +8,8 @@ import type { ManagerPort } from "./port.ts";
 import { findNode, hostnameOf } from "./rows.ts";
 
 /**
- * `GET /skein/v1/nodes/{id}/outage`: what would become of the node's tasks, and of the managers, if it failed or,
- * with `drain=true`, if it were drained.
+ * `GET /skein/v1/nodes/{id}/outage`: predicts the effect on tasks and quorum if the node failed or, with `drain=true`,
+ * were drained.
  */
 export function outageRoutes(): readonly ClusterRoute[] {
   return [{ method: "GET", path: "/skein/v1/nodes/:id/outage", handle: nodeOutage }];

@@ -13,7 +13,7 @@ import { jsonList } from "./json-list.ts";
 import type { ReadPort } from "./port.ts";
 import { findConfig, findSecret } from "./rows.ts";
 
-/** Secrets and configs: the same five routes, twice. */
+/** Secrets and configs each have the same five routes. */
 export function payloadRoutes(): readonly ClusterRoute[] {
   return [...routesFor(secrets), ...routesFor(configs)];
 }
@@ -98,7 +98,7 @@ function list<Row extends Secret | Config>(kind: Kind<Row>, manager: ReadPort, {
 }
 
 /**
- * As in Docker Swarm, one match among all given ids and names is enough. Elsewhere each kind of filter has to match.
+ * As in Docker Swarm, a match on any given ID or name is enough. For other object types, every filter key must match.
  */
 function isMeant({ id, spec }: Secret | Config, filters: Filters): boolean {
   const values = (key: string): readonly string[] => filters.get(key) ?? [];

@@ -6,8 +6,8 @@ import type { ManagerPort } from "./port.ts";
 import { findService } from "./rows.ts";
 
 /**
- * `/skein/v1/services/{id}/rebalance`: `GET` shows what would be moved and the status of the last moves, `POST` moves
- * tasks.
+ * `/skein/v1/services/{id}/rebalance`: `GET` returns the planned moves and the last rebalance's status, and `POST`
+ * starts a rebalance.
  */
 export function rebalanceRoutes(): readonly ClusterRoute[] {
   const path = "/skein/v1/services/:id/rebalance";

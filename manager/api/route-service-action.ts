@@ -14,7 +14,9 @@ export function serviceActionRoutes(): readonly ClusterRoute[] {
   ];
 }
 
-/** `POST /skein/v1/services/{id}/{verb}`, without a body. The answer has warnings, like that of an update. */
+/**
+ * Creates the route `POST /skein/v1/services/{id}/{verb}`. It takes no body and returns warnings like an update does.
+ */
 function action(verb: string, command: (id: ServiceId) => Command): ClusterRoute {
   const handle = async (manager: ManagerPort, call: Call): Promise<Answer> => {
     const { id } = findService(manager.view(), call.params["id"] ?? "");

@@ -22,13 +22,15 @@ async function getHistory(manager: ReadPort, call: Call): Promise<Answer> {
 
 async function rollBack(manager: ManagerPort, call: Call): Promise<Answer> {
   const to = call.query.get("to") ?? "";
-  if (!/^[1-9]\d{0,8}$/.test(to)) throw new SkeinError("BAD_REQUEST", { reason: `invalid revision to: '${to}'` });
+  if (!/^[1-9]\d{0,8}$/.test(to)) throw new SkeinError("BAD_REQUEST", { reason: `invalid revision '${to}'` });
   const { id } = findService(manager.view(), call.params["id"] ?? "");
   const { warnings } = await manager.submit({ kind: "rollBackService", id, revision: Number(to) }, call.signal);
   return json(200, convertWarnings(warnings));
 }
 
-/** The revisions, newest first. What the oldest known one changed is unknown, unless it is the first of all. */
+/**
+ * Returns the revisions, newest first. The changes in the oldest stored revision are unknown unless it is revision 1.
+ */
 function convertHistory(service: Service): readonly answer.Revision[] {
   const { number: running } = getCurrentRevision(service);
   const revisions = listRevisions(service);

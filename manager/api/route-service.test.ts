@@ -9,10 +9,10 @@ beforeEach(async () => {
 });
 afterEach(() => endpoint.stop());
 
-/** A spec as an older version may have stored it. */
+/** An invalid spec that an older version may have stored. */
 const unusable = { Name: "web", TaskTemplate: { ContainerSpec: { Image: "a", Dir: "relative" } } };
 
-test("an update to what no engine takes is refused", async () => {
+test("rejects an update to a spec that no engine would accept", async () => {
   expect(await endpoint.post("/services/web/update?version=7", unusable)).toMatchObject({
     status: 400,
     value: { message: expect.stringContaining('invalid Dir "relative": must be an absolute path') },
@@ -20,7 +20,7 @@ test("an update to what no engine takes is refused", async () => {
   expect(endpoint.manager.commands).toEqual([]);
 });
 
-test("the way back from it is open", async () => {
+test("allows a rollback from an invalid stored spec", async () => {
   const reply = await endpoint.post("/services/web/update?version=7&rollback=previous", unusable);
   expect(reply).toMatchObject({ status: 200 });
   expect(endpoint.manager.commands).toMatchObject([{ kind: "updateService", rollback: true }]);

@@ -76,7 +76,7 @@ async function updateService(manager: ManagerPort, call: Call): Promise<Answer> 
   const registryAuthFrom = wordOf(call.query, "registryAuthFrom", ["spec", "previous-spec"]);
   const rollback = wordOf(call.query, "rollback", ["none", "previous"]) === "previous";
   const spec = specOf(call);
-  // A rollback does not use the sent spec, which an older version may have accepted although it is invalid now.
+  // A rollback ignores the submitted spec, which may be an invalid spec that an older version accepted.
   if (!rollback) validateServiceSpec(spec);
   const registryAuth = registryAuthOf(call);
   const { id, meta, spec: before } = findService(manager.view(), call.params["id"] ?? "");
@@ -99,19 +99,19 @@ async function updateService(manager: ManagerPort, call: Call): Promise<Answer> 
   // A job that runs again gets a new version, although its spec is the same.
   if (now !== undefined && (now.meta.version === meta.version || isSame(now.spec, before))) manager.noteAskedAgain(now);
   if (now?.meta.version !== meta.version) return json(200, convertWarnings(warnings));
-  // Among docker's commands, only `service update` sends this. A deploy that changes nothing needs no warning.
+  // Of the docker commands, only `service update` sends this parameter. A no-op deploy needs no warning.
   const isByFlags = !rollback && call.query.get("registryAuthFrom") === "spec";
   return json(200, convertWarnings(isByFlags ? [...warnings, unchanged(now)] : warnings));
 }
 
 /**
- * The warning for an update without changes. If a flag that removes something matches nothing, the docker CLI reports
- * no error, and sends the spec unchanged.
+ * Returns the warning for a no-op update. If a removal flag matches nothing, the docker CLI reports no error and sends
+ * the spec unchanged.
  */
 function unchanged({ spec }: Service): string {
   return (
-    `nothing in this update changes service ${spec.Name}. A flag that removes something may have matched nothing: ` +
-    "docker's command knows secrets and configs by name, not by id"
+    `this update does not change service ${spec.Name}. A removal flag may have matched nothing: ` +
+    "the docker CLI matches secrets and configs by name, not by ID"
   );
 }
 
@@ -130,8 +130,8 @@ function specOf(call: Call): ServiceSpec {
 }
 
 /**
- * A parameter of Skein's, not of Docker's: `skein stack deploy` sends "false" after it has waited, because a later
- * deploy may have finished by then.
+ * Parses `overwrite`, a Skein extension. `skein stack deploy` sends "false" after it has waited, because a newer deploy
+ * may have finished by then.
  */
 function overwriteOf({ query }: Call): { readonly overwrite?: false } {
   return query.get("overwrite") === "false" ? { overwrite: false } : {};
@@ -145,13 +145,13 @@ function rerunsJob(call: Call): boolean {
   return call.query.has("rerun") ? strictFlag(call.query, "rerun") : !hasKey(call);
 }
 
-/** Absent and "e30=" (an empty object) both mean that no credentials were sent. */
+/** A missing header and "e30=" (an empty object) both mean that no credentials were sent. */
 function registryAuthOf({ headers }: Call): string | undefined {
   const auth = headers["x-registry-auth"] ?? "";
   return auth === "" || /^e30=*$/.test(auth) ? undefined : auth;
 }
 
-/** The first of `words` is the default. */
+/** Parses an enum parameter. The first allowed value is the default. */
 function wordOf<Word extends string>(query: URLSearchParams, name: string, words: readonly [Word, Word]): Word {
   const value = query.get(name) ?? "";
   if (value === "") return words[0];

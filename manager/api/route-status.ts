@@ -2,7 +2,7 @@ import { attemptCluster } from "./attempt.ts";
 import { type Answer, type Call, type Here, json, type LocalRoute } from "./call.ts";
 import { objectOf } from "./json.ts";
 
-/** `GET /skein/v1/status`: this node and, if the leader can be asked, the managers as the leader sees them. */
+/** `GET /skein/v1/status`: returns this node's status and, if the leader is reachable, the status of the managers. */
 export function statusRoutes(): readonly LocalRoute[] {
   return [{ method: "GET", path: "/skein/v1/status", handle: getStatus }];
 }

@@ -19,7 +19,7 @@ import { laxFlag, strictFlag, versionOf } from "./http/query.ts";
 import { parseInitRequest, parseJoinRequest } from "./parse-swarm-request.ts";
 import type { ManagerPort, ReadPort } from "./port.ts";
 
-/** The calls by which this node joins or leaves a swarm. */
+/** Routes that make this node create, join or leave a swarm. */
 export function localSwarmRoutes(): readonly LocalRoute[] {
   return [
     { method: "POST", path: "/swarm/init", handle: init },
@@ -32,7 +32,7 @@ export function clusterSwarmRoutes(): readonly ClusterRoute[] {
   return [readRoute("/swarm", getSwarm), { method: "POST", path: "/swarm/update", handle: updateSwarm }];
 }
 
-/** Goes on when the client disconnects, because a half-made swarm could not be used. */
+/** Continues if the client disconnects, because a partially created swarm would be unusable. */
 async function init({ node }: Here, call: Call): Promise<Answer> {
   const request = parseInitRequest(readJson(call));
   return json(200, await node.init(request, AbortSignal.timeout(times.requestMs)));

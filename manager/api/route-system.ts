@@ -13,7 +13,7 @@ import { listOf, memberOf, objectOf, textOf } from "./json.ts";
 import { controllerWarningsOf } from "./limit-warnings.ts";
 import type { SwarmState } from "./port.ts";
 
-/** Routes whose answers combine the engine's data with the swarm's. */
+/** Routes whose responses combine engine and swarm data. */
 export function systemRoutes(clock: Clock, log: ApiLog): readonly LocalRoute[] {
   return [
     { method: "GET", path: "/_ping", handle: ping },
@@ -30,7 +30,7 @@ export function systemRoutes(clock: Clock, log: ApiLog): readonly LocalRoute[] {
 
 const pingMs = 2_000;
 
-/** Answers even while the engine is down, because swarm calls still work then. */
+/** Responds even while the engine is down, because swarm calls still work. */
 async function ping(here: Here, call: Call): Promise<Answer> {
   const signal = AbortSignal.any([call.signal, AbortSignal.timeout(pingMs)]);
   const engine = await here.engine.get("/_ping", signal).catch(() => undefined);
@@ -70,8 +70,7 @@ async function getVersion(here: Here, call: Call): Promise<Answer> {
 }
 
 /**
- * The engine's component with Skein's API versions, because clients negotiate with Skein, not with the engine behind
- * it.
+ * Reports Skein's API versions in the Engine component, because clients negotiate with Skein rather than the engine.
  */
 function withOurVersions(component: unknown): unknown {
   const details = objectOf(memberOf(component, "Details"));
@@ -80,14 +79,14 @@ function withOurVersions(component: unknown): unknown {
 
 async function getInfo(here: Here, call: Call, clock: Clock): Promise<Answer> {
   const [engine, swarm] = await Promise.all([engineInfo(here, call, clock), swarmInfo(here, call)]);
-  // This warning needs no quorum, unlike those in `Swarm`, which come from the rows.
+  // Unlike the warnings in `Swarm`, this warning is available without quorum.
   const { fullDisks } = here.node.state();
   const own = [...(fullDisks ? [fullDisks] : []), ...controllerWarningsOf(engine)].map((text) => `WARNING: ${text}`);
   const warnings = own.length > 0 && { Warnings: [...listOf(engine["Warnings"]), ...own] };
   return json(200, { ...engine, ...warnings, Swarm: swarm });
 }
 
-/** `docker node ls` asks for `/info` too: it must not fail because the engine is down. */
+/** Must not fail when the engine is down, because `docker node ls` also requests `/info`. */
 async function engineInfo(here: Here, call: Call, clock: Clock): Promise<Readonly<Record<string, unknown>>> {
   try {
     return objectOf((await here.engine.get("/info", call.signal)).value);

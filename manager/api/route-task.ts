@@ -26,7 +26,7 @@ async function listTasks(manager: ReadPort, { query }: Call): Promise<Answer> {
   const nodes = new Set(filters.get("node")?.map((key) => findNode(view, key).id));
   const states = wordsOf(filters, "desired-state", Object.keys(taskStates));
   const upToDate = booleanFilter(filters, "_up-to-date");
-  // Most calls ask for the tasks of named services, and these are indexed.
+  // Most calls filter by service, which has an index.
   const candidates = services.size === 0 ? view.tasks() : [...services].flatMap((id) => [...view.tasksOfService(id)]);
   const isListed = (task: Task): boolean =>
     (nodes.size === 0 || (task.nodeId !== undefined && nodes.has(task.nodeId))) &&
@@ -49,7 +49,7 @@ async function getTask(manager: ReadPort, { params }: Call): Promise<Answer> {
   );
 }
 
-/** Which node runs a container for the swarm. */
+/** Finds the node and task of a swarm container. */
 async function getContainer(manager: ReadPort, { params }: Call): Promise<Answer> {
   const { id, nodeId, status } = findContainer(manager.view(), params["id"] ?? "");
   return json(200, { ID: status.containerId, NodeID: nodeId, TaskID: id });

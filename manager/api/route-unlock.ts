@@ -9,7 +9,7 @@ import { readJson } from "./http/body.ts";
 import { memberOf } from "./json.ts";
 import type { ManagerPort, ReadPort } from "./port.ts";
 
-/** Unlocks this manager after a restart, and tells the key for that. */
+/** Routes that unlock this manager after a restart and return the unlock key. */
 export function localUnlockRoutes(): readonly LocalRoute[] {
   return [
     { method: "POST", path: "/swarm/unlock", handle: unlock },
@@ -23,14 +23,17 @@ export function clusterUnlockRoutes(): readonly ClusterRoute[] {
 
 const unlockBody = objectSchema<answer.UnlockKey>({ UnlockKey: text }, { defaults: { UnlockKey: "" } });
 
-/** Goes on when the client disconnects: the manager is on its way then. */
+/** Continues if the client disconnects, because the manager is already starting. */
 async function unlock({ node }: Here, call: Call): Promise<Answer> {
   const { UnlockKey } = readDocument(unlockBody, readJson(call));
   await node.unlock(UnlockKey.trim(), AbortSignal.timeout(times.requestMs));
   return empty(200);
 }
 
-/** A user who is told a key may lose any manager right afterwards, so their disks are locked with it first. */
+/**
+ * Waits until the managers' disks are encrypted with the key before returning it, because any manager could fail right
+ * afterwards.
+ */
 async function tellUnlockKey(here: Here, call: Call): Promise<Answer> {
   const told = await whole(here.cluster(call));
   const key = told.status === 200 ? memberOf(JSON.parse(told.body.toString("utf8")), "UnlockKey") : "";
@@ -39,7 +42,7 @@ async function tellUnlockKey(here: Here, call: Call): Promise<Answer> {
   return told;
 }
 
-/** A key that nobody was told before counts from now on. Only the leader can note that. */
+/** A new key takes effect when it is first revealed to a user. Only the leader can record that. */
 async function getUnlockKey(manager: ManagerPort, { signal }: Call): Promise<Answer> {
   const newest = newestOf(manager);
   if (newest?.isTold === false) await manager.submit({ kind: "tellUnlockKey", unlockKey: newest.key }, signal);

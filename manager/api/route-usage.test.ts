@@ -21,14 +21,14 @@ afterEach(() => endpoint.stop());
 
 const get = (path: string) => endpoint.get(`/skein/v1/${path}`);
 
-test("the tasks of all services are listed, or of some", async () => {
+test("lists task usage for all services or for selected services", async () => {
   expect((await get("usage/tasks")).value).toHaveLength(2);
   expect((await get("usage/tasks?services=bank_web")).value).toMatchObject([
     { id: "bank1", cpu: 0.25, memoryLimit: 4e9 },
   ]);
 });
 
-test("a caller of one stack sees what its own tasks use, and no other's", async () => {
+test("shows a caller limited to one stack only that stack's task usage", async () => {
   endpoint.caller = { name: "ann", role: "view", stacks: ["shop"] };
   expect((await get("usage/tasks")).value).toMatchObject([{ id: "shop1" }]);
   for (const path of ["services/shop/usage", "tasks/shop1/usage", "usage/tasks?services=shop"]) {
@@ -37,7 +37,7 @@ test("a caller of one stack sees what its own tasks use, and no other's", async 
   }
 });
 
-test("metrics have the tasks' figures if they are asked for, and are not for callers of some stacks", async () => {
+test("includes task usage in metrics on request, and denies metrics to callers limited to stacks", async () => {
   endpoint.node.presumed = { manager: endpoint.manager, confirm: async () => true };
   endpoint.manager.put("node", sample.node("n1", 'w"1'));
   expect((await get("metrics")).text).not.toContain("skein_task_");
@@ -51,20 +51,20 @@ test("metrics have the tasks' figures if they are asked for, and are not for cal
     .toMatchObject([{ requests: [{ by: "ann", asked: "GET /skein/v1/metrics" }] }]);
 });
 
-test("a span that is not kept is refused", async () => {
+test("rejects an unsupported time span", async () => {
   expect(await get("nodes/w1/usage?span=week")).toMatchObject({
     status: 400,
-    value: { message: 'invalid span "week": write hour or day' },
+    value: { message: 'invalid span "week": use hour or day' },
   });
 });
 
-test("a node that tells of a full disk is a problem", () => {
+test("reports a problem for a node with a full disk", () => {
   const said = { hostname: "w1", fullDisks: ["/var/lib/docker"] };
   endpoint.manager.put(
     "node",
     sample.node("n1", "w1", { description: parseDescription(Buffer.from(JSON.stringify(said))) }),
   );
   expect(problemsOf(endpoint.manager.view(), sample.at)).toMatchObject([
-    { title: "The disk of w1 is nearly full", cause: expect.stringContaining("/var/lib/docker") },
+    { title: "The disk on w1 is nearly full", cause: expect.stringContaining("/var/lib/docker") },
   ]);
 });

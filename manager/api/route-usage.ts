@@ -9,7 +9,10 @@ import type { ManagerPort } from "./port.ts";
 import { findNode, findService, findTask } from "./rows.ts";
 import type { UsageSubject } from "./usage-port.ts";
 
-/** What nodes, services and tasks use of processor, memory, disk and network: now, and over the last hour or day. */
+/**
+ * Routes for the CPU, memory, disk and network usage of nodes, services and tasks, both current and over the last hour
+ * or day.
+ */
 export function usageRoutes(): readonly ClusterRoute[] {
   return [
     { method: "GET", path: "/skein/v1/usage/nodes", handle: listNodes },
@@ -27,7 +30,7 @@ function chartRoute(noun: string, find: (view: View, key: string) => UsageSubjec
   const handle = async (manager: ManagerPort, { params, query }: Call): Promise<Answer> => {
     const span = query.get("span") ?? "hour";
     if (span !== "hour" && span !== "day") {
-      throw new SkeinError("BAD_REQUEST", { reason: `invalid span ${JSON.stringify(span)}: write hour or day` });
+      throw new SkeinError("BAD_REQUEST", { reason: `invalid span ${JSON.stringify(span)}: use hour or day` });
     }
     return json(200, await manager.usage.chart(find(manager.view(), params["id"] ?? ""), span));
   };
@@ -39,7 +42,7 @@ async function listNodes(manager: ManagerPort): Promise<Answer> {
   return jsonList(machines, ([id, { usage, diskSize }]): NodeUsageSummary => ({ id, ...usage, diskSize }));
 }
 
-/** The running tasks of the `services` in the query, which commas separate, or of all. */
+/** Lists the usage of running tasks, optionally limited to the comma-separated `services` parameter. */
 async function listTasks(manager: ManagerPort, { query }: Call): Promise<Answer> {
   const view = manager.view();
   const keys = query.get("services")?.match(/[^,]+/g) ?? [];

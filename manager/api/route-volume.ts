@@ -4,7 +4,7 @@ import { booleanFilter, type Filters, hasAnyLabel, hasExactLabels, parseFilters 
 import { readJson } from "./http/body.ts";
 import { listOf, memberOf, objectOf, textOf } from "./json.ts";
 
-/** Requests about the engine's volumes that the engine alone would not handle as clients expect. */
+/** Volume routes that the engine alone would not handle as clients expect. */
 export function volumeRoutes(): readonly LocalRoute[] {
   return [
     { method: "POST", path: "/volumes/prune", handle: pruneVolumes },
@@ -13,12 +13,12 @@ export function volumeRoutes(): readonly LocalRoute[] {
   ];
 }
 
-/** From API 1.42 on, `docker volume prune` removes only anonymous volumes, unless it is asked for all. */
+/** Since API 1.42, `docker volume prune` removes only anonymous volumes unless `all` is set. */
 const sparingMinor = 42;
 
 /**
- * Prunes volumes. An older engine would remove named volumes, too, which clients neither ask for nor announce to their
- * users.
+ * Emulates the new prune behavior on older engines, which would also remove named volumes without any warning to the
+ * user.
  */
 async function pruneVolumes(here: Here, call: Call): Promise<Answer> {
   if (call.minor < sparingMinor || (await here.engine.minor()) >= sparingMinor) return here.engine.relay(call);
@@ -47,7 +47,7 @@ async function removeAnonymous(here: Here, call: Call, filters: Filters): Promis
     const path = `/volumes/${name}`;
     const answer = await here.engine.relay({ ...call, method: "DELETE", body: new Uint8Array() }, path);
     await bytesOf(answer);
-    // Any other status means that a container has begun to use the volume meanwhile.
+    // Any other status means that a container started using the volume after it was listed.
     if (answer.status === 204) removed.push({ name, size: Number(memberOf(memberOf(volume, "UsageData"), "Size")) });
   }
   return removed;
@@ -55,8 +55,8 @@ async function removeAnonymous(here: Here, call: Call, filters: Filters): Promis
 
 /** Whether the volume is anonymous and unused, and its labels match the filters. */
 function isWanted(volume: unknown, filters: Filters): boolean {
-  const isAnonymous = /^[0-9a-f]{64}$/.test(textOf(memberOf(volume, "Name"))); // Old engines do not label them.
-  const labels = objectOf(memberOf(volume, "Labels")) as Readonly<Record<string, string>>; // The API's shape.
+  const isAnonymous = /^[0-9a-f]{64}$/.test(textOf(memberOf(volume, "Name"))); // Old engines do not label anonymous volumes.
+  const labels = objectOf(memberOf(volume, "Labels")) as Readonly<Record<string, string>>; // The cast follows Docker's API schema.
   const isUnused = memberOf(memberOf(volume, "UsageData"), "RefCount") === 0;
   return isAnonymous && isUnused && hasExactLabels(filters, "label", labels) && !hasAnyLabel(filters, "label!", labels);
 }

@@ -11,7 +11,7 @@ beforeEach(async () => {
 });
 afterEach(() => endpoint.stop());
 
-/** A list call with filters, in the form of the Go client or in the older one. */
+/** Sends a list request with filters in the Go client's format or in the older array format. */
 function list(path: string, filters: Record<string, readonly string[]>, old = false): Promise<Reply> {
   const modern = Object.entries(filters).map(([key, values]) => [
     key,
@@ -24,7 +24,7 @@ function list(path: string, filters: Record<string, readonly string[]>, old = fa
 
 function membersOf(reply: Reply, key: string): unknown[] {
   expect(reply.status).toBe(200);
-  // The answer is a list, as its status tells.
+  // The cast is safe because the status was checked.
   return (reply.value as readonly Record<string, unknown>[]).map((member) => member[key]);
 }
 
@@ -54,7 +54,7 @@ describe("services", () => {
     [{ label: ["tier="] }, ["web"]],
     [{ mode: ["global"] }, ["web-api"]],
     [{ runtime: ["plugin"] }, []],
-  ] as [Record<string, string[]>, string[]][])("filters %j", async (filters, names) => {
+  ] as [Record<string, string[]>, string[]][])("applies the filters %j", async (filters, names) => {
     for (const old of [false, true]) {
       const specs = membersOf(await list("/services", filters, old), "Spec");
       expect(specs).toEqual(names.map((Name) => expect.objectContaining({ Name })));
@@ -70,16 +70,16 @@ describe("services", () => {
       JSON.stringify({ id: Array.from({ length: 1_001 }, (_, at) => `${at}`) }),
       "filter 'id' has 1001 values, and at most 1000 are allowed",
     ],
-  ])("filter %s is refused", async (filters, message) => {
+  ])("rejects the filter %s", async (filters, message) => {
     const reply = await endpoint.get(`/services?filters=${encodeURIComponent(filters)}`);
     expect(reply).toMatchObject({ status: 400, value: { message } });
   });
 
-  test.each(["null", '{"name":null}', "{}"])("filters %s are none", async (filters) => {
+  test.each(["null", '{"name":null}', "{}"])("treats the filters %s as empty", async (filters) => {
     expect(membersOf(await endpoint.get(`/services?filters=${filters}`), "ID")).toHaveLength(2);
   });
 
-  test("are found by id, name, or the start of an id", async () => {
+  test("finds a service by ID, name or ID prefix", async () => {
     for (const key of ["aaa1aaaaaaaaaaaaaaaaaaaaa", "web", "aaa1"]) {
       expect(await endpoint.get(`/services/${key}`)).toMatchObject({ status: 200, value: { Spec: { Name: "web" } } });
     }
@@ -90,11 +90,11 @@ describe("services", () => {
     ["nobody", 404, "service nobody not found"],
     ["old", 404, "service old not found"],
     ["gone1aaaaaaaaaaaaaaaaaaaa", 404, "service gone1aaaaaaaaaaaaaaaaaaaa not found"],
-  ])("%s is not one", async (key, status, message) => {
+  ])("does not find a service by %s", async (key, status, message) => {
     expect(await endpoint.get(`/services/${key}`)).toMatchObject({ status, value: { message } });
   });
 
-  test("explain answers what every node says to the next task", async () => {
+  test("explain reports whether each node can run the next task", async () => {
     expect(await endpoint.get("/v1.41/skein/v1/services/web/explain")).toEqual(
       expect.objectContaining({
         status: 200,
@@ -111,7 +111,7 @@ describe("services", () => {
     expect(await endpoint.get("/skein/v1/services/nobody/explain")).toMatchObject({ status: 404 });
   });
 
-  test("counts come when they are asked for", async () => {
+  test("includes task counts only when requested", async () => {
     const statuses = membersOf(await endpoint.get("/v1.41/services?status=true"), "ServiceStatus");
     expect(statuses[0]).toEqual({ RunningTasks: 1, DesiredTasks: 2, CompletedTasks: 0 });
     for (const path of ["/v1.41/services", "/v1.40/services?status=true"]) {
@@ -119,12 +119,12 @@ describe("services", () => {
     }
   });
 
-  test("a strict boolean must be one", async () => {
+  test("rejects an invalid value for a strict boolean parameter", async () => {
     const reply = await endpoint.get("/services/web?insertDefaults=maybe");
     expect(reply).toMatchObject({ status: 400, value: { message: expect.stringContaining("insertDefaults") } });
   });
 
-  test("create answers 201 with the id; credentials go along, empty ones do not", async () => {
+  test("create returns 201 with the ID and submits non-empty registry credentials", async () => {
     const created = await endpoint.post("/v1.41/services/create", body, { "X-Registry-Auth": "eyJ1IjoiYSJ9" });
     expect(created).toMatchObject({ status: 201, value: { ID: "idofwhatwasmade0000000000", Warnings: null } });
     await endpoint.post("/v1.41/services/create", body, { "X-Registry-Auth": "e30=" });
@@ -133,12 +133,12 @@ describe("services", () => {
     expect(second).not.toHaveProperty("registryAuth");
   });
 
-  test("a service without a name gets one", async () => {
+  test("generates a name for an unnamed service", async () => {
     await endpoint.post("/services/create", { ...body, Name: "" });
     expect(endpoint.manager.commands).toMatchObject([{ spec: { Name: expect.stringMatching(/^[a-z]+_[a-z]+\d+$/) } }]);
   });
 
-  test("warnings and refusals of the cluster are passed on", async () => {
+  test("returns the cluster's warnings and errors to the client", async () => {
     endpoint.manager.answer = () => ({ id: "x", warnings: ["careful"] });
     expect(await endpoint.post("/services/create", body)).toMatchObject({ value: { Warnings: ["careful"] } });
     endpoint.manager.answer = () => {
@@ -160,7 +160,7 @@ describe("services", () => {
     });
   });
 
-  test("update", async () => {
+  test("submits a service update", async () => {
     const query = "version=7&registryAuthFrom=previous-spec&rollback=previous";
     expect(await endpoint.post(`/services/web/update?${query}`, body)).toMatchObject({
       status: 200,
@@ -182,14 +182,14 @@ describe("services", () => {
     ["version=x", "invalid service version 'x'"],
     ["version=1&rollback=later", "unsupported rollback value: later"],
     ["version=1&registryAuthFrom=me", "unsupported registryAuthFrom value: me"],
-  ])("update with %j is refused", async (query, message) => {
+  ])("rejects an update with %j", async (query, message) => {
     expect(await endpoint.post(`/services/web/update?${query}`, body)).toMatchObject({
       status: 400,
       value: { message },
     });
   });
 
-  test("a wrong spec reaches nobody", async () => {
+  test("rejects an invalid spec without submitting it", async () => {
     const reply = await endpoint.post("/services/create", { ...body, Name: "my.web" });
     expect(reply).toMatchObject({ status: 400, value: { message: expect.stringContaining("DNS name component") } });
     expect(endpoint.manager.commands).toEqual([]);
@@ -236,7 +236,7 @@ describe("tasks", () => {
     [{ service: ["web"], "_up-to-date": ["true"] }, ["t1"]],
     [{ service: ["web"], "_up-to-date": ["false"] }, ["t2"]],
     [{ runtime: ["container"] }, ["t1", "t2", "t3"]],
-  ] as [Record<string, string[]>, string[]][])("filters %j", async (filters, ids) => {
+  ] as [Record<string, string[]>, string[]][])("applies the filters %j", async (filters, ids) => {
     const found = membersOf(await list("/tasks", filters), "ID");
     expect(found.map((id) => String(id).slice(0, 2))).toEqual(ids);
   });
@@ -246,11 +246,11 @@ describe("tasks", () => {
     [{ service: ["old"] }, 404, "service old not found"],
     [{ node: ["nobody"] }, 404, "node nobody not found"],
     [{ "desired-state": ["maybe"] }, 400, "invalid filter 'desired-state=[maybe]'"],
-  ] as [Record<string, string[]>, number, string][])("filter %j is refused", async (filters, status, message) => {
+  ] as [Record<string, string[]>, number, string][])("rejects the filter %j", async (filters, status, message) => {
     expect(await list("/tasks", filters)).toMatchObject({ status, value: { message } });
   });
 
-  test("what is replaced because its node is down is not among those that are wanted", async () => {
+  test("excludes a task from desired-state=running when it is replaced because its node is down", async () => {
     const { manager } = endpoint;
     const [task] = [...manager.view().tasks()].filter(({ id }) => id.startsWith("t1"));
     manager.put("task", { ...assertPresent(task, "t1"), away: sample.at });
@@ -260,7 +260,7 @@ describe("tasks", () => {
     expect(await ids("shutdown")).toHaveLength(2);
   });
 
-  test("one by the start of its id", async () => {
+  test("finds a task by ID prefix", async () => {
     expect(await endpoint.get("/tasks/t2")).toMatchObject({
       status: 200,
       value: { Slot: 2, DesiredState: "shutdown" },
@@ -284,7 +284,7 @@ describe("nodes", () => {
     manager.put("node", sample.node("n3aaaaaaaaaaaaaaaaaaaaaaa", "same"));
   });
 
-  test("an outage says where tasks start, which do not and why, and whether enough managers are left", async () => {
+  test("outage reports where tasks would move, which cannot and why, and whether quorum holds", async () => {
     const { manager } = endpoint;
     manager.put("service", sample.service("web1aaaaaaaaaaaaaaaaaaaaa", sample.spec("web")));
     const moves = new Map([[asId<"node">("n2aaaaaaaaaaaaaaaaaaaaaaa"), 2]]);
@@ -323,23 +323,23 @@ describe("nodes", () => {
     [{ label: ["disk=ssd"] }, 3],
     [{ membership: ["pending"] }, 0],
     [{ role: [""], membership: ["", "Accepted"] }, 3],
-  ] as [Record<string, string[]>, number][])("filters %j", async (filters, count) => {
+  ] as [Record<string, string[]>, number][])("applies the filters %j", async (filters, count) => {
     expect(membersOf(await list("/nodes", filters), "ID")).toHaveLength(count);
   });
 
-  test("a role that there is not is no filter", async () => {
+  test("rejects an unknown role in a filter", async () => {
     const message = "invalid filter 'role=[managr]'";
     expect(await list("/nodes", { role: ["managr"] })).toMatchObject({ status: 400, value: { message } });
   });
 
-  test("a hostname that two have is ambiguous", async () => {
+  test("rejects a hostname shared by two nodes as ambiguous", async () => {
     expect(await endpoint.get("/nodes/same")).toMatchObject({
       status: 400,
       value: { message: "node same is ambiguous (2 matches found)" },
     });
   });
 
-  test("update and remove", async () => {
+  test("updates and removes a node", async () => {
     expect((await endpoint.post("/nodes/one/update?version=7", { Role: "worker", Availability: "pause" })).status).toBe(
       200,
     );
@@ -363,7 +363,7 @@ describe.each(["secret", "config"] as const)("%ss", (noun) => {
     endpoint.manager.put("config", sample.config("p1aaaaaaaaaaaaaaaaaaaaaaa", "one"));
   });
 
-  test("are listed and shown", async () => {
+  test("can be listed and inspected", async () => {
     expect(membersOf(await list(base, { name: ["on"] }), "ID")).toEqual(["p1aaaaaaaaaaaaaaaaaaaaaaa"]);
     expect(membersOf(await list(base, { name: ["two"] }), "ID")).toEqual([]);
     expect(await endpoint.get(`${base}/one`)).toMatchObject({
@@ -376,7 +376,7 @@ describe.each(["secret", "config"] as const)("%ss", (noun) => {
     });
   });
 
-  test("are made, changed and removed", async () => {
+  test("can be created, updated and removed", async () => {
     expect(await endpoint.post(`${base}/create`, { Name: "a", Data: "eA==" })).toMatchObject({ status: 201 });
     expect(await endpoint.post(`${base}/one/update?version=7`, { Name: "one", Labels: { a: "b" } })).toMatchObject({
       status: 200,
@@ -391,7 +391,7 @@ describe.each(["secret", "config"] as const)("%ss", (noun) => {
   });
 });
 
-test("one of all names and ids that are given is enough to find a secret", async () => {
+test("lists a secret that matches any of the given names or IDs", async () => {
   const add = (id: string, name: string) => endpoint.manager.put("secret", sample.secret(id, name));
   add("p1aaaaaaaaaaaaaaaaaaaaaaa", "one");
   add("p2aaaaaaaaaaaaaaaaaaaaaaa", "two");
@@ -400,7 +400,7 @@ test("one of all names and ids that are given is enough to find a secret", async
   expect(membersOf(await list("/secrets", { names: ["two", "th"] }), "ID")).toHaveLength(1);
 });
 
-test("a secret's data is never shown, a config's is", async () => {
+test("returns a config's data but never a secret's data", async () => {
   endpoint.manager.put("secret", sample.secret("p1aaaaaaaaaaaaaaaaaaaaaaa", "one"));
   endpoint.manager.put("config", sample.config("p1aaaaaaaaaaaaaaaaaaaaaaa", "one"));
   for (const path of ["/secrets", "/secrets/one"]) expect((await endpoint.get(path)).text).not.toContain("c2VjcmV0");

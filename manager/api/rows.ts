@@ -9,8 +9,8 @@ import type { Task } from "../../model/task/task.ts";
 import { findOne } from "./find.ts";
 
 /*
- * Finds the rows that clients may see, and the one that a name or id means. Rows whose removal was asked for
- * (removedAt) are hidden. The full id is looked up first, because a scan of 100,000 tasks for each call would be slow.
+ * Lookups of client-visible rows by name or ID. Rows marked for removal (removedAt) are hidden. The full ID is tried
+ * first, because scanning 100,000 tasks on every call would be slow.
  */
 
 export function findService(view: View, key: string): Service {
@@ -23,7 +23,7 @@ export function servicesOf(view: View): Service[] {
   return [...view.services()].filter(isShown);
 }
 
-/** False for removed services, and for those that stand for a container started by hand (attachedTo). */
+/** False for removed services and for the internal services that represent standalone containers (attachedTo). */
 function isShown({ removedAt, attachedTo }: Service): boolean {
   return removedAt === undefined && attachedTo === undefined;
 }
@@ -36,9 +36,8 @@ export function findTask(view: View, key: string): Task {
 }
 
 /**
- * Finds the task of a container: by the container's id or the start of it, by the container's name, or by the task's
- * name in `service ps`. If several tasks had the name, such as "web.1", the running one counts, or else the newest.
- * Throws NOT_FOUND, AMBIGUOUS.
+ * Finds a container's task by container ID, ID prefix, container name, or the task name shown by `service ps`. If
+ * several tasks share a name such as "web.1", prefers the running task, then the newest. Throws NOT_FOUND or AMBIGUOUS.
  */
 export function findContainer(view: View, key: string): Task {
   const [, owner = "", last = ""] = /^(.+)\.([^.]+)$/.exec(key) ?? [];

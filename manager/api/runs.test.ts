@@ -22,7 +22,7 @@ function put(labels: Record<string, string>, runs = going): void {
   endpoint.manager.put("service", sample.service("job1aaaaaaaaaaaaaaaaaaaaa", spec, { jobIteration: 4, runs }));
 }
 
-test("the runs of a scheduled job, what waits at the end", async () => {
+test("lists a scheduled job's runs with the queued run last", async () => {
   put({ "skein.schedule": "@hourly" });
   expect(await endpoint.get("/skein/v1/services/backup/runs")).toMatchObject({
     status: 200,
@@ -39,7 +39,7 @@ test("the runs of a scheduled job, what waits at the end", async () => {
   expect(await endpoint.get("/skein/v1/services/nobody/runs")).toMatchObject({ status: 404 });
 });
 
-test("inspect says when a job is due next, unless it is suspended", async () => {
+test("reports a job's next run time unless the job is suspended", async () => {
   put({ "skein.schedule": "@hourly" });
   const inspect = () => endpoint.get("/services/backup");
   expect(await inspect()).toHaveProperty("value.JobStatus.NextExecution", "2026-01-01T03:00:00Z");
@@ -47,7 +47,7 @@ test("inspect says when a job is due next, unless it is suspended", async () => 
   expect(await inspect()).not.toHaveProperty("value.JobStatus.NextExecution");
 });
 
-test("between its runs a job is not waited for: what clients take for a running update is over", async () => {
+test("reports a completed update between a job's runs so that clients do not wait", async () => {
   const inspect = () => endpoint.get("/services/backup");
   put({ "skein.schedule": "@hourly" });
   expect(await inspect()).not.toHaveProperty("value.UpdateStatus");
@@ -59,6 +59,6 @@ test("between its runs a job is not waited for: what clients take for a running 
   put({ "skein.schedule": "@hourly", "skein.schedule.suspend": "true" }, { due: two, history: [] });
   expect(await inspect()).toHaveProperty("value.UpdateStatus", {
     State: "completed",
-    Message: "its schedule is suspended",
+    Message: "the schedule is suspended",
   });
 });

@@ -10,7 +10,7 @@ beforeEach(async () => {
 });
 afterEach(() => endpoint.stop());
 
-test("stop, start and restart are commands by name", async () => {
+test("submits stop, start and restart commands for a service given by name", async () => {
   for (const verb of ["stop", "start", "restart"]) {
     const reply = await endpoint.post(`/skein/v1/services/web/${verb}`, undefined);
     expect(reply).toMatchObject({ status: 200, value: { Warnings: null } });
@@ -22,12 +22,12 @@ test("stop, start and restart are commands by name", async () => {
   ]);
 });
 
-test("a service that is not there is 404", async () => {
+test("returns 404 for an unknown service", async () => {
   const reply = await endpoint.post("/skein/v1/services/nobody/stop", undefined);
   expect(reply).toMatchObject({ status: 404, value: { message: "service nobody not found" } });
 });
 
-test("history tells what each revision changed, the newest first; rollback goes to one", async () => {
+test("lists each revision's changes newest first and rolls back to a revision", async () => {
   const [first, second, third] = [sample.spec("web"), sample.spec("web", { Labels: { a: "b" } }), sample.spec("web")];
   const running = { number: 2, at: sample.at };
   const others = [
@@ -45,10 +45,10 @@ test("history tells what each revision changed, the newest first; rollback goes 
   expect(await endpoint.post("/skein/v1/services/web/rollback?to=1", undefined)).toMatchObject({ status: 200 });
   expect(endpoint.manager.commands).toEqual([{ kind: "rollBackService", id, revision: 1 }]);
   const wrong = await endpoint.post("/skein/v1/services/web/rollback?to=previous", undefined);
-  expect(wrong).toMatchObject({ status: 400, value: { message: "invalid revision to: 'previous'" } });
+  expect(wrong).toMatchObject({ status: 400, value: { message: "invalid revision 'previous'" } });
 });
 
-test("rebalance: what would be moved and how it went; a POST asks for it", async () => {
+test("GET rebalance returns the planned moves and last status, and POST starts a rebalance", async () => {
   const status = { state: "completed", startedAt: sample.at, endedAt: sample.at, message: "moved 1 task" } as const;
   const web = sample.service(id, sample.spec("web"), { rebalance: status });
   endpoint.manager.put("service", web);

@@ -27,7 +27,7 @@ describe("events", () => {
     return { lines: jsonLines(reply), engine: await opened };
   }
 
-  test("of the engine and the swarm come as one stream", async () => {
+  test("from the engine and the swarm are merged into one stream", async () => {
     const { lines, engine } = await watch();
     engine.write('{"Type":"container","Action":"start"}\n{"Type":"con');
     expect((await lines.next()).value).toEqual({ Type: "container", Action: "start" });
@@ -46,7 +46,7 @@ describe("events", () => {
     expect((await lines.next()).done).toBe(true);
   });
 
-  test("are filtered", async () => {
+  test("are filtered by the request's filters", async () => {
     const filters = { type: ["service"], event: { remove: true } };
     const { lines, engine } = await watch(`?filters=${encodeURIComponent(JSON.stringify(filters))}`);
     endpoint.manager.announce({ change: { table: "service", id: web.id, row: web }, at: sample.at });
@@ -67,10 +67,10 @@ describe("events", () => {
     scope: "swarm",
     time: Math.floor((sample.at + age) / 1_000),
     timeNano: (sample.at + age) * 1_000_000,
-  })) satisfies readonly object[] as readonly SwarmEvent[]; // Words that the compiler takes for any text.
+  })) satisfies readonly object[] as readonly SwarmEvent[]; // The cast is needed because the compiler widens these literals to string.
   const seconds = (at: number): string => `${(at / 1_000).toFixed(3)}000000`;
 
-  test("that were missed come first, and then what happens", async () => {
+  test("replay missed events before new events", async () => {
     endpoint.manager.events = events;
     const { lines, engine } = await watch(`?since=${seconds(sample.at - 1_000)}`);
     expect([(await lines.next()).value, (await lines.next()).value]).toEqual(events.slice(1));
@@ -79,7 +79,7 @@ describe("events", () => {
     engine.end();
   });
 
-  test("of the past only: the engine's and the swarm's in their order, and the stream ends", async () => {
+  test("with a past `until` are merged in chronological order and the stream ends", async () => {
     endpoint.manager.events = events;
     const own = { Type: "container", Action: "die", timeNano: (sample.at - 1_500) * 1_000_000 };
     endpoint.engine.onEvents = (response) => {
@@ -93,7 +93,7 @@ describe("events", () => {
     expect((await endpoint.get("/events?until=yesterday")).status).toBe(400);
   });
 
-  test("go on where they were when the leader changes", async () => {
+  test("resume from the last event after a leader change", async () => {
     const asked: string[] = [];
     const again = new Promise<void>((resolve) => {
       const forward = async ({ path }: HandedRequest) => {
@@ -115,7 +115,7 @@ describe("events", () => {
     engine.end();
   });
 
-  test("the cluster's watch ends with its client", async () => {
+  test("stop being watched when the client disconnects", async () => {
     const reply = await endpoint.open("GET", "/events");
     expect(endpoint.manager.watchers).toBe(1);
     reply.destroy();
@@ -142,7 +142,7 @@ describe("logs", () => {
     ];
   });
 
-  test("are frames: stream, length, line; trouble is stream 3", async () => {
+  test("are framed with stream and length, and errors use stream 3", async () => {
     const reply = await endpoint.open("GET", "/v1.42/services/web/logs?stdout=1&stderr=1&tail=5&since=1767323045.5");
     expect(reply.headers["content-type"]).toBe("application/vnd.docker.multiplexed-stream");
     expect(framesOf(await bytesOf(reply))).toEqual([
@@ -162,7 +162,7 @@ describe("logs", () => {
     ]);
   });
 
-  test("timestamp before details before text", async () => {
+  test("put the timestamp before the details and the text", async () => {
     const reply = await endpoint.open("GET", "/tasks/taskone/logs?stdout=true&timestamps=1&details=1");
     const [first] = framesOf(await bytesOf(reply));
     const details = "com.docker.swarm.node.id=n1,com.docker.swarm.service.id=s1,com.docker.swarm.task.id=t1";
@@ -172,13 +172,13 @@ describe("logs", () => {
     ]);
   });
 
-  test("before 1.42 the same frames have the older type", async () => {
+  test("use the older content type before API 1.42", async () => {
     const reply = await endpoint.open("GET", "/v1.41/services/web/logs?stdout=1");
     expect(reply.headers["content-type"]).toBe("application/vnd.docker.raw-stream");
     expect(framesOf(await bytesOf(reply))[0]).toEqual([1, "out\n"]);
   });
 
-  test("a terminal's come without frames", async () => {
+  test("from a TTY are not framed", async () => {
     const spec = sample.spec("tty", {
       TaskTemplate: { ...web.spec.TaskTemplate, ContainerSpec: { Image: "a", TTY: true } },
     });
@@ -192,11 +192,11 @@ describe("logs", () => {
     ["", "Bad parameters: you must choose at least one stream"],
     ["stdout=1&tail=some", 'tail value must be a positive integer or "all"'],
     ["stdout=1&since=yesterday", 'invalid value for "since": yesterday'],
-  ])("%j is refused", async (query, message) => {
+  ])("reject the query %j", async (query, message) => {
     expect(await endpoint.get(`/services/web/logs?${query}`)).toMatchObject({ status: 400, value: { message } });
   });
 
-  test("following, the head comes before the first line", async () => {
+  test("send the response headers before the first line when following", async () => {
     endpoint.manager.logRecords = [];
     const reply = await endpoint.open("GET", "/services/web/logs?stdout=1&follow=1");
     expect(reply.statusCode).toBe(200);
@@ -217,7 +217,7 @@ async function* jsonLines(reply: IncomingMessage): AsyncGenerator<unknown> {
 
 async function bytesOf(reply: IncomingMessage): Promise<Buffer> {
   const parts: Buffer[] = [];
-  for await (const part of reply) parts.push(Buffer.from(part as Uint8Array)); // No encoding is set: bytes.
+  for await (const part of reply) parts.push(Buffer.from(part as Uint8Array)); // The chunks are bytes because no encoding is set.
   return Buffer.concat(parts);
 }
 

@@ -10,8 +10,8 @@ beforeEach(async () => {
 });
 afterEach(() => endpoint.stop());
 
-describe("the swarm", () => {
-  test("is shown with its tokens, without its key", async () => {
+describe("swarm routes", () => {
+  test("inspect returns the join tokens but not the CA key", async () => {
     const { status, value, text } = await endpoint.get("/swarm");
     expect(status).toBe(200);
     expect(value).toMatchObject({
@@ -28,7 +28,7 @@ describe("the swarm", () => {
     expect(text).not.toContain("secret root key");
   });
 
-  test("update rotates only the tokens that were asked for", async () => {
+  test("update rotates only the requested tokens", async () => {
     const query = "version=7&rotateWorkerToken=true&rotateManagerToken=false&rotateManagerUnlockKey=false";
     expect((await endpoint.post(`/swarm/update?${query}`, { Name: "default" })).status).toBe(200);
     expect((await endpoint.post("/swarm/update?version=8", { Name: "default" })).status).toBe(200);
@@ -42,12 +42,12 @@ describe("the swarm", () => {
     ["version=x", {}, "invalid swarm version 'x'"],
     ["version=1", { Name: "other" }, "modification of cluster name is not allowed"],
     ["version=1&rotateWorkerToken=perhaps", {}, "rotateWorkerToken"],
-  ])("update with %j %j is refused", async (query, spec, message) => {
+  ])("update rejects %j %j", async (query, spec, message) => {
     const reply = await endpoint.post(`/swarm/update?${query}`, spec);
     expect(reply).toMatchObject({ status: 400, value: { message: expect.stringContaining(message) } });
   });
 
-  test("tells its unlock key while autolock is on, once the asked manager's disk is locked with it", async () => {
+  test("returns the unlock key only after the manager's disk is encrypted with it", async () => {
     expect(await endpoint.get("/swarm/unlockkey")).toMatchObject({ status: 200, value: { UnlockKey: "" } });
     expect(endpoint.node.told).toEqual([]);
     const { spec, ...cluster } = sample.cluster();
@@ -55,11 +55,11 @@ describe("the swarm", () => {
     endpoint.manager.put("cluster", { ...cluster, spec: locked, unlockKeys: ["SWMKEY-1-new", "SWMKEY-1-old"] });
     expect(await endpoint.get("/swarm/unlockkey")).toMatchObject({ status: 200, value: { UnlockKey: "SWMKEY-1-new" } });
     expect(endpoint.node.told).toEqual(["SWMKEY-1-new"]);
-    // Nobody was told it before, so the managers learn that it counts now.
+    // The key is revealed for the first time, so the managers record that it is now in effect.
     expect(endpoint.manager.commands).toEqual([{ kind: "tellUnlockKey", unlockKey: "SWMKEY-1-new" }]);
   });
 
-  test("unlock hands the key to the node", async () => {
+  test("unlock passes the key to the node", async () => {
     expect((await endpoint.post("/swarm/unlock", { UnlockKey: " x " })).status).toBe(200);
     expect(endpoint.node.unlocks).toEqual(["x"]);
   });
@@ -72,7 +72,7 @@ describe("the swarm", () => {
     },
   );
 
-  test("init with nothing said is Docker's defaults, and answers the node's id as a JSON string", async () => {
+  test("init uses Docker's defaults for an empty body and returns the node ID as a JSON string", async () => {
     const reply = await endpoint.post("/swarm/init", {});
     expect(reply.text).toBe('"nodeonenodeonenodeonenode"\n');
     expect(endpoint.node.inits).toMatchObject([
@@ -95,13 +95,13 @@ describe("the swarm", () => {
     ["/swarm/join", {}, "at least 1 RemoteAddr is required to join"],
     ["/swarm/join", { RemoteAddrs: [""] }, "at least 1 RemoteAddr is required to join"],
     ["/swarm/join", { RemoteAddrs: ["m1"] }, "A valid join token is necessary to join this cluster"],
-  ])("%s with %j is refused", async (path, body, message) => {
+  ])("rejects %s with %j", async (path, body, message) => {
     const reply = await endpoint.post(path, body);
     expect(reply).toMatchObject({ status: 400, value: { message: expect.stringContaining(message) } });
   });
 });
 
-describe("a node that is no manager", () => {
+describe("a node that is not a manager", () => {
   beforeEach(() => {
     endpoint.node.swarm = { local: "inactive", controlAvailable: false, remoteManagers: [] };
     endpoint.node.route = () => {
@@ -110,7 +110,7 @@ describe("a node that is no manager", () => {
   });
 
   test.each(["/nodes", "/services/x", "/swarm", "/tasks", "/secrets", "/services/x/logs?stdout=1"])(
-    "%s says so",
+    'rejects %s with a "not a manager" error',
     async (path) => {
       expect(await endpoint.get(path)).toMatchObject({
         status: 503,
@@ -119,7 +119,7 @@ describe("a node that is no manager", () => {
     },
   );
 
-  test("still has its engine's networks and info", async () => {
+  test("still serves its engine's networks and info", async () => {
     expect((await endpoint.get("/networks")).value).toHaveLength(2);
     expect(await endpoint.get("/networks/bridge")).toMatchObject({ status: 200, value: { Name: "bridge" } });
     expect(await endpoint.get("/networks/none")).toMatchObject({
@@ -132,7 +132,7 @@ describe("a node that is no manager", () => {
     expect((await endpoint.get("/_ping")).headers["swarm"]).toBe("inactive");
   });
 
-  test("cannot make an overlay network", async () => {
+  test("cannot create an overlay network", async () => {
     const reply = await endpoint.post("/networks/create", { Name: "a", Driver: "overlay" });
     expect(reply).toMatchObject({ status: 403, value: { message: expect.stringContaining("not a swarm manager") } });
   });
@@ -155,7 +155,7 @@ describe("a follower", () => {
   });
   afterEach(() => leader.stop());
 
-  test("hands calls over with version, query, headers and body", async () => {
+  test("forwards calls with their version, query, headers and body", async () => {
     const body = { Name: "web", TaskTemplate: { ContainerSpec: { Image: "busybox" } } };
     const reply = await endpoint.post("/v1.41/services/create?x=1", body, { "X-Registry-Auth": "abc" });
     expect(reply).toMatchObject({ status: 201, value: { ID: "idofwhatwasmade0000000000" } });
@@ -166,14 +166,14 @@ describe("a follower", () => {
     expect(leader.manager.commands).toMatchObject([{ kind: "createService", registryAuth: "abc" }]);
   });
 
-  test("passes the leader's refusals on", async () => {
+  test("returns the leader's errors to the client", async () => {
     expect(await endpoint.get("/services/nobody")).toMatchObject({
       status: 404,
       value: { message: "service nobody not found" },
     });
   });
 
-  test("merges its own engine with the leader's networks", async () => {
+  test("merges its engine's networks with the leader's networks", async () => {
     leader.manager.put("network", sample.network("netonenetonenetonenetonen", "shop"));
     leader.engine.networks = [];
     const reply = await endpoint.get("/networks");
@@ -184,14 +184,14 @@ describe("a follower", () => {
     });
   });
 
-  test("has the cluster in its info", async () => {
+  test("includes the cluster in /info", async () => {
     leader.manager.put("node", sample.node("n1aaaaaaaaaaaaaaaaaaaaaaa", "one"));
     expect(await endpoint.get("/info")).toMatchObject({
       value: { ID: "engine-id", Swarm: { Nodes: 1, Managers: 0, Cluster: { ID: "clusteridclusteridcluster" } } },
     });
   });
 
-  test("never is handed a call that it hands on", async () => {
+  test("never forwards a call that was forwarded to it", async () => {
     leader.node.route = endpoint.node.route;
     const reply = await endpoint.get("/services");
     expect(reply).toMatchObject({
@@ -201,7 +201,7 @@ describe("a follower", () => {
     expect(handed).toHaveLength(1);
   });
 
-  test("ends the leader's stream when its client leaves", async () => {
+  test("closes the leader's stream when the client disconnects", async () => {
     const service = sample.service("aaa1aaaaaaaaaaaaaaaaaaaaa", sample.spec("web"));
     leader.manager.put("service", service);
     const reply = await endpoint.open("GET", "/services/web/logs?stdout=1&follow=1");
@@ -213,7 +213,7 @@ describe("a follower", () => {
 });
 
 describe("info, ping, version, status", () => {
-  test("ping says which part this node plays", async () => {
+  test("ping reports this node's swarm role", async () => {
     const reply = await endpoint.get("/_ping");
     expect(reply.text).toBe("OK");
     expect(reply.headers).toMatchObject({
@@ -227,19 +227,19 @@ describe("info, ping, version, status", () => {
     expect(await endpoint.send("HEAD", "/v1.41/_ping", undefined, {})).toMatchObject({ status: 200, text: "" });
   });
 
-  test("without an engine, ping and info still answer", async () => {
+  test("ping and info respond when the engine is down", async () => {
     await endpoint.engine.close();
     expect((await endpoint.get("/_ping")).status).toBe(200);
     expect(await endpoint.get("/info")).toMatchObject({
       status: 200,
       value: {
         Swarm: { NodeID: "nodeonenodeonenodeonenode", ControlAvailable: true },
-        Warnings: [expect.stringContaining("does not answer")],
+        Warnings: [expect.stringContaining("is not responding")],
       },
     });
   });
 
-  test("two managers are warned of", async () => {
+  test("info warns about a two-manager swarm", async () => {
     const spec = { Labels: {}, Role: "manager", Availability: "active" } as const;
     endpoint.manager.put("node", sample.node("n1aaaaaaaaaaaaaaaaaaaaaaa", "one", { spec }));
     endpoint.manager.put("node", sample.node("n2aaaaaaaaaaaaaaaaaaaaaaa", "two", { spec }));
@@ -248,7 +248,7 @@ describe("info, ping, version, status", () => {
     });
   });
 
-  test("a swarm without leader is said in info, not failed", async () => {
+  test("info reports a missing leader without failing", async () => {
     endpoint.node.route = () => {
       throw new SkeinError("NO_LEADER", {});
     };
@@ -258,14 +258,14 @@ describe("info, ping, version, status", () => {
     });
   });
 
-  test("status", async () => {
+  test("status reports the node and the managers", async () => {
     expect(await endpoint.get("/skein/v1/status")).toMatchObject({
       status: 200,
       value: { Node: { Version: "0.1.0", Role: "manager" }, Cluster: { Nodes: 0, Managers: [] } },
     });
   });
 
-  test("image digests come from the engine, cluster volumes are refused honestly", async () => {
+  test("gets image digests from the engine and rejects cluster volumes as unsupported", async () => {
     const digest = await endpoint.get("/distribution/library/busybox:1/json", { "X-Registry-Auth": "abc" });
     expect(digest).toMatchObject({
       status: 200,

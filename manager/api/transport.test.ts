@@ -11,7 +11,7 @@ beforeEach(async () => {
 });
 afterEach(() => endpoint.stop());
 
-test("closed, it is gone: no socket, and no client kept", async () => {
+test("removes the socket and disconnects clients on close", async () => {
   const reply = await endpoint.open("GET", "/slow");
   const cut = new Promise((resolve) => reply.once("close", resolve).on("error", () => undefined));
   await endpoint.api.close();
@@ -19,7 +19,7 @@ test("closed, it is gone: no socket, and no client kept", async () => {
   await expect(stat(endpoint.socketPath)).rejects.toThrow("ENOENT");
 });
 
-test("every answer says who speaks, and JSON ends with a line", async () => {
+test("sends server headers with every response and ends JSON with a newline", async () => {
   const reply = await endpoint.get("/v1.41/services");
   expect(reply.status).toBe(200);
   expect(reply.headers).toMatchObject({
@@ -32,8 +32,8 @@ test("every answer says who speaks, and JSON ends with a line", async () => {
   expect(reply.text).toBe("[]\n");
 });
 
-describe("versions", () => {
-  test.each(["/services", "/v1.24/services", "/v1.50/services"])("%s is answered", async (path) => {
+describe("API versions", () => {
+  test.each(["/services", "/v1.24/services", "/v1.50/services"])("accepts %s", async (path) => {
     expect((await endpoint.get(path)).status).toBe(200);
   });
 
@@ -44,7 +44,7 @@ describe("versions", () => {
       "/v1.23/nodes",
       "client version 1.23 is too old. Minimum supported API version is 1.24, please upgrade your client to a newer version",
     ],
-  ])("%s is refused", async (path, message) => {
+  ])("rejects %s", async (path, message) => {
     expect(await endpoint.get(path)).toMatchObject({ status: 400, value: { message } });
   });
 });
@@ -53,7 +53,7 @@ test.each([
   ["GET", "/services/x/unknown"],
   ["PATCH", "/services"],
   ["GET", "/v1.41/swarm/nonsense"],
-])("%s %s is a page that does not exist, and not the engine's affair", async (method, path) => {
+])("returns 404 for %s %s without proxying it to the engine", async (method, path) => {
   expect(await endpoint.send(method, path, undefined, {})).toMatchObject({
     status: 404,
     value: { message: "page not found" },
@@ -61,11 +61,11 @@ test.each([
   expect(endpoint.engine.requests).toEqual([]);
 });
 
-test.each(["/services", "/images/json"])("%s is answered with a URL of nearly a MiB", async (path) => {
+test.each(["/services", "/images/json"])("serves %s with a URL of nearly 1 MiB", async (path) => {
   expect((await endpoint.get(`${path}?options=${"x".repeat(1_000_000)}`)).status).toBe(200);
 });
 
-describe("bodies", () => {
+describe("request bodies", () => {
   const path = "/secrets/create";
   test.each([
     ["a wrong type", "x", "text/plain", "unsupported Content-Type header (text/plain): must be 'application/json'"],
@@ -76,17 +76,17 @@ describe("bodies", () => {
       "lists without end",
       "[".repeat(100_000),
       "application/json",
-      "invalid JSON: more than 200 lists and objects are nested",
+      "invalid JSON: arrays and objects are nested more than 200 levels deep",
     ],
     ["a wrong member", '{"name":5}', "application/json; charset=utf-8", "invalid JSON: Name must be a string"],
-  ])("%s is refused", async (_, body, type, message) => {
+  ])("rejects %s", async (_, body, type, message) => {
     const reply = await endpoint.post(path, body, { "content-type": type });
     expect(reply.status).toBe(400);
     expect(reply.headers["content-type"]).toBe("application/json");
     expect(reply.value).toEqual({ message: expect.stringContaining(message) });
   });
 
-  test("keys match in any case, null is absent, unknown keys are ignored", async () => {
+  test("matches keys case-insensitively, treats null as unset and ignores unknown keys", async () => {
     const reply = await endpoint.post(path, { NAME: "a", labels: null, dAtA: "eA==", Whatever: [1] });
     expect(reply.status).toBe(201);
     expect(endpoint.manager.commands).toEqual([
@@ -94,18 +94,18 @@ describe("bodies", () => {
     ]);
   });
 
-  test("an empty body is an empty object", async () => {
+  test("treats an empty body as an empty object", async () => {
     const reply = await endpoint.send("POST", path, undefined, {});
     expect(reply).toMatchObject({ status: 400, value: { message: expect.stringContaining("name must be provided") } });
   });
 
-  test("a body beyond the limit is refused", async () => {
+  test("rejects a body over the size limit", async () => {
     const reply = await endpoint.post(path, "x".repeat(16 * 1024 * 1024 + 1));
     expect(reply.status).toBe(413);
   });
 });
 
-test("what we did not expect is a 500 with its message, and is logged", async () => {
+test("returns 500 with the message and logs an unexpected error", async () => {
   endpoint.manager.answer = () => {
     throw new Error("surprise");
   };
@@ -116,8 +116,8 @@ test("what we did not expect is a 500 with its message, and is logged", async ()
   expect(endpoint.logged).toEqual([expect.stringContaining("surprise")]);
 });
 
-describe("the socket", () => {
-  test("is for its group only", async () => {
+describe("the API socket", () => {
+  test("is accessible only to its owner and group", async () => {
     expect((await stat(endpoint.socketPath)).mode & 0o777).toBe(0o660);
   });
 
@@ -127,21 +127,21 @@ describe("the socket", () => {
     await api.listen(path).finally(() => api.close());
   };
 
-  test("is taken over from a dead process", async () => {
+  test("replaces a stale socket left by a dead process", async () => {
     const stale = `${endpoint.folder}/stale.sock`;
     const dead = createServer();
     await new Promise<void>((resolve) => dead.listen(`${stale}.first`, resolve));
-    await rename(`${stale}.first`, stale); // Node removes the first name when it closes, so this one is left behind.
+    await rename(`${stale}.first`, stale); // Node removes only the original path on close, so this second path stays behind.
     await new Promise((resolve) => dead.close(resolve));
     expect((await stat(stale)).isSocket()).toBe(true);
     await apiOn(stale);
   });
 
-  test("is not taken from a living process", async () => {
+  test("does not replace a socket that is in use", async () => {
     await expect(apiOn(endpoint.socketPath)).rejects.toThrow("another process is listening on");
   });
 
-  test("is not made of somebody's file", async () => {
+  test("does not replace a regular file", async () => {
     const path = `${endpoint.folder}/notes`;
     await writeFile(path, "mine");
     await expect(apiOn(path)).rejects.toThrow("is not a socket");

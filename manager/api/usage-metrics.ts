@@ -11,29 +11,29 @@ type OfMachine = MachineUsage & Labelled & { readonly cores: number; readonly me
 type OfTask = TaskUsage & Labelled & { readonly memoryLimit: number };
 
 const common: readonly Family<MachineUsage | TaskUsage>[] = [
-  ["cpu_seconds_total", "Processor time", ({ counters }) => counters.cpu],
-  ["memory_bytes", "Memory that cannot be freed", ({ usage }) => usage.memory],
-  ["disk_read_bytes_total", "Read from disks", ({ counters }) => counters.read],
-  ["disk_written_bytes_total", "Written to disks", ({ counters }) => counters.written],
-  ["network_received_bytes_total", "Received from networks", ({ counters }) => counters.received],
-  ["network_sent_bytes_total", "Sent to networks", ({ counters }) => counters.sent],
+  ["cpu_seconds_total", "Total CPU time in seconds", ({ counters }) => counters.cpu],
+  ["memory_bytes", "Non-reclaimable memory in bytes", ({ usage }) => usage.memory],
+  ["disk_read_bytes_total", "Total bytes read from disk", ({ counters }) => counters.read],
+  ["disk_written_bytes_total", "Total bytes written to disk", ({ counters }) => counters.written],
+  ["network_received_bytes_total", "Total bytes received over the network", ({ counters }) => counters.received],
+  ["network_sent_bytes_total", "Total bytes sent over the network", ({ counters }) => counters.sent],
 ];
 const ofMachines: readonly Family<OfMachine>[] = [
   ...common,
-  ["cpu_cores", "Cores of the machine", ({ cores }) => cores],
-  ["memory_size_bytes", "Memory of the machine", ({ memorySize }) => memorySize],
-  ["disk_used_bytes", "In use on the engine's disk", ({ usage }) => usage.disk],
-  ["disk_size_bytes", "Size of the engine's disk", ({ diskSize }) => diskSize],
+  ["cpu_cores", "Number of CPU cores on the host", ({ cores }) => cores],
+  ["memory_size_bytes", "Total memory of the host in bytes", ({ memorySize }) => memorySize],
+  ["disk_used_bytes", "Used space on the Docker Engine disk in bytes", ({ usage }) => usage.disk],
+  ["disk_size_bytes", "Size of the Docker Engine disk in bytes", ({ diskSize }) => diskSize],
 ];
 const ofTasks: readonly Family<OfTask>[] = [
   ...common,
-  ["memory_limit_bytes", "0 without a limit", ({ memoryLimit }) => memoryLimit],
-  ["oom_kills_total", "Processes that the kernel has killed for lack of memory", ({ oomKills }) => oomKills],
+  ["memory_limit_bytes", "Memory limit in bytes, or 0 if unlimited", ({ memoryLimit }) => memoryLimit],
+  ["oom_kills_total", "Number of processes killed by the OOM killer", ({ oomKills }) => oomKills],
 ];
 
 /**
- * Asks all nodes what they and their tasks use. The text is written here, because a registry would keep an object for each of
- * tens of thousands of lines in the leader's memory.
+ * Collects resource usage from all nodes and renders it as metrics. The text is built directly, because a registry
+ * would keep an object in the leader's memory for each of tens of thousands of lines.
  */
 export async function usageMetrics(manager: ManagerPort): Promise<string> {
   const replies = await manager.usage.current([...manager.view().nodes()].map(({ id }) => id));

@@ -1,17 +1,17 @@
 import type { NodeId, ServiceId, TaskId } from "../../base/id.ts";
 import type { CurrentUsage, MachineUsage, Span, UsageChart } from "../../model/usage/usage.ts";
 
-/** All tasks of a service together, one task, or a whole machine. */
+/** The subject of a usage chart: a service (summed over its tasks), a task, or a whole host. */
 export type UsageSubject = { readonly service: ServiceId } | { readonly node: NodeId; readonly task?: TaskId };
 
 /**
- * What nodes and tasks use. Nodes that do not answer, or whose version cannot, are left out. It knows nothing of rights:
- * routes ask only about rows that their caller sees.
+ * Provides the resource usage of nodes and tasks. Nodes that are unresponsive or too old are omitted. It does no access
+ * control, so routes must request only objects that the caller may see.
  */
 export interface UsagePort {
-  /** Asks these nodes what was used in the last seconds. */
+  /** Requests the usage over the last few seconds from these nodes. */
   current(nodes: readonly NodeId[]): Promise<ReadonlyMap<NodeId, CurrentUsage>>;
-  /** What each machine used in the last minute. */
+  /** Returns each host's usage over the last minute. */
   machines(): Promise<ReadonlyMap<NodeId, MachineUsage>>;
   chart(subject: UsageSubject, span: Span): Promise<UsageChart>;
 }

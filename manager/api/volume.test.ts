@@ -29,7 +29,7 @@ const prune = (version: string, filters: object) =>
   endpoint.post(`${version}/volumes/prune?filters=${encodeURIComponent(JSON.stringify(filters))}`, undefined);
 const removals = () => endpoint.engine.requests.filter((request) => !request.startsWith("GET"));
 
-test("only anonymous volumes that nobody uses are removed", async () => {
+test("removes only unused anonymous volumes", async () => {
   const reply = await prune("/v1.50", {});
   expect(reply).toMatchObject({ status: 200, value: { VolumesDeleted: [unused, labelled], SpaceReclaimed: 7 } });
   expect(removals()).toEqual([unused, labelled, taken].map((name) => `DELETE /volumes/${name}`));
@@ -38,11 +38,11 @@ test("only anonymous volumes that nobody uses are removed", async () => {
 test.each([
   [{ label: ["keep"] }, labelled],
   [{ "label!": { "keep=1": true } }, unused],
-])("%j is heeded", async (filters, left) => {
+])("applies the filters %j", async (filters, left) => {
   expect(await prune("/v1.50", filters)).toMatchObject({ value: { VolumesDeleted: [left] } });
 });
 
-test("who asks for all gets all, and so does a client that knows of no other way", async () => {
+test("prunes named volumes too when `all` is set or the client uses an older API version", async () => {
   await prune("/v1.50", { all: ["true"], label: ["a"] });
   await prune("/v1.41", {});
   expect(removals().map(decodeURIComponent)).toEqual([

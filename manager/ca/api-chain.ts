@@ -2,8 +2,8 @@ import type { Cluster } from "../../model/cluster/cluster.ts";
 import { joinPem } from "../../model/cluster/root-ca.ts";
 
 /**
- * The certificates (PEM) that a server has to send after its own, so that clients that trust any former root accept it: each root's
- * certificate, signed by the root before it. Empty as long as the swarm's first root is in use.
+ * Returns the chain (PEM) that a server must send after its own certificate, so that clients trusting any previous root
+ * CA accept it. Each root certificate is cross-signed by its predecessor. Empty until the first CA rotation.
  */
 export function apiChain({ nextRoot, formerRoots = [] }: Pick<Cluster, "nextRoot" | "formerRoots">): string {
   const successors = formerRoots.map(({ successor }) => successor).reverse();

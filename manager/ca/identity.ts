@@ -38,8 +38,8 @@ export function unitOf(role: CertificateRole): string {
 }
 
 /**
- * The identity in a certificate's subject; undefined if it is not a node's certificate. A locked manager's certificate is not one, so it
- * cannot be renewed or exchanged for a manager's certificate, in older versions either.
+ * Parses the identity in a certificate's subject. Returns undefined if it is not a node certificate. A locked manager's
+ * certificate is excluded, so that no version lets it be renewed or exchanged for a manager certificate.
  */
 export function identityOf(subject: Subject): Identity | undefined {
   const identity = workerIdentityOf(subject);

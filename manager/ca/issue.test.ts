@@ -19,27 +19,27 @@ const row = (id: string, wanted: Role): Node => ({ id, spec: { Role: wanted } })
 const caller = (id: string, role: Role) => ({ nodeId: asId<"node">(id), role, clusterId: asId<"cluster">("c") });
 const ask = (part: Partial<IssueRequest>) => decideIssue({ cluster, token: "", ...part });
 
-describe("who may get which certificate", () => {
-  test("a token gives its role", () => {
+describe("certificate issuance", () => {
+  test("grants the role of the join token", () => {
     expect(ask({ token: tokens.manager })).toEqual({ kind: "join", role: "manager" });
     expect(ask({ token: tokens.worker })).toEqual({ kind: "join", role: "worker" });
   });
 
-  test("a renewal keeps the id and takes the role that is wanted now", () => {
+  test("keeps the node ID and uses the current desired role on renewal", () => {
     const answer = ask({ caller: caller("n1", "worker"), node: row("n1", "manager") });
     expect(answer).toEqual({ kind: "renew", nodeId: "n1", role: "manager" });
   });
 
-  test("without token and certificate there is nothing", () => {
-    expect(() => ask({})).toThrow("a join token or a valid certificate is necessary");
+  test("rejects a caller with neither a token nor a certificate", () => {
+    expect(() => ask({})).toThrow("a join token or a valid certificate is required");
   });
 
-  test("a removed node gets nothing while its certificate would be valid", () => {
+  test("rejects a removed node for as long as its certificate could be valid", () => {
     expect(() => requireNotRemoved(cluster, asId("gone"), now)).toThrow("was removed");
     expect(() => requireNotRemoved(cluster, asId("gone"), now + dayMs)).not.toThrow();
   });
 
-  test("a certificate without a row, or with another's, is not renewed", () => {
+  test("rejects a renewal when the node's row is missing or belongs to another node", () => {
     expect(() => ask({ caller: caller("n1", "worker") })).toThrow("is not part of this swarm");
     expect(() => ask({ caller: caller("n1", "worker"), node: row("n2", "manager") })).toThrow(
       "is not part of this swarm",
@@ -47,8 +47,8 @@ describe("who may get which certificate", () => {
   });
 });
 
-describe("identities", () => {
-  test("are read from the subject", () => {
+describe("certificate identities", () => {
+  test("are parsed from the subject", () => {
     const subject = { CN: "n1", OU: unitOf("manager"), O: "c1" };
     expect(identityOf(subject)).toEqual({ nodeId: "n1", role: "manager", clusterId: "c1" });
   });
@@ -58,13 +58,13 @@ describe("identities", () => {
     { CN: "n1", OU: ["swarm-worker", "swarm-manager"], O: "c1" },
     { CN: "", OU: "swarm-worker", O: "c1" },
     { OU: "swarm-worker", O: "c1" },
-  ])("%j is nobody's", (subject) => {
+  ])("are undefined for the subject %j", (subject) => {
     expect(identityOf(subject)).toBeUndefined();
   });
 });
 
-describe("renewal", () => {
-  test("lies between half and four fifths of the validity", () => {
+describe("certificate renewal", () => {
+  test("is scheduled between 50% and 80% of the validity period", () => {
     const validity = nodeValidity(now, 0);
     const length = validity.notAfter - validity.notBefore;
     expect(length).toBe(90 * dayMs + 3_600_000);
@@ -76,7 +76,7 @@ describe("renewal", () => {
     expect([0, 1, 2, 20].map(renewalRetryMs)).toEqual([5_000, 10_000, 20_000, 3_600_000]);
   });
 
-  test("follows the cluster's expiry", () => {
+  test("uses the cluster's certificate expiry setting", () => {
     expect(nodeValidity(now, 3_600_000 * 1_000_000).notAfter).toBe(now + 3_600_000);
   });
 });

@@ -22,8 +22,8 @@ export type IssueDecision =
   | { readonly kind: "renew"; readonly role: Role; readonly nodeId: NodeId };
 
 /**
- * Decides whether a caller gets a certificate, and for which role. Uses only the token and the caller's certificate. Throws SkeinError with
- * the reason for a refusal.
+ * Decides whether a caller gets a certificate, and for which role. Uses only the token and the caller's certificate.
+ * Throws SkeinError if the request is denied.
  */
 export function decideIssue({ cluster, token, caller, node }: IssueRequest): IssueDecision {
   if (token !== "") return { kind: "join", role: roleOfToken(token, cluster.joinTokens) };
@@ -38,7 +38,7 @@ export function decideIssue({ cluster, token, caller, node }: IssueRequest): Iss
 const remedy = "Leave the swarm and join again";
 
 export function refuseStranger(): SkeinError {
-  return new SkeinError("UNAUTHENTICATED", { reason: "a join token or a valid certificate is necessary" });
+  return new SkeinError("UNAUTHENTICATED", { reason: "a join token or a valid certificate is required" });
 }
 
 /** Throws FORBIDDEN if the node was removed from the cluster. */
@@ -47,7 +47,7 @@ export function requireNotRemoved(cluster: Cluster, nodeId: NodeId, now: Instant
   throw new SkeinError("FORBIDDEN", { reason: `node ${nodeId} was removed from this swarm. ${remedy}` });
 }
 
-/** Whether the node was removed from the cluster. Its certificate is then refused, though it may still be valid. */
+/** Whether the node was removed from the cluster. If so, its certificate is rejected even if it is still valid. */
 export function isRemoved(cluster: Cluster, nodeId: NodeId, now: Instant): boolean {
   return cluster.removedNodes.some((removed) => removed.id === nodeId && removed.until > now);
 }

@@ -5,13 +5,13 @@ const root = "-----BEGIN CERTIFICATE-----\nroot\n-----END CERTIFICATE-----\n";
 const random = (byte: number): Uint8Array => new Uint8Array(16).fill(byte);
 
 describe("join tokens", () => {
-  test("have Swarm's form and carry the digest of the root", () => {
+  test("use Swarm's format and contain the root CA's digest", () => {
     const token = joinTokenFor(root, random(7));
     expect(token).toMatch(/^SWMTKN-1-[0-9a-z]{50}-[0-9a-z]{25}$/);
     expect(parseJoinToken(token).digest).toBe(rootDigest(root));
   });
 
-  test("are padded when digest or secret are small numbers", () => {
+  test("are zero-padded when the digest or secret is a small number", () => {
     expect(joinTokenFor(root, random(0))).toMatch(/-0{25}$/);
     const small = `SWMTKN-1-${"1".padStart(50, "0")}-${"z".padStart(25, "0")}`;
     expect(parseJoinToken(small)).toEqual({ digest: "1".padStart(64, "0"), secret: "z".padStart(25, "0") });
@@ -23,11 +23,11 @@ describe("join tokens", () => {
     "SWMTKN-2-1-a-b",
     joinTokenFor(root, random(1)).slice(0, -1),
     `SWMTKN-1-${"A".repeat(50)}-x`,
-  ])("%j is no token", (text) => {
+  ])("reject the invalid token %j", (text) => {
     expect(() => parseJoinToken(text)).toThrow("invalid join token");
   });
 
-  test("decide the role, and only the cluster's own count", () => {
+  test("determine the role and are valid only for their own cluster", () => {
     const tokens = { worker: joinTokenFor(root, random(1)), manager: joinTokenFor(root, random(2)) };
     expect(roleOfToken(tokens.worker, tokens)).toBe("worker");
     expect(roleOfToken(`${tokens.manager}\n`, tokens)).toBe("manager");

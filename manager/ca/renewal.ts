@@ -2,7 +2,7 @@ import { backoffDelay } from "../../base/backoff.ts";
 import type { Instant } from "../../base/clock.ts";
 
 export const dayMs = 24 * 3_600_000;
-/** Certificates are valid from an hour before they are signed, for nodes whose clock is behind. */
+/** Certificates are backdated by an hour, for nodes whose clock is behind. */
 const backdateMs = 3_600_000;
 const rootValidMs = 20 * 365 * dayMs;
 const nodeValidMs = 90 * dayMs;
@@ -15,14 +15,14 @@ export interface Validity {
 }
 
 /**
- * When to renew a certificate: after 50–80 % of its validity. Each node passes a random `fraction` in [0, 1), so that nodes do not all
- * renew at once.
+ * Returns the renewal time, at 50–80% of the validity period. Each node passes a random `fraction` in [0, 1), so that
+ * nodes do not all renew at once.
  */
 export function renewAt({ notBefore, notAfter }: Validity, fraction: number): Instant {
   return notBefore + (notAfter - notBefore) * (0.5 + 0.3 * fraction);
 }
 
-/** The pause after failed attempts; `failures` is 0 after the first one. */
+/** Returns the backoff delay after a failed renewal. `failures` is 0 after the first failure. */
 export function renewalRetryMs(failures: number): number {
   return backoffDelay({ first: firstRetryMs, max: lastRetryMs }, failures);
 }
@@ -33,7 +33,7 @@ export function nodeValidity(now: Instant, expiryNanos: number): Validity {
   return { notBefore: now - backdateMs, notAfter: now + lengthMs };
 }
 
-/** What a clock says, for people who compare it with another. */
+/** Formats a time to the minute, for messages that help to diagnose clock skew. */
 export function clockText(time: Instant): string {
   return new Date(time).toISOString().replace(/:\d\d\.\d+Z$/, "Z");
 }

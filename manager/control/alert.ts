@@ -11,9 +11,11 @@ import type { Context } from "./context.ts";
 export function addAlert(draft: Draft, alert: Pick<Alert, "url" | "format">, context: Context): CommandResult {
   const alerts = [...draft.alerts()];
   const same = alerts.find(({ url }) => url === alert.url);
-  if (same !== undefined) return { id: same.id, warnings: ["alerts go there already"] };
+  if (same !== undefined) return { id: same.id, warnings: ["this webhook is already configured"] };
   if (alerts.length >= limits.alertsMax) {
-    throw invalid(`there are ${limits.alertsMax} alerts already: remove some with \`skein alert rm\``);
+    throw invalid(
+      `the limit of ${limits.alertsMax} alert webhooks has been reached: remove some with \`skein alert rm\``,
+    );
   }
   const id = context.mint<"alert">();
   draft.put("alert", { ...alert, id, meta: newMeta(context.now), told: [], isGreeted: false });
@@ -25,7 +27,7 @@ export function removeAlert(draft: Draft, id: AlertId): CommandResult {
   return done;
 }
 
-/** Notes what a webhook was told. It may have been removed meanwhile. */
+/** Records the alerts delivered to a webhook. The webhook may have been removed since the delivery. */
 export function noteTold(draft: Draft, command: Command & { kind: "noteTold" }): CommandResult {
   const { id, told, isGreeted, failure } = command;
   const alert = draft.get("alert", id);

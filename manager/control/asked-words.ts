@@ -10,7 +10,9 @@ import type { NodeSpec } from "../../model/node/node.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
 import { describeChanges, findChangedFields } from "../../model/service/spec-change.ts";
 
-/** The commands that people give, with the table they change. All others are what nodes and managers do by themselves. */
+/**
+ * The user commands that appear in the audit log, with the table that each changes. All other commands are internal.
+ */
 const asked = {
   createService: { table: "service", words: "service create" },
   updateService: { table: "service", words: "service update" },
@@ -54,13 +56,16 @@ export function tableOf({ kind }: AskedCommand): (typeof asked)[keyof typeof ask
   return asked[kind].table;
 }
 
-/** The object of a command before and after it; without `after` it was removed, or nothing has been changed. */
+/**
+ * A command's target object before and after the command. `after` is undefined if the object was removed or the command
+ * was rejected.
+ */
 export interface Seen {
   readonly before: Rows[TableName] | undefined;
   readonly after: Rows[TableName] | undefined;
 }
 
-/** The command as skein has it, with the object's name: "service update shop_web". */
+/** Formats the command like its CLI equivalent, such as "service update shop_web". */
 export function commandWords(command: AskedCommand, { before, after }: Seen): string {
   const row = after ?? before;
   const name = row === undefined ? nameIn(command) : nameOf(tableOf(command), row);
@@ -74,7 +79,7 @@ function verbOf(command: AskedCommand): string {
 }
 
 function nameOf(table: TableName, row: Rows[TableName]): string {
-  // The casts: the callers pass a row of that table.
+  // The casts are safe because callers pass a row of that table.
   if (table === "node") return getHostname(row as Rows["node"]) || row.id;
   if (table === "volume") return (row as Rows["volume"]).name;
   if (table === "grant") return (row as Grant).name;
@@ -82,7 +87,7 @@ function nameOf(table: TableName, row: Rows[TableName]): string {
   return (row as Rows["service" | "network" | "secret" | "config" | "cluster"]).spec.Name;
 }
 
-/** Whoever knows the rest of the address can write there. */
+/** Returns only the host, because the rest of a webhook URL is a secret. */
 function hostOf({ url }: Pick<Alert, "url">): string {
   return new URL(url).host;
 }
@@ -98,11 +103,11 @@ function nameIn(command: AskedCommand): string {
 }
 
 /**
- * What the command changes, in a few words each: "image web:1 → web:2", "env TOKEN". Only names of variables, settings
- * and labels are in it, not their values, which may be secret.
+ * Summarizes each change briefly, such as "image web:1 → web:2" or "env TOKEN". Environment variables, settings and
+ * labels are listed by name only, because their values may be secret.
  */
 export function changeWords(command: AskedCommand, { before, after }: Seen, view: View): readonly string[] {
-  // The casts: both rows are of the command's table.
+  // The casts are safe because both rows are from the command's table.
   switch (command.kind) {
     case "createService":
     case "updateService": {
@@ -119,7 +124,7 @@ export function changeWords(command: AskedCommand, { before, after }: Seen, view
       return [`node ${node === undefined ? command.nodeId : getHostname(node)}`];
     }
     case "takeOver":
-      return [`managers given up: ${command.lost.length}`];
+      return [`failed managers demoted: ${command.lost.length}`];
     case "noteBackup":
       return command.recipients.map((recipient) => `recipient ${recipient}`);
     case "restoreBackup":
@@ -138,11 +143,11 @@ function serviceWords(before: ServiceSpec | undefined, after: ServiceSpec): read
   try {
     return describeChanges(before, after);
   } catch {
-    return []; // An older version may have stored an invalid spec, which can be replaced all the same.
+    return []; // An older version may have stored an invalid spec, which must still be replaceable.
   }
 }
 
-/** The spec with its networks as a service's row has them. */
+/** Replaces network names with IDs, as in a stored service spec. */
 function withNetworkIds(spec: ServiceSpec, view: View): ServiceSpec {
   const { Networks, TaskTemplate } = spec;
   const resolved = (networks: ServiceSpec["Networks"]): ServiceSpec["Networks"] =>
@@ -151,7 +156,7 @@ function withNetworkIds(spec: ServiceSpec, view: View): ServiceSpec {
     ...spec,
     ...(Networks && { Networks: resolved(Networks) }),
     TaskTemplate: { ...TaskTemplate, ...(TaskTemplate.Networks && { Networks: resolved(TaskTemplate.Networks) }) },
-  } as ServiceSpec; // Networks that were there are there still.
+  } as ServiceSpec; // The cast is safe because defined network lists stay defined.
 }
 
 function nodeWords(before: NodeSpec | undefined, { Availability, Role, Labels }: NodeSpec): readonly string[] {
@@ -173,7 +178,7 @@ function clusterWords(before: Cluster | undefined, command: Command & { kind: "u
   ];
 }
 
-/** Labels hold the settings of encryption. Their values are no secret, and one that is left out stays as it is. */
+/** Encryption settings are stored in labels. Their values are not secret, and an omitted label keeps its value. */
 function settingWords(before: SwarmSpec, after: SwarmSpec): readonly string[] {
   const names = Object.values(encryptionLabels);
   const others = (spec: SwarmSpec): object => ({ ...spec, Labels: omit(spec.Labels, names) });
@@ -184,7 +189,7 @@ function settingWords(before: SwarmSpec, after: SwarmSpec): readonly string[] {
   ];
 }
 
-/** Words for settings of the swarm whose own names are Docker's alone. */
+/** User-facing names for swarm settings whose Docker API names are obscure. */
 const settings: Readonly<Record<string, string>> = {
   "container labels": "labels",
   orchestration: "task history limit",

@@ -18,8 +18,8 @@ import { createService } from "./service.ts";
 import { reserveForStart } from "./standalone.ts";
 
 /**
- * Connects a container that is started by hand on a node to the swarm's networks: it gets an address, a name and published ports. Other
- * nodes see it as a task of a service. Clients do not see that service.
+ * Attaches a standalone container to swarm networks, which gives it an address, DNS names and published ports.
+ * Internally it is the task of a service that is hidden from clients.
  */
 export function attach(draft: Draft, command: Command & { kind: "attach" }, context: Context): CommandResult {
   const node = requireRow(draft, "node", command.nodeId);
@@ -28,8 +28,9 @@ export function attach(draft: Draft, command: Command & { kind: "attach" }, cont
   else if (before.attachedTo !== node.id) throw new SkeinError("NOT_FOUND", { kind: "service", name: before.id });
   const held = before?.spec.TaskTemplate.Networks ?? [];
   if (command.networks.length > limits.networksMax)
-    throw invalid(`a container can be on at most ${limits.networksMax} networks`);
-  // The node's copy of a network that the container already has may be older, for example from before a rename.
+    throw invalid(`a container can be connected to at most ${limits.networksMax} networks`);
+  // Keeps the stored entry for a network that the container is already on, because the node's copy may be stale, for
+  // example after a rename.
   const networks = command.networks.map(
     (wanted) => held.find(({ Target }) => Target === wanted.Target) ?? admit(draft, byIpv4(draft, wanted), command),
   );
@@ -37,9 +38,9 @@ export function attach(draft: Draft, command: Command & { kind: "attach" }, cont
   const { containerId, bindings, phase } = command;
   if (before !== undefined) {
     if (new Set(command.networks.map(({ Target }) => Target)).size < command.networks.length)
-      throw new SkeinError("FORBIDDEN", { reason: "the container is on that network already" });
+      throw new SkeinError("FORBIDDEN", { reason: "the container is already connected to that network" });
     const TaskTemplate = { ...before.spec.TaskTemplate, Networks: networks };
-    // The task has its node already, so the scheduler does not look at it again.
+    // Checks the node here, because the scheduler does not re-evaluate a task that is already assigned.
     const [lack] = findUnmetRequirements(getNetworkRequirements({ ...TaskTemplate, Networks: added }, draft), node);
     if (added.length > 0 && lack !== undefined) throw precondition(`this node cannot join the network: ${lack}`);
     const changed = { ...before, spec: { ...before.spec, TaskTemplate } };
@@ -75,7 +76,7 @@ function requireRoom(draft: Draft, nodeId: NodeId): void {
   const own = [...draft.tasksOfNode(nodeId)].filter(({ spec }) => spec.Runtime === "attachment");
   if (own.length < max) return;
   throw new SkeinError("BUSY", {
-    queue: `the list of containers that node ${nodeId} has on the swarm's networks`,
+    queue: `the list of containers attached to swarm networks on node ${nodeId}`,
     limit: `${max}`,
   });
 }
@@ -85,7 +86,9 @@ function byIpv4(draft: Draft, { IPv6Address, ...wanted }: NetworkAttachmentConfi
   return { ...wanted, Address: addressForIpv6(resolveNetwork(draft, wanted.Target), IPv6Address, wanted.Address) };
 }
 
-/** Checks a network that the container joins, and frees the static address that it asks for if a stopped container holds it. */
+/**
+ * Validates a network that the container joins, and frees its requested static address if a stopped container holds it.
+ */
 function admit(
   draft: Draft,
   wanted: NetworkAttachmentConfig,
@@ -100,7 +103,8 @@ function admit(
   const { subnet, gateway } = poolAt(network, address);
   hostIn(subnet, address, "--ip");
   const [holder] = draft.find("task", "address", addressKey(network.id, address));
-  // docker compose creates the new container before it stops the old one. The new one gets its address when it starts.
+  // docker compose creates the new container before it stops the old container, so the new container gets the address
+  // only when it starts.
   if (holder?.spec.Runtime === "attachment" && phase === "stopped") return withAnyAddress;
   if (holder !== undefined && isReleasable(draft, holder)) releaseContainer(draft, holder);
   if (![gateway, ...reservedAddresses(network)].includes(address) && !isAddressTaken(draft, network.id, address))

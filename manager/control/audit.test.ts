@@ -30,17 +30,17 @@ function serviceIn({ state }: World) {
 const audited = ({ state }: World) => [...state.auditBatches()].flatMap(({ changes }) => changes);
 const listed = (world: World) => audited(world).map(({ asked, details }) => `${asked}: ${details}`);
 
-test("a change is noted with who asked for it, from where, and in which words", () => {
+test("records the author, source address and command of a change", () => {
   const world = new World();
   const { changes } = world.must(create);
   expect(audited(world)).toMatchObject([
     { by: "alice", from: "10.0.0.7", asked: "service create shop_web", details: "image web:1" },
   ]);
-  // By the entry that has the change.
+  // The audit row is written in the same Raft entry as the change.
   expect(changes.map(({ change }) => change.table)).toEqual(expect.arrayContaining(["service", "audit"]));
 });
 
-test("neither values of variables nor the content of secrets and configs are noted", () => {
+test("does not record environment variable values or the contents of secrets and configs", () => {
   const world = new World();
   world.must(create);
   world.must(update(world, ["env=TOKEN=hush,MODE=hush"]));
@@ -55,7 +55,7 @@ test("neither values of variables nor the content of secrets and configs are not
   expect(JSON.stringify(audited(world))).not.toMatch(/hush|aHVzaA/);
 });
 
-test("what a command asks for is told by what it does", () => {
+test("names a command after its effect", () => {
   const world = new World();
   world.must(create);
   const { id } = serviceIn(world);
@@ -88,7 +88,7 @@ test("what a command asks for is told by what it does", () => {
   ]);
 });
 
-test("a change of the swarm's encryption is named, although labels hold it", () => {
+test("records an encryption change by name even though it is stored in labels", () => {
   const world = new World();
   for (const Labels of [{ "skein.encryption-port": "5000" }, { "skein.encrypt": "false", team: "a" }, { team: "b" }]) {
     const cluster = world.state.cluster();
@@ -107,7 +107,7 @@ test("a change of the swarm's encryption is named, although labels hold it", () 
   ]);
 });
 
-test("what changes nothing, what nobody asked for, and a repetition are not noted", () => {
+test("does not record no-op commands, internal commands or idempotent retries", () => {
   const world = new World();
   const keyed = { ...create, key: { id: "k", digest: "d" } };
   world.turn([keyed, keyed]);
@@ -126,7 +126,7 @@ describe("events", () => {
       .map(({ Type, Action, Actor }) => `${Type} ${Action} ${Actor.Attributes["name"]} by ${Actor.Attributes["by"]}`);
   };
 
-  test("carry the name of who asked, removals too", () => {
+  test("include the author's name, also for removals", () => {
     const world = new World();
     expect(eventsOf(world, create)).toEqual(["service create shop_web by alice"]);
     expect(eventsOf(world, update(world, ["image=web:2"], { by: "bob" }))).toEqual(["service update shop_web by bob"]);
@@ -136,7 +136,7 @@ describe("events", () => {
     expect(eventsOf(world, network)).toEqual(["network create net by dave"]);
   });
 
-  test("of what managers and nodes do have none", () => {
+  test("have no author when managers or nodes made the change", () => {
     const world = new World();
     world.must(create);
     expect(eventsOf(world, update(world, ["image=web:2"], {}))).toEqual(["service update shop_web by undefined"]);
@@ -145,7 +145,7 @@ describe("events", () => {
     expect(changes.flatMap(({ by }) => by ?? [])).toEqual([]);
   });
 
-  test("tell of settings and grants, and of the grant that another one replaces", () => {
+  test("are emitted for settings and grants, including a replaced grant", () => {
     const world = new World();
     const grant = { name: "ci", role: "view", credential: { kind: "token", digest: "00" } } as const;
     expect(eventsOf(world, { kind: "putGrant", grant, by: "alice" })).toEqual(["grant create ci by alice"]);
@@ -161,7 +161,7 @@ describe("events", () => {
   });
 });
 
-test("revisions keep who made them, also when a rollback returns to them", () => {
+test("keeps a revision's author when a rollback returns to it", () => {
   const world = new World();
   world.must(create);
   world.must(update(world, ["image=web:2"], { by: "bob" }));
@@ -174,7 +174,7 @@ test("revisions keep who made them, also when a rollback returns to them", () =>
   ]);
 });
 
-test("refused requests push out neither changes nor the refusals of others", () => {
+test("denied requests evict neither successful changes nor other users' denials", () => {
   const world = new World();
   world.must(create);
   const refused = (by: string, count: number): Command => ({

@@ -10,8 +10,8 @@ import { done } from "./check.ts";
 import type { Context } from "./context.ts";
 
 /**
- * Notes who has asked for a change, on the draft that has the change, so that an entry contains both or neither. What
- * managers do by themselves is not noted, nor is a command that had nothing to change.
+ * Records a change in the audit log. It uses the change's own draft, so that a Raft entry contains both or neither.
+ * Internal commands and no-op commands are not recorded.
  */
 export function noteChange(
   draft: Draft,
@@ -28,7 +28,7 @@ export function noteChange(
   draft.put("audit", { id: turn, meta: newMeta(context.now), changes: [...changes, change] });
 }
 
-/** The id of this turn's row. A turn before it may have had the same time. */
+/** Returns the audit row ID for this planning cycle. An earlier cycle may have had the same timestamp. */
 function turnOf(draft: Draft, now: Instant): string {
   let id = String(now);
   while (draft.get("audit", id) !== undefined && !draft.touched("audit", id)) id += "+";
@@ -36,8 +36,8 @@ function turnOf(draft: Draft, now: Instant): string {
 }
 
 /**
- * Notes a change that was refused. The same command of the same user has one row for each reason, so that
- * nobody who tries again and again fills the list.
+ * Records a rejected change. Repeats with the same user, command and reason share a row, so that retries cannot fill
+ * the audit log.
  */
 export function noteRefusal(
   draft: Draft,
@@ -52,7 +52,7 @@ export function noteRefusal(
   return done;
 }
 
-/** The same for requests that were refused before they became commands. */
+/** Records requests that were denied before they became commands. */
 export function noteRefusedRequests(draft: Draft, requests: readonly DeniedRequest[], now: Instant): CommandResult {
   for (const request of requests) countRefusal(draft, { ...request, details: "" }, now);
   forgetRefusals(draft, [...draft.auditBatches()].filter(isRefusal));
@@ -68,7 +68,7 @@ function countRefusal(draft: Draft, refusal: DeniedRequest & Pick<AuditedChange,
   draft.put("audit", { id, meta, changes: [{ ...words, objects: [], refused }] });
 }
 
-/** A new grant replaces the one of the same name, whose removal is an event of its own. */
+/** Returns the ID of the same-named grant that a new grant replaces, because that removal is a separate event. */
 function replacedBy(draft: Draft, { kind }: Command): readonly string[] {
   if (kind !== "putGrant") return [];
   return draft.changes().flatMap(({ table, id, row }) => (table === "grant" && row === undefined ? [id] : []));
@@ -82,7 +82,7 @@ function wordsOf(draft: Draft, command: AskedCommand, seen: Seen): Pick<AuditedC
   return { asked: cut(commandWords(command, seen)), details: cut(changeWords(command, seen, draft).join(", ")) };
 }
 
-/** The object that the command names. */
+/** Returns the command's target object. */
 function objectOf(draft: Draft, command: AskedCommand): Rows[TableName] | undefined {
   if (command.kind === "updateCluster") return draft.cluster();
   const id = idIn(command);
@@ -98,14 +98,14 @@ function cut(text: string): string {
   return text.length <= limits.auditedTextMax ? text : `${text.slice(0, limits.auditedTextMax)}…`;
 }
 
-/** Deletes the oldest changes if there are too many. Of the refused ones, those go first whose user has the most. */
+/** Trims the audit log to its limits, oldest first. Denials are evicted first from the user who has the most. */
 export function forgetAudited(draft: Draft, now: Instant): void {
   const rows = [...draft.auditBatches()];
   const made = rows.filter((row) => !isRefusal(row));
-  // The rows of a table are ordered by their creation. The latest ones stay until there are enough of them.
+  // Rows are ordered by creation, so iterating in reverse keeps the newest.
   let kept = 0;
   for (const { id, meta, changes } of made.toReversed()) {
-    // Events take names from those of this turn.
+    // Keeps this cycle's rows, because events take their author from them.
     if (kept >= limits.auditedChangesMax && meta.createdAt < now) draft.drop("audit", id);
     kept += changes.length;
   }

@@ -6,8 +6,8 @@ import { done, requireRow } from "./check.ts";
 import type { Context } from "./context.ts";
 
 /**
- * Changes a service's replicas. This is no update of the service, so the previous spec and the progress of a running update stay as they
- * are.
+ * Changes a service's replica count. This is not a service update, so the previous spec and any running update are
+ * unaffected.
  */
 export function autoscaleService(
   draft: Draft,
@@ -17,7 +17,7 @@ export function autoscaleService(
   const service = requireRow(draft, "service", id);
   const range = parseAutoscale(service.spec);
   const mode = getMode(service.spec.Mode);
-  // A user has changed the service meanwhile.
+  // A user changed the service after the autoscaler read it.
   if (range === undefined || mode.kind !== "replicated" || mode.replicas !== from) return done;
   const spec = withReplicas(service.spec, clamp(replicas, range));
   draft.put("service", { ...service, spec, scale: { asked: from, ...service.scale, chosen: { at: now, reason } } });

@@ -9,7 +9,7 @@ import type { Network } from "../../model/network/network.ts";
 import { getHostSubnets } from "../../model/node/description.ts";
 import type { Draft } from "../store/draft.ts";
 
-/** The row with that id. Throws NOT_FOUND if there is none, or if its removal was requested. */
+/** Returns the row with this ID. Throws NOT_FOUND if it does not exist or is marked for removal. */
 export function requireRow<Name extends Exclude<TableName, "cluster">>(
   draft: Draft,
   kind: Name,
@@ -23,8 +23,8 @@ export function requireRow<Name extends Exclude<TableName, "cluster">>(
 }
 
 /**
- * Whether the caller has seen the newest spec. A spec that was written earlier in the same turn counts as unseen. Changes that managers
- * themselves have made to the row do not matter.
+ * Whether the caller's version includes the latest spec. A spec written earlier in the same planning cycle counts as
+ * unseen. The managers' own changes to the row are ignored.
  */
 export function isInSequence(draft: Draft, table: TableName, { id, meta }: Rows[TableName], version: number): boolean {
   const { specIndex = draft.touched(table, id) ? 0 : meta.version } = meta;
@@ -36,7 +36,7 @@ export function requireInSequence(draft: Draft, table: TableName, row: Rows[Tabl
   if (!isInSequence(draft, table, row, version)) throw new SkeinError("OUT_OF_SEQUENCE", {});
 }
 
-/** The cluster's row. Every command but the cluster's first can rely on it. */
+/** Returns the cluster row, which exists for every command after the first. */
 export function clusterOf(draft: Draft): Cluster {
   return assertPresent(draft.cluster(), "the cluster's row");
 }
@@ -55,7 +55,7 @@ export function subnetsOfNetworks(networks: readonly Network[]): readonly string
   return networks.flatMap(getIpv4Pools).flatMap(({ subnet }) => (isSubnet(subnet) ? [subnet] : []));
 }
 
-/** The networks that the nodes' machines are on, without duplicates. */
+/** Returns the subnets of the nodes' host networks, without duplicates. */
 export function machineNetworksOf(draft: Draft): readonly string[] {
   return [...new Set([...draft.nodes()].flatMap(getHostSubnets))].filter(isSubnet);
 }

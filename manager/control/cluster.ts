@@ -14,7 +14,7 @@ import { joinNode, lastExpiryOf, setManager } from "./node.ts";
 import { withRoot } from "./root.ts";
 import { unlockKeysAfter } from "./unlock-keys.ts";
 
-/** The first command of a new cluster, which creates the rows of the cluster, its networks and its first node. */
+/** Runs the first command of a new cluster, which creates the cluster row, the default networks and the first node. */
 export function seedCluster(draft: Draft, command: SeedCommand, context: Context): CommandResult {
   if (draft.cluster() !== undefined) throw new SkeinError("ALREADY_IN_SWARM", {});
   const { clusterId, spec, rootCa, joinTokens, defaultAddressPool, subnetSize, dataPathPort, node } = command;

@@ -2,10 +2,10 @@ import type { Instant } from "../../base/clock.ts";
 import type { Id } from "../../base/id.ts";
 import type { Voter } from "./quorum.ts";
 
-/** What a command can use besides the rows. */
+/** The inputs of a command other than the cluster state. */
 export interface Context {
   readonly now: Instant;
   mint<Kind extends string>(): Id<Kind>;
-  /** The voting members of Raft. A demotion must not cost them their majority. */
+  /** The Raft voters. A demotion must not cause loss of quorum. */
   readonly voters: readonly Voter[];
 }

@@ -17,7 +17,7 @@ function createNetwork(part: Partial<NetworkSpec>): string | CommandResult | und
   return outcome(new World(), { kind: "createNetwork", spec: { ...networkSpec("net", []), ...part } });
 }
 
-test("a cluster comes with its networks and its first node", () => {
+test("creates a cluster with its default networks and first node", () => {
   const { state } = new World();
   const networks = [...state.networks()].map(({ spec, kind, vni, subnet, gateway }) => [
     spec.Name,
@@ -65,11 +65,11 @@ test.each<[string, Partial<NetworkSpec>, string]>([
     { Options: { "com.docker.network.driver.overlay.vxlanid_list": "4096" } },
     "400 rpc error: code = InvalidArgument desc = VXLAN identifier 4096 is used by another network",
   ],
-])("a network with %s is refused", (_, part, expected) => {
+])("rejects a network with %s", (_, part, expected) => {
   expect(createNetwork(part)).toContain(expected);
 });
 
-test("only attachable networks take containers that were started by hand", () => {
+test("attaches standalone containers only to attachable networks", () => {
   const world = new World();
   const attach = (Target: string) =>
     outcome(world, { kind: "attach", nodeId: asId("m1"), networks: [{ Target }], ports: [] });
@@ -80,7 +80,7 @@ test("only attachable networks take containers that were started by hand", () =>
   expect(attach("open")).toMatchObject({ warnings: [] });
 });
 
-test("a container that was started by hand gets the address that it asks for, if that is free", () => {
+test("gives a standalone container its requested address if it is free", () => {
   const world = new World();
   world.must({ kind: "createNetwork", spec: networkSpec("open", ["attachable", "subnet=10.9.0.0/24"]) });
   const attach = (Address: string) =>
@@ -93,7 +93,7 @@ test("a container that was started by hand gets the address that it asks for, if
   expect(attach("nonsense")).toContain("nonsense");
 });
 
-test("a network that a container holds says which and where", () => {
+test("names the container and node when a standalone container blocks a network's removal", () => {
   const world = new World();
   world.must({ kind: "createNetwork", spec: networkSpec("open", ["attachable"]) });
   const { id } = assertPresent(world.state.networkByName("open"), "the network");
@@ -126,7 +126,7 @@ test.each<[string, (world: World, spec: ServiceSpec) => ServiceSpec, string]>([
     },
     "service needs ingress network, but no ingress network is present",
   ],
-])("a service with %s is refused", (_, change, reason) => {
+])("rejects a service with %s", (_, change, reason) => {
   const world = new World();
   const spec = change(world, serviceSpec("web", []));
   const before = world.state.index;
@@ -136,7 +136,7 @@ test.each<[string, (world: World, spec: ServiceSpec) => ServiceSpec, string]>([
   expect(world.state.index).toBe(before);
 });
 
-test("the cluster's own ports are published by nobody", () => {
+test("rejects publishing the cluster's own ports", () => {
   const world = new World();
   world.must({ kind: "setManager", nodeId: asId("m1"), manager: { raftId: 1, address: "192.168.0.1:2377" } });
   const create = (published: number, part: Partial<PortConfig>) => {
@@ -161,7 +161,7 @@ test("the cluster's own ports are published by nobody", () => {
   expect(create(4789, {})).toMatchObject({ warnings: [] });
 });
 
-test("a port on which processes of the hosts listen is not taken from them unasked", () => {
+test("rejects publishing a port that a host process listens on unless explicitly allowed", () => {
   const world = new World();
   const listens = (name: string, listening: readonly number[]): void => {
     const description = { ...assertPresent(joining(name, "worker").description, "a description"), listening };
@@ -190,13 +190,13 @@ test("a port on which processes of the hosts listen is not taken from them unask
   expect(create("git", "port=22:22")).toContain(refusal);
   expect(create("git", "port=22:22", "skein.take-ports=true")).toMatchObject({ warnings: [] });
   expect(create("web", "port=80:80")).toMatchObject({ warnings: [] });
-  // A service keeps its published port, even if another program starts to listen on it.
+  // A service keeps its published port even if another process starts listening on it.
   listens("w1", [22, 80]);
   expect(update("web", "port=80:80", "image=web:2")).toMatchObject({ warnings: [] });
   expect(create("other", "port=80:80:host")).toContain("port '80' is already in use by service 'web'");
 });
 
-test("driver options of a network reach the task's attachment, wherever the spec names the network", () => {
+test("passes network driver options to the task's attachment from either Networks field", () => {
   const world = new World();
   world.must({ kind: "createNetwork", spec: networkSpec("one", []) });
   const Networks = [{ Target: "one", DriverOpts: { a: "b" } }];
@@ -221,7 +221,7 @@ function withFiles(
   return { ...spec, TaskTemplate: { ...spec.TaskTemplate, ContainerSpec } };
 }
 
-test("a network keeps to the user's own VNI, gateway and range, and leaves out the addresses kept for others", () => {
+test("honors a network's requested VNI, gateway, IP range and auxiliary addresses", () => {
   const world = new World();
   const Config = [
     {
@@ -243,7 +243,7 @@ test("a network keeps to the user's own VNI, gateway and range, and leaves out t
   expect(legs.sort()).toEqual(["10", "11", "12", "13", "14", "15"].map((byte) => `10.7.0.${byte}/24`));
 });
 
-test("swarm update changes spec and tokens, not the name, and only from the newest version", () => {
+test("swarm update changes the spec and tokens, but rejects a rename or a stale version", () => {
   const world = new World();
   const update = (Name: string, version: number): Command => {
     const spec = world.state.cluster()?.spec;
@@ -261,7 +261,7 @@ test("swarm update changes spec and tokens, not the name, and only from the newe
   expect(world.state.cluster()?.joinTokens).toEqual({ worker: "SWMTKN-new", manager: "" });
 });
 
-test("registry credentials stay with a service, and those before them can be asked back", () => {
+test("keeps a service's registry credentials across updates and can restore the previous credentials", () => {
   const world = new World();
   const spec = serviceSpec("web", []);
   world.must({ kind: "createService", spec, registryAuth: "one" });
@@ -293,7 +293,7 @@ test.each([
   expect([update(false, "two"), update(true), update(true)]).toEqual(["two", expected, "two"]);
 });
 
-test("only labels of a secret may change, and only once they are known", () => {
+test("allows only label updates on a secret, and only with its current version", () => {
   const world = new World();
   const spec = { Name: "key", Labels: {}, Data: "eA==", Templating: { Name: "golang" } };
   world.must({ kind: "createSecret", spec });
@@ -314,14 +314,14 @@ test("only labels of a secret may change, and only once they are known", () => {
   expect(update({})).toContain("update out of sequence");
 });
 
-test("what is not there is not found", () => {
+test("reports missing objects as not found", () => {
   const world = new World();
   for (const kind of ["removeService", "removeNetwork", "removeSecret", "removeConfig"] as const) {
     expect(outcome(world, { kind, id: asId<never>("nothing") })).toMatch(/^404 \w+ nothing not found$/);
   }
 });
 
-test("the mesh grows past its pool into the next /16 that no network has, whose addresses are then taken", () => {
+test("extends the routing mesh into the next free /16 and reserves that range", () => {
   const world = new World();
   const subnet = (Subnet: string) => ({
     ...networkSpec("net", []),
@@ -346,7 +346,7 @@ test("the mesh grows past its pool into the next /16 that no network has, whose 
   expect(refused("10.203.9.0/24")).toMatchObject({ warnings: [] });
 });
 
-test("a node that asks again gets no second row", () => {
+test("does not duplicate a node that repeats its join request", () => {
   const world = new World();
   const join = {
     kind: "joinNode",
@@ -365,7 +365,7 @@ test("a node that asks again gets no second row", () => {
   ]);
 });
 
-test("the tasks of a node that is removed are orphans, and say why", () => {
+test("marks a removed node's tasks as orphaned, with the reason", () => {
   const world = new World();
   world.must(joining("w1", "worker"));
   world.observe(nodeStatus(asId("w1"), "ready"));

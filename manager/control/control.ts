@@ -26,7 +26,7 @@ import { forgetVolume, refuseRemovalWithData, reportVolumes, useVolume } from ".
 /** Writes the result of a command to the draft. If it throws SkeinError, the draft must be discarded, so callers pass a sub-draft. */
 export function execute(draft: Draft, command: Command, context: Context): CommandResult {
   const { key } = command;
-  // A refusal is no answer to keep for the key: the same request may succeed later.
+  // A denial is not stored under the idempotency key, because the same request may succeed later.
   if (command.kind === "noteRefusal") return noteRefusal(draft, command, context);
   if (command.kind === "noteRefusedRequests") return noteRefusedRequests(draft, command.requests, context.now);
   if (key === undefined) return noted(draft, command, context);

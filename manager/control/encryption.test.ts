@@ -16,7 +16,7 @@ const unable = { problem: "install it" };
 const keyOf = (byte: number): string => Buffer.alloc(32, byte).toString("base64");
 
 class Swarm extends World {
-  /** Without `encryption`, the node has a former version. */
+  /** Omitting `encryption` simulates a node that runs an older version. */
   node(name: string, encryption?: NodeEncryption, address = "192.168.1.1"): this {
     const join = joining(name, name.startsWith("m") ? "manager" : "worker", ["192.168.0.0/16"]);
     const description = { ...assertPresent(join.description, "a description"), ...(encryption && { encryption }) };
@@ -58,7 +58,7 @@ class Swarm extends World {
 
 const swarm = (): Swarm => new Swarm().node("m1", able);
 
-test("nodes encrypt from the first encrypted network to the last", () => {
+test("enables encryption while at least one encrypted network exists", () => {
   const world = swarm();
   world.network("plain", { encrypted: "false" });
   expect(world.encryption).toBeUndefined();
@@ -68,14 +68,14 @@ test("nodes encrypt from the first encrypted network to the last", () => {
   expect(world.encryption?.covers).toBe("nothing");
 });
 
-test("an encrypted network has an identifier of its own, stored in a form that former versions refuse", () => {
+test("gives an encrypted network its own VNI, stored in a form that older versions reject", () => {
   const world = swarm();
   const [secret, plain] = [world.network("secret"), world.network("plain", {})];
   expect([getVni(secret), getVni(plain)]).toEqual([4097, 4098]);
   expect(() => word.vni(secret.vni)).toThrow("is not a VXLAN identifier");
 });
 
-test("an encrypted ingress network encrypts the mesh, and no other network", () => {
+test("an encrypted ingress network encrypts only the routing mesh", () => {
   const world = swarm();
   world.must({
     kind: "removeNetwork",
@@ -97,13 +97,13 @@ test.each([
   ["true", "ipvlan", true],
   ["true", "bridge", false],
   ["false", "macvlan", false],
-])("with skein.encrypt=%s, a new %s network is said to be in clear: %s", (value, Driver, isWarned) => {
+])("with skein.encrypt=%s, warns that a new %s network is unencrypted: %s", (value, Driver, isWarned) => {
   const world = swarm().set({ "skein.encrypt": value });
   const [result] = world.turn([{ kind: "createNetwork", spec: { ...networkSpec("lan", []), Driver } }]).results;
-  expect(result).toMatchObject({ warnings: isWarned ? [expect.stringContaining("in clear")] : [] });
+  expect(result).toMatchObject({ warnings: isWarned ? [expect.stringContaining("is unencrypted")] : [] });
 });
 
-test("a new generation of keys has a new secret, and nothing else changes it", () => {
+test("changes the secret only when the key generation changes", () => {
   const world = swarm().set({ "skein.encrypt": "true" });
   const secret = world.encryption?.secret;
   expect(world.set({ "skein.encryption-port": "5000" }).encryption).toMatchObject({ secret, port: 5000 });
@@ -115,23 +115,26 @@ test.each([
   ["skein.encryption-port", "4789"],
   ["skein.encryption-port", "65536"],
   ["skein.encryption-generation", "-1"],
-])("%s=%s is refused", (name, value) => {
+])("rejects %s=%s", (name, value) => {
   const world = swarm();
   expect(() => world.set({ [name]: value })).toThrow(`Labels.${name}: "${value}" is n`);
   expect(world.state.cluster()?.spec.Labels).toEqual({});
 });
 
-test("WireGuard's port and a published one exclude each other", () => {
+test("rejects conflicts between the WireGuard port and a published port", () => {
   expect(() => swarm().publishUdp(4790).network("secret")).toThrow("--encryption-port");
   expect(() => swarm().set({ "skein.encrypt": "true" }).publishUdp(4790)).toThrow("reserved for cluster communication");
 });
 
-test.each(["ingress", "host"] as const)("a port that is left open in mode %s is not WireGuard's", (PublishMode) => {
-  const world = swarm().set({ "skein.encrypt": "true", "skein.encryption-port": "30000" }).publishUdp(0, PublishMode);
-  expect([...world.state.tasks()].flatMap(({ ports }) => ports)).toMatchObject([{ PublishedPort: 30_001 }]);
-});
+test.each(["ingress", "host"] as const)(
+  "never assigns the WireGuard port as a dynamic port in mode %s",
+  (PublishMode) => {
+    const world = swarm().set({ "skein.encrypt": "true", "skein.encryption-port": "30000" }).publishUdp(0, PublishMode);
+    expect([...world.state.tasks()].flatMap(({ ports }) => ports)).toMatchObject([{ PublishedPort: 30_001 }]);
+  },
+);
 
-test("encrypted networks and managers of a former version exclude each other", () => {
+test("does not allow encrypted networks together with older managers", () => {
   const refusal = /node [mw]2 cannot: .* upgrade it/;
   expect(() => swarm().node("m2").network("secret")).toThrow(refusal);
   const world = swarm().node("w2");
@@ -142,12 +145,15 @@ test("encrypted networks and managers of a former version exclude each other", (
   expect(() => world.must(promotion)).toThrow(refusal);
 });
 
-test.each([unable, undefined])("an encrypted mesh and a node that says %o exclude each other", (said) => {
-  expect(() => swarm().node("w1", said).set({ "skein.encrypt": "true" })).toThrow("node w1 cannot");
-  expect(() => swarm().set({ "skein.encrypt": "true" }).node("w1", said)).toThrow("node w1 cannot");
-});
+test.each([unable, undefined])(
+  "does not allow an encrypted routing mesh together with a node that reports %o",
+  (said) => {
+    expect(() => swarm().node("w1", said).set({ "skein.encrypt": "true" })).toThrow("node w1 cannot");
+    expect(() => swarm().set({ "skein.encrypt": "true" }).node("w1", said)).toThrow("node w1 cannot");
+  },
+);
 
-test("tasks wait for a node that can encrypt, and leave one that no longer can", () => {
+test("schedules tasks only on nodes that can encrypt and moves them off a node that no longer can", () => {
   const world = swarm().node("m1", unable).node("w1");
   world.network("secret");
   world.service("replicas=3", "network=secret");
@@ -156,7 +162,7 @@ test("tasks wait for a node that can encrypt, and leave one that no longer can",
   expect(world.node("m1", able).node("w1").placed).toEqual(["m1"]);
 });
 
-test("with an encrypted mesh every task needs such a node, until that ends", () => {
+test("requires encryption-capable nodes for all tasks while the routing mesh is encrypted", () => {
   const world = swarm().set({ "skein.encrypt": "true" }).node("m1", unable).service("replicas=1");
   expect(world.placed).toEqual([expect.stringContaining("no suitable node")]);
   expect(world.set({ "skein.encrypt": "false" }).placed).toEqual(["m1"]);
@@ -172,7 +178,7 @@ function follow(world: Swarm) {
   return { told, urgent, self };
 }
 
-test("managers hand out a new key at once, with the address that they see a translated node at", () => {
+test("distributes a new key immediately, with the observed address of a node behind NAT", () => {
   const world = swarm().node("w1", { ...able, publicKey: keyOf(1) }, "192.168.7.7");
   const { told, urgent } = follow(world);
   expect(told("m1", "peer/w1")).toHaveProperty("wireguard", { publicKey: keyOf(1), generation: 0 });
@@ -184,7 +190,7 @@ test("managers hand out a new key at once, with the address that they see a tran
   expect(told("m1", "peer/w1")).not.toHaveProperty("wireguard.generation");
 });
 
-test("a node that goes back to a former version gets no ports of an encrypted mesh", () => {
+test("assigns no ports of an encrypted routing mesh to a downgraded node", () => {
   const world = swarm().node("w1", able).set({ "skein.encrypt": "true" }).service("port=8080:80");
   const { told } = follow(world);
   expect(told("w1", "port/tcp/8080")).toBeDefined();
@@ -192,13 +198,13 @@ test("a node that goes back to a former version gets no ports of an encrypted me
   expect(told("w1", "port/tcp/8080")).toBeUndefined();
 });
 
-test("what a node says of its key is checked", () => {
+test("validates the key that a node reports", () => {
   const parsed = (encryption?: unknown) => parseDescription(Buffer.from(JSON.stringify({ encryption }))).encryption;
   expect([parsed(), parsed(able)]).toEqual([undefined, able]);
   expect(() => parsed({ publicKey: `${keyOf(1)}\n[Peer]` })).toThrow("32 bytes in base64");
 });
 
-test("a former version, which would write it to its disk, gets the secret only once it is upgraded", () => {
+test("withholds the secret from an older node, which would write it to disk, until it is upgraded", () => {
   const world = swarm().node("w1");
   world.network("secret");
   const { self } = follow(world);

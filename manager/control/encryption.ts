@@ -17,15 +17,15 @@ import { clusterOf, precondition } from "./check.ts";
 import type { Context } from "./context.ts";
 
 /**
- * Writes into the cluster's row what its spec and its networks now ask to be encrypted. Throws INVALID for a wrong setting, and
- * PRECONDITION if a node stands in the way.
+ * Updates the cluster's encryption state from its spec and networks. Throws INVALID for a bad setting, and PRECONDITION
+ * if a node cannot support encryption.
  */
 export function updateEncryption(draft: Draft, context: Context): void {
   const cluster = clusterOf(draft);
   const before = cluster.encryption;
   const [covers, port, generation] = [coverageOf(draft), portOf(cluster), generationOf(cluster.spec)];
   if (before === undefined && covers === "nothing" && !(encryptionLabels.everything in cluster.spec.Labels)) return;
-  // Two ids are more than 256 bits from the system's secure generator.
+  // Two IDs contain more than 256 bits from the system's secure random generator.
   const secret = before?.generation === generation ? before.secret : `${context.mint()}${context.mint()}`;
   const encryption = { covers, port, generation, secret };
   if (isSame(before, encryption)) return;
@@ -36,39 +36,55 @@ export function updateEncryption(draft: Draft, context: Context): void {
   for (const node of draft.nodes()) requireEncryption(draft, node, node.manager ? "manager" : node.spec.Role);
 }
 
-/** Throws PRECONDITION if what is encrypted rules out this node in that role. A node that was never described counts as able. */
+/**
+ * Throws PRECONDITION if the cluster's encryption rules out this node in this role. A node without a description is
+ * assumed to be capable.
+ */
 export function requireEncryption(draft: Draft, node: Pick<Node, "id" | "description">, role: Role): void {
   const cluster = clusterOf(draft);
   const problem = getEncryptionProblem(node);
   if (getEncryption(cluster) === undefined || node.description === undefined || problem === undefined) return;
   const name = node.description.hostname || node.id;
   if (isMeshEncrypted(cluster)) {
-    throw precondition(`an encrypted mesh needs every node to encrypt, and node ${name} cannot: ${problem}`);
+    throw precondition(
+      `an encrypted routing mesh requires encryption support on every node, but node ${name} lacks it: ${problem}`,
+    );
   }
   if (role === "manager" && node.description.encryption === undefined) {
-    throw precondition(`encrypted networks need every manager to hand out keys, and node ${name} cannot: ${problem}`);
+    throw precondition(
+      `encrypted networks require every manager to distribute keys, but node ${name} cannot: ${problem}`,
+    );
   }
 }
 
-/** Keeps the settings that an update leaves out. Some clients send no labels at all, which must not end encryption. */
+/**
+ * Preserves encryption labels that an update omits. Some clients send no labels at all, which must not disable
+ * encryption.
+ */
 export function withEncryptionLabels(spec: SwarmSpec, before: SwarmSpec): SwarmSpec {
   const names: readonly string[] = Object.values(encryptionLabels);
   const kept = Object.entries(before.Labels).filter(([name]) => names.includes(name));
   return { ...spec, Labels: { ...Object.fromEntries(kept), ...spec.Labels } };
 }
 
-/** The spec of a new network in this swarm. Throws INVALID if it asks for clear text where all new networks are encrypted. */
+/**
+ * Applies swarm-wide encryption to a new network's spec. Throws INVALID if the spec opts out while all new networks
+ * must be encrypted.
+ */
 export function withSwarmEncryption(draft: Draft, spec: NetworkSpec): NetworkSpec {
   const isOverlay = !spec.Ingress && ["", "overlay"].includes(spec.Driver);
   if (!isOverlay || !encryptsEverything(clusterOf(draft).spec) || requestsEncryption(spec.Options)) return spec;
   if (!("encrypted" in spec.Options)) return { ...spec, Options: { ...spec.Options, encrypted: "" } };
-  throw invalid("Options.encrypted: this swarm encrypts all new networks: leave the option out");
+  throw invalid("Options.encrypted: this swarm encrypts all new networks: omit the option");
 }
 
-/** The warning for a new network that a swarm with `--encrypt` cannot encrypt. A bridge needs none, because it stays on its node. */
+/**
+ * Warns about a new network that a swarm with `--encrypt` cannot encrypt. Bridge networks are exempt, because their
+ * traffic stays on the node.
+ */
 export function clearTextWarnings(draft: Draft, { Driver, Name }: NetworkSpec): readonly string[] {
   if (Driver === "bridge" || !encryptsEverything(clusterOf(draft).spec)) return [];
-  return [`only overlays are encrypted: the ${Driver} network ${Name} carries its packets in clear`];
+  return [`only overlay networks are encrypted: traffic on the ${Driver} network ${Name} is unencrypted`];
 }
 
 function coverageOf(draft: Draft): ClusterEncryption["covers"] {
@@ -81,14 +97,14 @@ function coverageOf(draft: Draft): ClusterEncryption["covers"] {
 function encryptsEverything({ Labels }: SwarmSpec): boolean {
   const { [encryptionLabels.everything]: value = "false" } = Labels;
   if (value === "true" || value === "false") return value === "true";
-  throw invalid(`Labels.${encryptionLabels.everything}: "${value}" is neither true nor false`);
+  throw invalid(`Labels.${encryptionLabels.everything}: "${value}" must be true or false`);
 }
 
 function portOf({ spec, dataPathPort }: Cluster): number {
   const { [encryptionLabels.port]: value = `${dataPathPort + 1}` } = spec.Labels;
   const port = /^\d{1,5}$/.test(value) ? Number(value) : 0;
   if (port >= 1_024 && port <= 65_535 && port !== dataPathPort) return port;
-  const wanted = `a port from 1024 to 65535 other than the data path's, ${dataPathPort}`;
+  const wanted = `a port from 1024 to 65535 other than the data path port ${dataPathPort}`;
   throw invalid(`Labels.${encryptionLabels.port}: "${value}" is not ${wanted}`);
 }
 
@@ -98,9 +114,9 @@ function generationOf({ Labels }: SwarmSpec): number {
   throw invalid(`Labels.${encryptionLabels.generation}: "${value}" is not a whole number of up to nine digits`);
 }
 
-/** A published port would take WireGuard's packets. */
+/** A service that publishes this port would intercept WireGuard's packets. */
 function refusePublished(draft: Draft, port: number): void {
   if (!draft.has("service", "port", `udp/${port}`)) return;
-  const remedy = "choose another one with skein swarm update --encryption-port";
+  const remedy = "choose another port with skein swarm update --encryption-port";
   throw precondition(`encryption needs UDP port ${port}, which a service publishes: ${remedy}`);
 }

@@ -4,7 +4,7 @@ import { serviceSpec } from "../plan/scenario/spec.ts";
 import { World } from "../plan/scenario/world.ts";
 import { withForcedRestart } from "./force-update.ts";
 
-test("a restart goes past the counters of all tasks, however many there are", () => {
+test("raises ForceUpdate above every task's counter, even with a very large number of tasks", () => {
   const world = new World();
   const spec = serviceSpec("web", ["replicas=1"]);
   world.must({ kind: "createService", spec });

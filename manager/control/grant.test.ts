@@ -18,16 +18,16 @@ function put(world: World, name: string, more: Partial<Grant> = {}): readonly st
 
 const namesIn = (world: World): readonly string[] => [...world.state.grants()].map(({ name }) => name);
 
-test("a grant of the same name replaces the former one, and says so", () => {
+test("replaces a grant with the same name and returns a warning", () => {
   const world = new World();
   expect(put(world, "ci")).toEqual([]);
   expect(put(world, "ci", { role: "deploy", credential: { kind: "key", digest: "new" } })).toEqual([
-    "ci had access before, with the role view: the former token is worth nothing from now on",
+    "replaced the existing grant for ci (role view); the previous token is no longer valid",
   ]);
   expect([...world.state.grants()]).toMatchObject([{ role: "deploy", credential: { digest: "new" } }]);
 });
 
-test("one credential is one caller's", () => {
+test("rejects a credential that another grant already uses", () => {
   const world = new World();
   put(world, "ci");
   const stolen = grant("other", { role: "admin", credential: { kind: "token", digest: "digest of ci" } });
@@ -37,7 +37,7 @@ test("one credential is one caller's", () => {
   expect(namesIn(world)).toEqual(["ci"]);
 });
 
-test("grants that expired a month ago go with the next one", () => {
+test("removes grants that expired a month ago when a new grant is stored", () => {
   const world = new World();
   put(world, "old", { expiresAt: world.now + dayMs });
   put(world, "newer", { expiresAt: world.now + 2 * dayMs });
@@ -46,7 +46,7 @@ test("grants that expired a month ago go with the next one", () => {
   expect(namesIn(world).toSorted()).toEqual(["ci", "newer"]);
 });
 
-test("there is room for a thousand; a grant can be replaced even then", () => {
+test("limits the number of grants to 1,000 but still allows replacing a grant", () => {
   const world = new World();
   const all = Array.from({ length: limits.grantsMax }, (_, index) => grant(`user${index}`));
   world.turn(all.map((one) => ({ kind: "putGrant", grant: one })));

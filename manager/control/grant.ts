@@ -8,12 +8,12 @@ import type { Draft } from "../store/draft.ts";
 import { done, requireRow } from "./check.ts";
 import type { Context } from "./context.ts";
 
-/** How long a grant that has expired is still listed. */
+/** How long an expired grant is still listed. */
 const expiredKeptMs = 30 * 24 * 3_600_000;
 
 /**
- * Creates a grant. One with the same name is replaced, and its credential is worth nothing from then on. Removes those
- * that expired long ago.
+ * Creates a grant. An existing grant with the same name is replaced, which revokes its credential. Also removes
+ * long-expired grants.
  */
 export function putGrant(draft: Draft, grant: Omit<Grant, "id" | "meta">, context: Context): CommandResult {
   for (const { id, expiresAt } of [...draft.grants()])
@@ -21,13 +21,13 @@ export function putGrant(draft: Draft, grant: Omit<Grant, "id" | "meta">, contex
   const grants = [...draft.grants()];
   const former = grants.find(({ name }) => name === grant.name);
   if (former === undefined && grants.length >= limits.grantsMax)
-    throw invalid(`there are ${limits.grantsMax} grants already: revoke some with \`skein access revoke\``);
+    throw invalid(`the limit of ${limits.grantsMax} grants has been reached: revoke some with \`skein access revoke\``);
   const other = grants.find(
     ({ name, credential }) => name !== grant.name && credential.digest === grant.credential.digest,
   );
   if (other !== undefined) {
     const what = other.credential.kind === "key" ? "key" : "token";
-    throw invalid(`Credential.Digest: ${other.name} has this ${what} already; make a new one for ${grant.name}`);
+    throw invalid(`Credential.Digest: ${other.name} already uses this ${what}; create a new ${what} for ${grant.name}`);
   }
   if (former !== undefined) draft.drop("grant", former.id);
   const id = context.mint<"grant">();
@@ -42,5 +42,5 @@ export function removeGrant(draft: Draft, id: GrantId): CommandResult {
 
 function replaced({ name, role, credential }: Grant): string {
   const what = credential.kind === "key" ? "certificate" : "token";
-  return `${name} had access before, with the role ${role}: the former ${what} is worth nothing from now on`;
+  return `replaced the existing grant for ${name} (role ${role}); the previous ${what} is no longer valid`;
 }

@@ -11,7 +11,7 @@ export function isJob(spec: ServiceSpec): boolean {
   return spec.Mode.ReplicatedJob !== undefined || spec.Mode.GlobalJob !== undefined;
 }
 
-/** The job's part of a new service: it runs at once, or is scheduled. */
+/** Returns the job fields of a new service. The job either runs immediately or is scheduled. */
 export function newJob(spec: ServiceSpec, now: Instant): JobPart {
   if (!isJob(spec)) return {};
   const schedule = parseSchedule(spec.Labels);
@@ -19,7 +19,10 @@ export function newJob(spec: ServiceSpec, now: Instant): JobPart {
   return { jobIteration: 0, runs: { ...dueAfter(schedule, now), history: [] } };
 }
 
-/** The job's part after an update: the job runs again. One with a schedule runs at once only if the update is forced. */
+/**
+ * Returns the job fields after an update, which reruns the job. A scheduled job runs immediately only if the update is
+ * forced.
+ */
 export function updatedJob(before: Service, spec: ServiceSpec, now: Instant): JobPart {
   if (!isJob(spec)) return {};
   const isForced = before.spec.TaskTemplate.ForceUpdate !== spec.TaskTemplate.ForceUpdate;
@@ -38,27 +41,27 @@ export function updatedJob(before: Service, spec: ServiceSpec, now: Instant): Jo
   return { jobIteration: iteration, jobLastExecution: now, runs: { ...runs, history } };
 }
 
-/** The job's part after an update that leaves the spec unchanged; undefined if the service is not a job that runs on demand. */
+/** Returns the job fields after a no-op update, or undefined if the service is not an on-demand job. */
 export function repeatedJob(service: Service, now: Instant): JobPart | undefined {
   const { spec } = service;
   if (!isJob(spec) || isStopped(spec) || parseSchedule(spec.Labels) !== undefined) return undefined;
   return updatedJob(service, spec, now);
 }
 
-/** The job's part after a rollback: the job runs again. One with a schedule only waits for its next run. */
+/** Returns the job fields after a rollback, which reruns the job. A scheduled job waits for its next run instead. */
 export function rolledBackJob(before: Service, spec: ServiceSpec, now: Instant): JobPart {
   const { ForceUpdate } = before.spec.TaskTemplate;
   return updatedJob(before, { ...spec, TaskTemplate: { ...spec.TaskTemplate, ForceUpdate } }, now);
 }
 
-/** The job's part after a stopped job was started again. Runs that it missed are not made up for. */
+/** Returns the job fields after a stopped job is started again. Missed runs are skipped. */
 export function resumedJob(before: Service, spec: ServiceSpec, now: Instant): Pick<JobPart, "runs"> {
   const schedule = parseSchedule(spec.Labels);
   if (before.runs === undefined || schedule === undefined) return {};
   return { runs: rescheduled(before, { schedule, isResumed: !isStopped(spec) }, now) };
 }
 
-/** The runs after a change of the schedule: the next one is computed from now. What the old schedule had queued is skipped. */
+/** Recomputes the next run from now after a schedule change. A run queued by the old schedule is skipped. */
 function rescheduled(
   before: Service,
   { schedule, isResumed }: { readonly schedule: Schedule; readonly isResumed: boolean },
@@ -78,7 +81,7 @@ function dueAfter(schedule: Schedule, now: Instant): Pick<JobRuns, "due"> {
   return due === undefined ? {} : { due };
 }
 
-/** The last run of a job that had no schedule so far. It may still be running. */
+/** Creates a history entry for the last run of a previously unscheduled job. That run may still be in progress. */
 function adopted({ jobIteration, jobLastExecution }: Service): JobRuns["history"] {
   if (jobIteration === undefined || jobLastExecution === undefined) return [];
   return [{ due: jobLastExecution, iteration: jobIteration, startedAt: jobLastExecution, outcome: "running" }];

@@ -10,7 +10,7 @@ const create = (id: string, digest = "d", name = "net"): Command => ({
 });
 const keysOf = ({ state }: World): readonly string[] => [...state.all("keyedChange")].map(({ id }) => id);
 
-test("the same change is made once, in one turn and in the next", () => {
+test("applies a repeated change only once, in the same planning cycle or a later cycle", () => {
   const world = new World();
   const before = [...world.state.networks()].length;
   const { results } = world.turn([create("k1"), create("k1")]);
@@ -19,13 +19,13 @@ test("the same change is made once, in one turn and in the next", () => {
   expect([...world.state.networks()]).toHaveLength(before + 1);
 });
 
-test("another one under the same key is refused", () => {
+test("rejects a different change with the same key", () => {
   const world = new World();
   world.turn([create("k1")]);
   expect(world.turn([create("k1", "other", "two")]).results).toMatchObject([{ code: "CONFLICT" }]);
 });
 
-test("a refusal is not kept: asked again it is decided anew", () => {
+test("does not store errors, so a retry is evaluated again", () => {
   const world = new World();
   world.turn([create("k1")]);
   expect(world.turn([create("k2")]).results).toMatchObject([{ code: "NETWORK_EXISTS" }]);

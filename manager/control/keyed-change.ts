@@ -6,9 +6,9 @@ import { newMeta } from "../../model/cluster/meta.ts";
 import type { Draft } from "../store/draft.ts";
 
 /**
- * Makes a change with an idempotency key only once, and returns the stored result to later requests with the same key. Change and result
- * are written to the same draft, so the entry contains both or neither. Errors are not stored, because nothing was changed; a repeated
- * request is decided again.
+ * Applies a change with an idempotency key once, and returns the stored result for retries. The change and its result
+ * share a draft, so the Raft entry contains both or neither. Errors are not stored, because nothing changed and a retry
+ * is evaluated again.
  */
 export function changeOnce(
   draft: Draft,
@@ -23,9 +23,9 @@ export function changeOnce(
   return result;
 }
 
-/** Deletes results that are too old, and the oldest ones if there are too many. */
+/** Evicts stored results by age and by count. */
 export function forgetKeyedChanges(draft: Draft, now: Instant): void {
-  // The rows of a table are ordered by their creation.
+  // Rows are ordered by creation.
   const made: readonly IdempotencyRecord[] = [...draft.all("keyedChange")];
   const surplus = made.length - limits.keyedChangesMax;
   for (const [at, { id, meta }] of made.entries()) {

@@ -21,13 +21,13 @@ function serviceOn(targets: readonly string[], Ports: readonly object[] = []) {
   return parseServiceSpec({ Name: "web", TaskTemplate, EndpointSpec: { Ports } });
 }
 
-test("no local network is made while a manager of a former version may come to lead", () => {
+test("rejects a local network while an older manager could become the leader", () => {
   expect(() => withFormer("manager").must({ kind: "createNetwork", spec: lan })).toThrow(
     "manager old knows no macvlan",
   );
 });
 
-test("a former version becomes no manager while there is a local network", () => {
+test("rejects promoting an older node while a local network exists", () => {
   const world = withFormer("worker");
   const { id, meta, spec, description } = assertPresent(world.state.node(asId("old")), "the node");
   world.must({ kind: "createNetwork", spec: lan });
@@ -38,9 +38,9 @@ test("a former version becomes no manager while there is a local network", () =>
   world.must(promotion);
 });
 
-test("no port is published from the bridge while a node of a former version may get the task", () => {
+test("rejects publishing ports from the bridge network while an older node could get the task", () => {
   const spec = serviceOn(["bridge"], [{ TargetPort: 80 }]);
-  expect(() => withFormer("worker").must({ kind: "createService", spec })).toThrow("node old publishes no ports");
+  expect(() => withFormer("worker").must({ kind: "createService", spec })).toThrow("node old cannot publish ports");
 });
 
 test.each([
@@ -48,7 +48,7 @@ test.each([
   [["bridge", "shop"], ["old"]],
   [["bridge"], []],
   [["shop"], []],
-])("tasks on %j are kept off %j", (networks, nodes) => {
+])("does not schedule tasks that use %j on %j", (networks, nodes) => {
   const world = withFormer("worker");
   for (const spec of [lan, parseNetworkSpec({ Name: "shop" })]) world.must({ kind: "createNetwork", spec });
   world.must({ kind: "createService", spec: serviceOn(networks) });

@@ -5,7 +5,7 @@ import type { Command } from "../../model/cluster/command.ts";
 import { networkSpec } from "../plan/scenario/spec.ts";
 import { joining, World } from "../plan/scenario/world.ts";
 
-test("neither the first networks nor the mesh hide the network of the machine that founds a swarm", () => {
+test("chooses default networks and a routing mesh range that avoid the first node's host network", () => {
   const foundOn = (...networks: string[]) => {
     const { state } = new World({ networks });
     const [ingress] = [...state.networks()].filter(({ kind }) => kind === "ingress");
@@ -16,10 +16,10 @@ test("neither the first networks nor the mesh hide the network of the machine th
   expect(foundOn("10.200.3.0/24")).toEqual(["10.0.0.0/24", "10.168.0.0/16"]);
 });
 
-test("a machine whose own network the mesh would hide does not join, and other meshes leave it alone", () => {
+test("rejects a node whose host network overlaps the routing mesh, and later mesh ranges avoid host networks", () => {
   const world = new World();
   const join = (...networks: string[]) => outcome(world, joining("w1", "worker", networks));
-  expect(join("192.168.1.0/24", "10.200.3.0/24")).toContain("this machine is on 10.200.3.0/24, and the nodes");
+  expect(join("192.168.1.0/24", "10.200.3.0/24")).toContain("this host's network 10.200.3.0/24 overlaps with the swarm's routing mesh");
   expect(world.state.node(asId("w1"))).toBeUndefined();
   expect(join("10.1.3.0/24")).toMatchObject({ warnings: [] });
   const create = (Subnet: string) =>
@@ -31,14 +31,14 @@ test("a machine whose own network the mesh would hide does not join, and other m
   expect(create("10.1.4.0/24")).toMatchObject({ warnings: [] });
 });
 
-test("a node with an address of the other family does not join", () => {
+test("rejects a node whose address is in a different IP family than the swarm", () => {
   const world = new World();
   const refusal = outcome(world, { ...joining("w1", "worker", []), dataPathAddress: "fd00::7" });
   expect(refusal).toContain("over IPv4, and so cannot use fd00::7: join with an IPv4 address as --advertise-addr");
   expect(world.state.node(asId("w1"))).toBeUndefined();
 });
 
-test("a worker that reports an address of the other family keeps nobody from joining", () => {
+test("does not block joins when a worker reports an address in the other IP family", () => {
   const world = new World();
   const status = { kind: "nodeStatus", state: "ready", message: "" } as const;
   // The first node with an address is a worker, as in a swarm whose first managers were replaced.

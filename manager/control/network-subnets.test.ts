@@ -26,7 +26,7 @@ function create(world: World, Config: Configs, more: Partial<NetworkSpec> = {}):
   return assertPresent(world.state.get("network", submit(world, { kind: "createNetwork", spec })), "the network");
 }
 
-/** Without `hasIpv6`, the node has a former version. */
+/** Omitting `hasIpv6` simulates a node that runs an older version. */
 function withNode(world: World, name: string, able: { readonly hasIpv6?: boolean } = {}): World {
   const join = joining(name, name.startsWith("m") ? "manager" : "worker");
   const description = { ...assertPresent(join.description, "a description"), ...able };
@@ -45,7 +45,7 @@ function addresses({ state }: World): readonly string[] {
     .sort();
 }
 
-test("networks get unique local subnets that do not overlap", () => {
+test("allocates non-overlapping IPv6 unique local subnets", () => {
   const world = upgraded();
   const [first, second] = ["a", "b"].map((Name) => create(world, [], { Name, EnableIPv6: true }).ipv6?.subnet ?? "");
   expect(first).toMatch(/^fd\w\w:\w+:\w+:1::\/64$/);
@@ -53,7 +53,7 @@ test("networks get unique local subnets that do not overlap", () => {
   expect(() => create(world, [{ Subnet: first ?? "" }])).toThrow("overlaps");
 });
 
-test("an IPv6 subnet is enough, and is shown after that of IPv4", () => {
+test("accepts a spec with only an IPv6 subnet and lists it after the IPv4 subnet", () => {
   expect(convertNetwork(create(upgraded(), [{ Subnet: "FD00:0::/64", IPRange: "fd00::1:0/112" }]))).toMatchObject({
     EnableIPv6: true,
     IPAM: {
@@ -62,7 +62,7 @@ test("an IPv6 subnet is enough, and is shown after that of IPv4", () => {
   });
 });
 
-test("addresses leave out IPv6's gateway and auxiliary addresses, and go on in the next subnet", () => {
+test("skips the IPv6 gateway and auxiliary addresses, and continues in the next subnet", () => {
   const world = upgraded();
   const ipv6 = { Subnet: "fd00::/64", Gateway: "fd00::3", AuxiliaryAddresses: { printer: "fd00:0::5" } };
   create(world, [ipv6, { Subnet: "10.1.0.0/29" }, { Subnet: "10.2.0.0/28" }]);
@@ -84,11 +84,11 @@ test.each<[string, Configs, Partial<NetworkSpec>?]>([
   ["is not inside", [{ Subnet: "fd00::/64", IPRange: "fd01::/80" }]],
   ["at least 1280", [], { EnableIPv6: true, Options: { "com.docker.network.driver.mtu": "1279" } }],
   ["not supported on the ingress network", [], { EnableIPv6: true, Ingress: true, Attachable: false }],
-])("refused: %s", (text, configs, more = {}) => {
+])("rejects %s", (text, configs, more = {}) => {
   expect(() => create(upgraded(), configs, more)).toThrow(text);
 });
 
-test("--ip6 takes the IPv4 address that goes with it", () => {
+test("--ip6 also assigns the corresponding IPv4 address", () => {
   const world = upgraded();
   create(world, [{ Subnet: "fd00::/64", Gateway: "fd00::fe" }]);
   create(world, [], { Name: "plain" });
@@ -104,7 +104,7 @@ test("--ip6 takes the IPv4 address that goes with it", () => {
   expect(() => attach({ IPv6Address: "fd00::11", Target: "plain" })).toThrow("has no IPv6");
 });
 
-test.each(["overlay", "macvlan"])("--ip gets no auxiliary address of a network of driver %s", (Driver) => {
+test.each(["overlay", "macvlan"])("rejects --ip with an auxiliary address of a %s network", (Driver) => {
   const world = upgraded();
   create(world, [{ Subnet: "10.9.0.0/24", AuxiliaryAddresses: { printer: "10.9.0.7" } }], { Driver });
   const nodeId = assertPresent([...world.state.nodes()][0], "a node").id;
@@ -129,14 +129,14 @@ test.each([
 test.each([
   ["fd00::/64", ["m1"]],
   ["10.2.0.0/24", ["m1", "w2"]],
-])("with a second subnet %s, tasks go only to nodes that can serve it", (Subnet, nodes) => {
+])("with a second subnet %s, schedules tasks only on nodes that support it", (Subnet, nodes) => {
   const world = withNode(withNode(upgraded(), "w1"), "w2", { hasIpv6: false });
   create(world, [{ Subnet: "10.1.0.0/24" }, { Subnet }]);
   submit(world, { kind: "createService", spec: serviceSpec("web", ["network=net", "replicas=6"]) });
   expect(new Set([...world.state.tasks()].map(({ nodeId }) => nodeId))).toEqual(new Set(nodes));
 });
 
-test("dual-stack networks and managers of a former version exclude each other", () => {
+test("does not allow dual-stack networks together with older managers", () => {
   expect(() => create(withNode(upgraded(), "m2"), [], { EnableIPv6: true })).toThrow("upgrade node m2");
   const world = withNode(upgraded(), "w1");
   create(world, [], { EnableIPv6: true });
@@ -150,7 +150,7 @@ test.each([
   ["fd99::1", 1_349, [expect.stringContaining("need 1350")]],
   ["fd99::1", 1_350, []],
   ["10.99.0.1", 1_280, []],
-])("what a node at %s with a path MTU of %d lacks for dual-stack networks", (dataPathAddress, pathMtu, lacks) => {
+])("reports why a node at %s with path MTU %d cannot run dual-stack networks", (dataPathAddress, pathMtu, lacks) => {
   const world = upgraded();
   const Networks = [{ Target: create(world, [], { EnableIPv6: true }).id }];
   const needs = getNetworkRequirements({ ...serviceSpec("web", []).TaskTemplate, Networks }, world.state);

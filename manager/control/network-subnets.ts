@@ -18,7 +18,7 @@ import { allocateIpv6Pool } from "../../overlay-net/subnet6.ts";
 import type { Draft } from "../store/draft.ts";
 import { activeNetworks, clusterOf, machineNetworksOf, precondition, subnetsOfNetworks } from "./check.ts";
 
-/** The subnets and gateways of a new overlay network. */
+/** Allocates the subnets and gateways of a new overlay network. */
 export function allocateSubnets(draft: Draft, spec: NetworkSpec): Addressing {
   const [config = {}, ...others] = getIpamConfigs(spec, 4);
   if (others.length > 0 || requestsIpv6(spec))
@@ -40,12 +40,12 @@ export function allocateSubnets(draft: Draft, spec: NetworkSpec): Addressing {
   return { ...ipv4, ipv6 };
 }
 
-/** Throws PRECONDITION if the node must not become a manager, because it would not understand some network. */
+/** Throws PRECONDITION if the node is too old to be a manager of a cluster with multi-subnet networks. */
 export function requireSeveralSubnets(draft: Draft, node: Pick<Node, "description">): void {
   if ([...draft.networks()].some(hasMultipleSubnets)) refuseFormerManager(node);
 }
 
-/** As a leader, a former version would tell nodes of the first subnet alone. A node that was never described counts as able. */
+/** An older leader would send only the first subnet to nodes. A node without a description is assumed to be capable. */
 function refuseFormerManager({ description }: Pick<Node, "description">): void {
   if (description === undefined || description.hasIpv6 !== undefined) return;
   throw precondition(
@@ -82,20 +82,26 @@ function refuseNodeAddress(draft: Draft, subnet: string): void {
   const own = parseSubnet6(subnet);
   const node = [...draft.nodes()].find(({ dataPathAddress: at }) => isIpv6(at) && contains6(own, parseAddress6(at)));
   if (node !== undefined)
-    throw invalid(`subnet ${subnet} contains the address of node ${getHostname(node)}: choose another one`);
+    throw invalid(`subnet ${subnet} contains the address of node ${getHostname(node)}: choose another subnet`);
 }
 
-/** Checks a subnet that the user has chosen. Automatically chosen ones avoid the machines' networks as long as others are free. */
+/**
+ * Rejects a user-specified subnet that overlaps a host network. Automatically chosen subnets avoid host networks
+ * whenever possible.
+ */
 export function refuseMachineNetwork(draft: Draft, subnet: string): void {
   const own = parseSubnet(subnet);
   const network = machineNetworksOf(draft).find((one) => overlaps(parseSubnet(one), own));
   if (network === undefined) return;
   const node = [...draft.nodes()].find((one) => getHostSubnets(one).includes(network));
-  const reason = `overlaps with ${network}, which node ${node && getHostname(node)} is on`;
-  throw invalid(`subnet ${subnet} ${reason}: tasks could not reach the machines there; choose another one`);
+  const reason = `overlaps with the host network ${network} of node ${node && getHostname(node)}`;
+  throw invalid(`subnet ${subnet} ${reason}: tasks could not reach hosts on that network; choose another subnet`);
 }
 
-/** Addresses are taken only from the range, so one outside the subnet would leave the network without any. */
+/**
+ * Addresses are allocated only from the IP range, so a range outside the subnet would leave the network without
+ * addresses.
+ */
 export function refuseForeignRange(subnet: string, range: string): void {
   if (range === "") return;
   const [whole, part] = [parseSubnet(subnet), parseSubnet(range)];

@@ -33,16 +33,16 @@ import { allocateSubnets, refuseForeignRange, refuseMachineNetwork } from "./net
 import { isSameStackObject } from "./stack.ts";
 
 /**
- * Creates an overlay network with its subnet and VNI. They are allocated at once, so that an overlap is reported as an error instead of
- * causing a network that never works.
+ * Creates a network. An overlay's subnet and VNI are allocated immediately, so that an overlap is reported as an error
+ * instead of producing a broken network.
  */
 export function createNetwork(draft: Draft, asked: NetworkSpec, context: Context): CommandResult {
   const spec = withSwarmEncryption(draft, asked);
   refuseWhatWeCannot(spec);
   const [existing] = draft.find("network", "name", nameKey(spec.Name));
   if (existing !== undefined && isSameStackObject(existing.spec, spec)) {
-    // A deploy that had seen the network would have left it unchanged, whatever the compose file says.
-    const warning = `network ${spec.Name} is there already, with other settings: it stays as it is`;
+    // A deploy that had seen the existing network would also have left it unchanged, regardless of the compose file.
+    const warning = `network ${spec.Name} already exists with different settings and was not changed`;
     return { id: existing.id, warnings: isSame(existing.spec, spec) ? [] : [warning] };
   }
   refuseTaken(draft, spec);
@@ -61,8 +61,8 @@ export function createNetwork(draft: Draft, asked: NetworkSpec, context: Context
 }
 
 /**
- * Removes a network, unless a service or a task that should run uses it. Tasks that are shutting down may still use it: the row is hidden
- * at once, and deleted after they have ended.
+ * Removes a network unless a service or an active task uses it. Tasks that are shutting down may still use it, so the
+ * row is hidden immediately and deleted after they exit.
  */
 export function removeNetwork(draft: Draft, id: NetworkId, context: Context): CommandResult {
   const network = requireRow(draft, "network", id);
@@ -89,7 +89,9 @@ export function removeNetwork(draft: Draft, id: NetworkId, context: Context): Co
   return done;
 }
 
-/** A container that was started by hand is represented by a service. Its name is the first alias on its networks. */
+/**
+ * Describes the standalone container that a hidden service represents. The container's name is its first network alias.
+ */
 function containerOf({ spec }: Service, id: NetworkId): string {
   const name = spec.TaskTemplate.Networks?.find(({ Target }) => Target === id)?.Aliases?.[0];
   return name === undefined ? "a container" : `container ${name}`;
@@ -132,15 +134,17 @@ function usesNetwork(task: Task): boolean {
 }
 
 /**
- * Creates a network that each node makes with a driver of its engine. If it has a subnet, the managers give out the addresses, so that no two
- * nodes use the same one on a cable that they share.
+ * Creates a network that each node implements with an engine driver. If it has a subnet, the managers allocate the
+ * addresses, so that nodes on the same physical network never use the same address.
  */
 function createLocalNetwork(draft: Draft, spec: NetworkSpec, context: Context): CommandResult {
   const former = [...draft.nodes()].find(
     (node) => (node.manager || node.spec.Role === "manager") && lacksLocalNetworks(node),
   );
   if (former !== undefined)
-    throw precondition(`Driver: manager ${getHostname(former)} knows no ${spec.Driver} networks: upgrade it first`);
+    throw precondition(
+      `Driver: manager ${getHostname(former)} does not support ${spec.Driver} networks: upgrade it first`,
+    );
   const [{ Subnet = "", Gateway, IPRange = "" } = {}] = spec.IPAM.Config;
   const row = {
     id: context.mint<"network">(),
@@ -169,41 +173,46 @@ function createLocalNetwork(draft: Draft, spec: NetworkSpec, context: Context): 
   if (spec.Driver === "bridge") refuseMachineNetwork(draft, subnet);
   refuseForeignRange(subnet, IPRange);
   draft.put("network", { ...row, subnet, gateway: gatewayOf(subnet, Gateway) });
-  const warning = `without --ip-range, tasks may get addresses of ${subnet} that other machines have`;
+  const warning = `without --ip-range, tasks may get addresses in ${subnet} that other hosts already use`;
   return { id: row.id, warnings: isOnCable && IPRange === "" ? [warning] : [] };
 }
 
-/** Throws PRECONDITION if the node must not become a manager, because as a leader it would take a local network for an overlay. */
+/**
+ * Throws PRECONDITION if the node is too old to be a manager, because as the leader it would treat a local network as
+ * an overlay.
+ */
 export function requireLocalNetworks(draft: Draft, node: Pick<Node, "description">): void {
   if (!lacksLocalNetworks(node)) return;
   const network = [...draft.networks()].find(({ kind }) => kind === "local");
   if (network === undefined) return;
   const { Driver, Name } = network.spec;
   throw precondition(
-    `node ${node.description?.hostname} knows no ${Driver} networks such as ${Name}, and so cannot be a manager: upgrade it first`,
+    `node ${node.description?.hostname} cannot be a manager because it does not support ${Driver} networks such as ${Name}: upgrade it first`,
   );
 }
 
 const vniOption = "com.docker.network.driver.overlay.vxlanid_list";
 
-/** Warnings about options that Swarm needs, and that have no effect here. */
+/** Returns warnings about Docker Swarm options that have no effect in Skein. */
 function unusedOptions({ Ingress, Options }: NetworkSpec): readonly string[] {
   if (Ingress) {
     const unused = [mtuOption, vniOption].filter((option) => Object.hasOwn(Options, option));
-    return unused.map((option) => `${option} has no effect on the ingress network: the mesh chooses its own`);
+    return unused.map(
+      (option) => `${option} has no effect on the ingress network: the routing mesh sets this value automatically`,
+    );
   }
   const isList = Options[vniOption]?.includes(",") === true;
-  return isList ? ["vxlanid_list: a network is one VXLAN, so only the first identifier is used"] : [];
+  return isList ? ["vxlanid_list: each network uses a single VXLAN, so only the first identifier is used"] : [];
 }
 
-/** The VXLAN identifier that the user has chosen, or the next free one. */
+/** Returns the requested VNI, or the next free VNI. */
 function vniFor(draft: Draft, spec: NetworkSpec): number {
   const asked = spec.Options[vniOption];
   if (spec.Ingress) return ingressVni;
   if (asked === undefined || asked === "") return allocateVni(new Set([...draft.networks()].map(getVni)));
   const vni = Number.parseInt(asked, 10);
   const usable = asked.split(",").every((one) => /^\d+$/.test(one)) && vni >= 1 && vni < 2 ** 24;
-  if (!usable) throw invalid(`vxlanid_list "${asked}" is not one free VXLAN identifier from 1 to ${2 ** 24 - 1}`);
+  if (!usable) throw invalid(`vxlanid_list "${asked}" is not a valid VXLAN identifier from 1 to ${2 ** 24 - 1}`);
   if (vni === meshVni || vni === ingressVni || activeNetworks(draft).some((network) => getVni(network) === vni))
     throw invalid(`VXLAN identifier ${vni} is used by another network`);
   return vni;

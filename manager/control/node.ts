@@ -66,7 +66,7 @@ export function updateNode(draft: Draft, command: Command & { kind: "updateNode"
   return done;
 }
 
-/** Deletes a node's row. Its tasks become orphaned, and its certificate is refused from now on. */
+/** Deletes a node's row. Its tasks become orphaned, and its certificate is rejected from now on. */
 export function removeNode(draft: Draft, command: Command & { kind: "removeNode" }, context: Context): CommandResult {
   const node = requireRow(draft, "node", command.id);
   if (node.spec.Role === "manager" || node.manager !== undefined) {
@@ -86,14 +86,14 @@ export function removeNode(draft: Draft, command: Command & { kind: "removeNode"
   return done;
 }
 
-/** Called when a node has become a member of Raft, or is none any more. */
+/** Records that a node has joined or left the Raft cluster. */
 export function setManager(draft: Draft, command: Command & { kind: "setManager" }): CommandResult {
   const { manager: _, ...node } = requireRow(draft, "node", command.nodeId);
   draft.put("node", command.manager === undefined ? node : { ...node, manager: command.manager });
   return done;
 }
 
-/** After the loss of the majority: one manager continues with a new Raft id, and the lost ones become workers. */
+/** Recovers from loss of quorum. One manager continues with a new Raft ID, and the failed managers become workers. */
 export function takeOver(draft: Draft, { nodeId, manager, lost }: Command & { kind: "takeOver" }): CommandResult {
   for (const id of lost) {
     const { manager: _, ...node } = requireRow(draft, "node", id);
@@ -102,7 +102,7 @@ export function takeOver(draft: Draft, { nodeId, manager, lost }: Command & { ki
   return setManager(draft, { kind: "setManager", nodeId, manager });
 }
 
-/** Called when a node has a certificate for this role. */
+/** Records that a node has received a certificate for this role. */
 export function setRole(draft: Draft, command: Command & { kind: "setRole" }): CommandResult {
   const node = requireRow(draft, "node", command.nodeId);
   const { role, issued } = command;
@@ -112,7 +112,7 @@ export function setRole(draft: Draft, command: Command & { kind: "setRole" }): C
 }
 
 /**
- * Refuses a machine whose own network overlaps with the mesh, because the routes to other nodes would cut the machine off from that
+ * Rejects a node whose host network overlaps the routing mesh, because the mesh routes would cut the host off from that
  * network.
  */
 function refuseOnMesh(draft: Draft, networks: readonly string[]): void {
@@ -120,14 +120,17 @@ function refuseOnMesh(draft: Draft, networks: readonly string[]): void {
   for (const network of networks) {
     const block = blocks.find((one) => overlaps(parseSubnet(one), parseSubnet(network)));
     if (block === undefined) continue;
-    const advice = "a swarm that is initialized on this machine leaves its network alone";
+    const advice = "a swarm initialized on this host would avoid that network";
     throw precondition(
-      `this machine is on ${network}, and the nodes of this swarm use ${block} among themselves: ${advice}`,
+      `this host's network ${network} overlaps with the swarm's routing mesh range ${block}: ${advice}`,
     );
   }
 }
 
-/** A VXLAN has its tunnel ends in one address family. A manager stands for all nodes, because a worker may report any address. */
+/**
+ * All VXLAN endpoints must use the same address family. A manager's address determines it, because a worker could
+ * report any address.
+ */
 function refuseOtherFamily(draft: Draft, address: string): void {
   if (address === "") return;
   for (const { role, dataPathAddress } of draft.nodes()) {
@@ -136,16 +139,16 @@ function refuseOtherFamily(draft: Draft, address: string): void {
     if (family === familyOf(address)) return;
     const advice = `join with an IPv${family} address as --advertise-addr`;
     throw precondition(
-      `the nodes of this swarm reach each other over IPv${family}, and so cannot use ${address}: ${advice}`,
+      `cannot use ${address}, because the nodes of this swarm communicate over IPv${family}: ${advice}`,
     );
   }
 }
 
-/** A free slice. Outside the mesh pool, slices must not overlap with networks or with the machines' own networks. */
+/** Allocates a node index. Outside the mesh pool, its subnet must not overlap swarm networks or host networks. */
 function freeSlice(draft: Draft): number {
   let foreign: ReadonlySet<number> | undefined;
   const isForeign = (block: number): boolean => {
-    // If nodes already have slices in the block, it was free before, and later networks avoid it.
+    // If nodes already use this block, it was free when they joined, and later networks avoid it.
     if (block === 0 || draft.has("node", "block", `${block}`)) return false;
     foreign ??= foreignBlocks(clusterOf(draft).meshPool, [...subnetsOf(draft), ...machineNetworksOf(draft)]);
     return foreign.has(block);
@@ -153,12 +156,12 @@ function freeSlice(draft: Draft): number {
   return allocateSlice((slice) => draft.has("node", "slice", `${slice}`) || isForeign(blockOf(slice)));
 }
 
-/** When the last certificate that a node may have now expires. */
+/** Returns the latest time at which any currently issued node certificate can expire. */
 export function lastExpiryOf({ spec, olderCertificatesUntil = 0 }: Cluster, now: Instant): Instant {
   return Math.max(olderCertificatesUntil, now + spec.CAConfig.NodeCertExpiry / nanosPerMs);
 }
 
-/** Removed nodes are refused for this long after their certificate has expired, in case a clock is wrong. */
+/** Removed nodes stay blocked for this long after their certificate expires, to allow for clock skew. */
 const blacklistSlackMs = 7 * 24 * 3_600_000;
 
 function refuseDemotion(draft: Draft, node: Node, { voters }: Context): void {

@@ -2,8 +2,8 @@ import type { TaskReport } from "../../model/task/assignment.ts";
 import { isTerminal, type TaskStatus } from "../../model/task/task.ts";
 
 /**
- * The status with the fields of the report from which DNS records are made. These fields can change while the task's state stays the same.
- * Returns `status` itself if nothing changes.
+ * Returns the status updated with the reported fields that DNS records depend on. These can change while the task's
+ * state stays the same. Returns `status` itself if nothing changed.
  */
 export function withReportedNames(status: TaskStatus, report: TaskReport): TaskStatus {
   const { hostname: _hostname, containerName: _name, isStarted: _started, ...rest } = status;

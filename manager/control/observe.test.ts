@@ -23,7 +23,7 @@ function report(draft: Draft, state: TaskState, nodeId = "n1"): TaskState | unde
   return draft.task(asId("t"))?.status.state;
 }
 
-test("a report moves a task forward, with the leader's time and all that was said", () => {
+test("advances a task's state with the leader's timestamp and all reported fields", () => {
   const draft = draftWith("ready");
   expect(report(draft, "running")).toBe("running");
   expect(draft.task(asId("t"))?.status).toEqual({
@@ -42,13 +42,13 @@ test.each([
   ["running", "orphaned"],
   ["running", "remove"],
   ["assigned", "pending"],
-] as const)("a task that is %s does not become %s", (before, said) => {
+] as const)("does not move a task from %s to %s", (before, said) => {
   const draft = draftWith(before);
   expect(report(draft, said)).toBe(before);
   expect(draft.empty).toBe(true);
 });
 
-test("why a task goes on that should not is written to its row, once", () => {
+test("records once why a task cannot be stopped", () => {
   const draft = draftWith("running");
   const say = (error: string) => {
     const one = { taskId: asId<"task">("t"), state: "running", timestamp: 1, message: "m", error } as const;
@@ -62,14 +62,14 @@ test("why a task goes on that should not is written to its row, once", () => {
   expect(say("it cannot be killed").empty).toBe(true);
 });
 
-test("a report about another node's task, or from a node that was removed, changes nothing", () => {
+test("ignores a report about another node's task or from a removed node", () => {
   const draft = draftWith("ready");
   expect(report(draft, "running", "n2")).toBe("ready");
   expect(report(draft, "running", "n3")).toBe("ready");
   expect(draft.empty).toBe(true);
 });
 
-test("a node's status counts its time down from the first time it is heard", () => {
+test("keeps the time at which a node was first marked down", () => {
   const draft = draftWith("ready");
   const say = (state: "down" | "ready", now: number) =>
     observe(draft, { kind: "nodeStatus", nodeId: asId("n1"), state, message: "" }, { ...context, now });
@@ -81,7 +81,7 @@ test("a node's status counts its time down from the first time it is heard", () 
   expect(downSince()).toBeUndefined();
 });
 
-test("hearing the same again writes nothing", () => {
+test("writes nothing for a repeated report", () => {
   const draft = draftWith("ready");
   const again = { kind: "nodeStatus", nodeId: asId<"node">("n1"), state: "ready", message: "" } as const;
   observe(draft, again, context);

@@ -11,12 +11,12 @@ import { withPullStatus } from "./observe-pull.ts";
 import { observeStandalone } from "./standalone.ts";
 
 /**
- * Writes what a node has reported, or that its reports have stopped. A node can report only about its own tasks, and a task's state only
- * moves forward.
+ * Applies a node's report, or the fact that it has stopped reporting. A node can report only on its own tasks, and a
+ * task's state only moves forward.
  */
 export function observe(draft: Draft, observation: Observation, context: Context): void {
   const node = draft.node(observation.nodeId);
-  if (node === undefined) return; // The node was removed meanwhile, and its tasks are orphaned.
+  if (node === undefined) return; // The node has been removed, and its tasks are orphaned.
   if (observation.kind === "nodeStatus") observeStatus(draft, node, observation, context.now);
   else if (observation.kind === "logDisk") observeLogDisk(draft, node, observation.fullDirectory);
   else for (const report of observation.reports) observeReport(draft, node.id, report, context.now);
@@ -47,7 +47,7 @@ function observeReport(draft: Draft, nodeId: NodeId, report: TaskReport, now: In
   const { away, ...present } = task; // A report about the task means that its node is back.
   if (isForward(task, report)) {
     const status = withPullStatus(withReportedNames(statusFrom(task, report, now), report), report);
-    // A task that ended while its node was away keeps the mark, because the node and not the task was at fault.
+    // A task that exited while its node was down keeps `away`, because the node was at fault rather than the task.
     draft.put("task", isTerminal({ status }) ? { ...task, status } : { ...present, status });
   } else if (report.state === task.status.state) {
     const named = withPullStatus(withReportedNames(task.status, report), report);

@@ -6,7 +6,7 @@ import { networkSpec, serviceSpec } from "../plan/scenario/spec.ts";
 import { World } from "../plan/scenario/world.ts";
 import { networksOf } from "../store/index.ts";
 
-test("networks beside the task's, as older rows have them, can be changed, removed and gone back to", () => {
+test("updates, removes and rolls back service-level networks stored by older versions", () => {
   const world = new World();
   for (const name of ["one", "two"]) world.must({ kind: "createNetwork", spec: networkSpec(name, []) });
   const old: ServiceSpec = { ...serviceSpec("web", []), Networks: [{ Target: "one" }] };

@@ -57,7 +57,7 @@ function isSameContent(there: Content, asked: Content): boolean {
 }
 
 function relabel(draft: Draft, kind: PayloadKind, { id, spec }: Secret | Config, labels: Labels): void {
-  if (JSON.stringify(labels) === JSON.stringify(spec.Labels)) return; // Without a change there should be no event.
+  if (JSON.stringify(labels) === JSON.stringify(spec.Labels)) return; // Skips the write so that no event is emitted.
   if (kind === "secret") draft.put("secret", { ...requireRow(draft, "secret", id), spec: { ...spec, Labels: labels } });
   else draft.put("config", { ...requireRow(draft, "config", id), spec: { ...spec, Labels: labels } });
 }

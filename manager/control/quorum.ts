@@ -4,7 +4,7 @@ export interface Voter {
   readonly reachable: boolean;
 }
 
-/** Whether the remaining voters keep a reachable majority without `leaving`. */
+/** Whether the remaining voters still have a reachable quorum after `leaving` are removed. */
 export function keepsQuorum(voters: readonly Voter[], leaving: ReadonlySet<number>): boolean {
   const staying = voters.filter(({ id }) => !leaving.has(id));
   return 2 * staying.filter(({ reachable }) => reachable).length > staying.length;

@@ -4,7 +4,10 @@ import type { Draft } from "../store/draft.ts";
 import { done, precondition, requireRow } from "./check.ts";
 import type { Context } from "./context.ts";
 
-/** Requests an even spread of the service's tasks. The plan then moves the tasks. A request during a running rebalance changes nothing. */
+/**
+ * Requests an even spread of the service's tasks, which the planner then carries out. Has no effect while a rebalance
+ * is running.
+ */
 export function rebalanceService(
   draft: Draft,
   { id }: Command & { kind: "rebalanceService" },
@@ -12,7 +15,8 @@ export function rebalanceService(
 ): CommandResult {
   const service = requireRow(draft, "service", id);
   const reason = getRebalanceBlocker(service);
-  if (reason !== undefined) throw precondition(`service ${service.spec.Name} ${reason}: its tasks are not moved`);
+  if (reason !== undefined)
+    throw precondition(`service ${service.spec.Name} ${reason}: its tasks cannot be rebalanced`);
   if (service.rebalance?.state === "running") return done;
   draft.put("service", { ...service, rebalance: { state: "running", startedAt: now, message: "moving tasks" } });
   return done;

@@ -6,7 +6,7 @@ import { joining, World } from "../plan/scenario/world.ts";
 const hourMs = 3_600_000;
 const dayMs = 24 * hourMs;
 
-test("a removed node is refused for as long as its certificate lasts, also when new ones last less", () => {
+test("blocks a removed node until its certificate expires, even after the expiry setting is shortened", () => {
   const world = new World();
   const expiry = (hours: number): void => {
     const version = world.state.cluster()?.meta.version ?? 0;

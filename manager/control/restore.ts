@@ -30,7 +30,7 @@ export function adoptBackup(
 
 export function resumeSchedules(draft: Draft): CommandResult {
   const { schedulesSuspendedAt, ...cluster } = clusterOf(draft);
-  if (schedulesSuspendedAt === undefined) return { warnings: ["scheduled jobs are not suspended by a restore"] };
+  if (schedulesSuspendedAt === undefined) return { warnings: ["scheduled jobs are not suspended"] };
   draft.put("cluster", cluster);
   return done;
 }
@@ -43,7 +43,9 @@ export function isManager({ spec, manager }: Node): boolean {
   return spec.Role === "manager" || manager !== undefined;
 }
 
-/** The node in the backup that this host was before. Hostnames need not be unique, so an ambiguous match is no match. */
+/**
+ * Finds this host's previous node in the backup. Hostnames need not be unique, so an ambiguous match returns undefined.
+ */
 export function predecessorOf({ description, dataPathAddress }: JoinCommand, nodes: readonly Node[]): Node | undefined {
   const named = nodes.filter((node) => getHostname(node) === description?.hostname);
   const matches = named.length > 1 ? named.filter((node) => node.dataPathAddress === dataPathAddress) : named;

@@ -18,9 +18,9 @@ export function rollBackTo(
 ): CommandResult {
   const service = requireRow(draft, "service", id);
   const { number, spec, specVersion } = getCurrentRevision(service);
-  if (number === revision) throw precondition(`service ${spec.Name} runs revision ${revision} already`);
+  if (number === revision) throw precondition(`service ${spec.Name} is already at revision ${revision}`);
   const target = service.revisions?.find((one) => one.number === revision);
-  if (target === undefined) throw precondition(`service ${spec.Name} has no revision ${revision}, ${known(service)}`);
+  if (target === undefined) throw precondition(`service ${spec.Name} has no revision ${revision}; ${known(service)}`);
   // The networks, secrets and configs of that revision may have been removed.
   const asked = withStopped(keepCurrentReplicas(target.spec, service), isStopped(spec));
   const to = { spec: checkedSpec(draft, asked, service), specVersion: target.specVersion };
@@ -37,7 +37,7 @@ export function rollBackTo(
 }
 
 function known(service: Service): string {
-  return `it knows ${listRevisions(service)
+  return `available revisions: ${listRevisions(service)
     .map(({ number }) => number)
     .join(", ")}`;
 }

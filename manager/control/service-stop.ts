@@ -6,7 +6,9 @@ import type { Context } from "./context.ts";
 import { resumedJob } from "./job.ts";
 import { updateService } from "./service.ts";
 
-/** Stops or starts a service. This is no update, so the previous spec and the progress of a running update stay as they are. */
+/**
+ * Stops or starts a service. This is not a service update, so the previous spec and any running update are unaffected.
+ */
 export function stopService(
   draft: Draft,
   { id, stopped }: Command & { kind: "stopService" },
@@ -24,7 +26,7 @@ export function stopService(
   return done;
 }
 
-/** Restarts all tasks, like `docker service update --force`, whatever version of the service the caller has seen. */
+/** Restarts all tasks like `docker service update --force`, but without a version check. */
 export function restartService(
   draft: Draft,
   { id }: Command & { kind: "restartService" },
@@ -32,7 +34,7 @@ export function restartService(
 ): CommandResult {
   const service = requireRow(draft, "service", id);
   const { spec, meta } = service;
-  if (isStopped(spec)) throw precondition(`service ${spec.Name} is stopped: start it`);
+  if (isStopped(spec)) throw precondition(`service ${spec.Name} is stopped: start it first`);
   const TaskTemplate = { ...spec.TaskTemplate, ForceUpdate: spec.TaskTemplate.ForceUpdate + 1 };
   const next = { ...spec, TaskTemplate };
   const update = { kind: "updateService", id, version: meta.version, spec: next, rollback: false } as const;

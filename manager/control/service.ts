@@ -36,7 +36,7 @@ import { isJob, newJob, repeatedJob, rolledBackJob, updatedJob } from "./job.ts"
 import { deployedSpec } from "./stack.ts";
 import { volumeWarnings } from "./volume.ts";
 
-/** Creates a service's row. The plan adds its addresses, dynamic ports and tasks in the same turn. */
+/** Creates a service's row. The planner adds its addresses, dynamic ports and tasks in the same planning cycle. */
 export function createService(
   draft: Draft,
   command: Command & { kind: "createService" },
@@ -94,14 +94,14 @@ function hasUnseenRun(draft: Draft, service: Service, version: number): boolean 
 }
 
 /**
- * Replaces a spec that the caller has not seen. If two deploys with different files run at the same time, the last one to reach a service
- * wins, and gets a warning.
+ * Replaces a spec that the caller has not seen. If two deploys with different files run concurrently, the last to reach
+ * a service wins and gets a warning.
  */
 function replaceUnseen(draft: Draft, service: Service, command: Replacement, context: Context): CommandResult {
   const { warnings } = replaceSpec(draft, service, command, context);
   if (draft.get("service", service.id)?.spec === service.spec) return { warnings };
   if (command.overwrite === false) throw new SkeinError("OUT_OF_SEQUENCE", {});
-  const warning = `service ${service.spec.Name} was changed by somebody else meanwhile: it is now as this deploy has it`;
+  const warning = `service ${service.spec.Name} was modified concurrently; this deploy overwrote that change`;
   return { warnings: [...warnings, warning] };
 }
 
@@ -123,7 +123,7 @@ function replaceSpec(draft: Draft, stored: Service, command: Replacement, contex
   const isClean = holds(hasSameTasks, service.spec, asked);
   const spec = isClean ? withWorkOf(service.spec, asked) : asked;
   const specVersion = isClean ? service.specVersion : nextSpecVersion(draft, service);
-  // A new update cancels a running one.
+  // A new update cancels any running update.
   const rest = omit(service, ["updateStatus", "runs", "previousRegistryAuth", "scale"]);
   draft.put("service", {
     ...rest,
@@ -178,12 +178,15 @@ function rollBack(draft: Draft, service: Service, origin: Origin): CommandResult
   return done;
 }
 
-/** The update status at the beginning of a rollback. A job has none: it is not updated task by task, but runs again. */
+/**
+ * Returns the update status at the start of a rollback. Jobs have none, because they are rerun rather than updated task
+ * by task.
+ */
 export function rollbackStatus({ spec }: Service, message: string, now: Instant): Pick<Service, "updateStatus"> {
   return isJob(spec) ? {} : { updateStatus: { state: "rollback_started", startedAt: now, message } };
 }
 
-/** Checks a spec against the other rows, and returns it as it is stored, with networks by id. */
+/** Validates a spec against the cluster state and returns it in stored form, with network IDs. */
 export function checkedSpec(draft: Draft, spec: ServiceSpec, service: Service | undefined): ServiceSpec {
   parseConstraints(spec.TaskTemplate.Placement?.Constraints ?? []);
   validateTaskCount(spec);
@@ -198,25 +201,25 @@ export function checkedSpec(draft: Draft, spec: ServiceSpec, service: Service | 
   return resolved;
 }
 
-/** The engine connects a container on `host` or `none` to nothing else, and so not to the mesh. */
+/** The engine cannot connect a container on `host` or `none` to any other network, including the routing mesh. */
 function refuseBesideExclusive(draft: Draft, spec: ServiceSpec): void {
   const networks = networksOf({ spec }).map(({ Target }) => draft.get("network", Target));
   const name = networks.find(isExclusive)?.spec.Name;
   if (name === undefined) return;
-  if (networks.length > 1) throw notImplemented(`Networks: ${name} cannot be combined with others`);
+  if (networks.length > 1) throw notImplemented(`Networks: ${name} cannot be combined with other networks`);
   // A task on the host's network can listen on the host's ports itself.
   if (name === "host" || (spec.EndpointSpec?.Ports ?? []).length === 0) return;
-  throw notImplemented(`EndpointSpec.Ports: network ${name} publishes no ports`);
+  throw notImplemented(`EndpointSpec.Ports: cannot publish ports on network ${name}`);
 }
 
-/** Former versions run a task on `bridge`, but lead no request to it. */
+/** Older versions can run a task on `bridge` but do not route published ports to it. */
 function refuseBridgePortsOnFormer(draft: Draft, spec: ServiceSpec): void {
   const isOnBridge = networksOf({ spec }).some(({ Target }) => draft.get("network", Target)?.spec.Name === "bridge");
   if (!isOnBridge || (spec.EndpointSpec?.Ports ?? []).length === 0) return;
   const former = [...draft.nodes()].find(lacksLocalNetworks);
   if (former !== undefined)
     throw precondition(
-      `EndpointSpec.Ports: node ${getHostname(former)} publishes no ports from network bridge: upgrade it first`,
+      `EndpointSpec.Ports: node ${getHostname(former)} cannot publish ports on network bridge: upgrade it first`,
     );
 }
 
@@ -226,8 +229,8 @@ function refuseChangeOfKind(before: ServiceSpec, after: ServiceSpec): void {
 }
 
 /**
- * The spec is unchanged, so there is no new version and no event, and the previous spec remains the one for a rollback. A paused update
- * continues.
+ * Handles a no-op update. It creates no new version or event and keeps the previous spec for rollback. A paused update
+ * resumes.
  */
 function keepSpec(draft: Draft, service: Service, registryAuth: string | undefined): CommandResult {
   const { updateStatus, ...rest } = service;
@@ -242,8 +245,8 @@ function keepSpec(draft: Draft, service: Service, registryAuth: string | undefin
 }
 
 /**
- * The new spec with the old one's TaskTemplate, Networks and EndpointSpec, unchanged. Used for changes of labels, scale and update
- * settings, which leave running tasks alone.
+ * Returns the new spec with the old spec's TaskTemplate, Networks and EndpointSpec. Used for changes to labels, scale
+ * and update settings, which do not restart tasks.
  */
 function withWorkOf(before: ServiceSpec, after: ServiceSpec): ServiceSpec {
   const { TaskTemplate, Networks, EndpointSpec } = before;
@@ -255,7 +258,10 @@ function withWorkOf(before: ServiceSpec, after: ServiceSpec): ServiceSpec {
   };
 }
 
-/** A version that no revision and no remaining task has, because tasks with an equal version would count as up to date. */
+/**
+ * Returns a spec version that no revision or remaining task uses, because a task with the same version would count as
+ * up to date.
+ */
 function nextSpecVersion(draft: Draft, service: Service): number {
   const used = [...draft.tasksOfService(service.id), ...(service.revisions ?? [])].map((one) => one.specVersion);
   return maxOf([service.specVersion, service.previousSpecVersion ?? 0, ...used]) + 1;

@@ -12,8 +12,9 @@ import { isPortTaken } from "../store/published-ports.ts";
 import { precondition } from "./check.ts";
 
 /**
- * Rejects an object that is too large for what follows from it (docs/reference/limits.md). It is not enough that the command's own Raft entry fits:
- * later entries contain the object several times, or together with many others. Call it after the command has written to the draft.
+ * Enforces object size limits (docs/reference/limits.md). It is not enough that the command's own Raft entry fits,
+ * because later entries contain the object several times or together with many others. Call it after the command has
+ * written to the draft.
  */
 export function enforceSizeLimits(draft: Draft, command: Command): void {
   if (!checkedCommands.has(command.kind) || (command.kind === "updateService" && command.rollback)) return;
@@ -110,7 +111,7 @@ function endpointBytes(spec: ServiceSpec, draft: Draft): number {
   return bytes * (mode.kind === "replicated-job" ? mode.completions : [...draft.nodes()].length);
 }
 
-/** Without this check, a port for which the range has no number left would silently stay unpublished. */
+/** Without this check, a port would silently stay unpublished when the dynamic range is exhausted. */
 function requireDynamicPorts(draft: Draft, spec: ServiceSpec, stored: Service | undefined): void {
   const ports = spec.EndpointSpec?.Ports ?? [];
   for (const [protocol, { length: wanted }] of Map.groupBy(ports.filter(isDynamic), ({ Protocol }) => Protocol)) {

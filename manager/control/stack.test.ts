@@ -8,8 +8,8 @@ import { networkSpec, serviceSpec } from "../plan/scenario/spec.ts";
 import { World } from "../plan/scenario/world.ts";
 
 /*
- * Two deploys of the same stack, each of which has read the services before the other one wrote. These are the requests that docker's
- * command then sends.
+ * Simulates two concurrent deploys of one stack, each of which read the services before the other wrote. These are the
+ * requests that the docker CLI sends in that case.
  */
 
 const labels = { "com.docker.stack.namespace": "shop" };
@@ -44,11 +44,11 @@ const update = (world: World, version: number, spec: ServiceSpec): Command => ({
   rollback: false,
 });
 
-describe("what another deploy of the stack has made meanwhile", () => {
+describe("creating an object that a concurrent deploy has already created", () => {
   test.each([
     ["in the same turn", true],
     ["in a turn before", false],
-  ])("%s is what the second one gets", (_, isSameTurn) => {
+  ])("returns the existing object for %s", (_, isSameTurn) => {
     const world = new World();
     const turns = isSameTurn ? [[...creations(), ...creations()]] : [creations(), creations()];
     const ids = turns.flatMap((commands) => said(world.turn(commands).results));
@@ -61,7 +61,7 @@ describe("what another deploy of the stack has made meanwhile", () => {
   test.each([
     ["in the same turn", true],
     ["in a turn before", false],
-  ])("%s is replaced by a service with another content", (_, isSameTurn) => {
+  ])("replaces %s when the service content differs", (_, isSameTurn) => {
     const world = new World();
     const other = creations(["image=web:2", "replicas=3"]);
     const turns = isSameTurn ? [[...creations(), ...other]] : [creations(), other];
@@ -74,7 +74,7 @@ describe("what another deploy of the stack has made meanwhile", () => {
     expect(world.replan()).toEqual([]);
   });
 
-  test("is refused where a later deploy could not have it either, or where it is somebody else's", () => {
+  test("fails when a later deploy would also fail or the object belongs to another stack", () => {
     const world = new World();
     world.turn(creations());
     const foreign = { "com.docker.stack.namespace": "other" };
@@ -91,16 +91,16 @@ describe("what another deploy of the stack has made meanwhile", () => {
     expect(answers.filter((answer) => !/^409 .*already exists$/.test(String(answer)))).toEqual([]);
   });
 
-  test("is a network that stays as it is, as for a later deploy", () => {
+  test("leaves a network unchanged, as a later deploy would", () => {
     const world = new World();
     const first = world.must({ kind: "createNetwork", spec: network }).results;
     const second = world.must({ kind: "createNetwork", spec: { ...network, Internal: true } }).results;
     expect(said(second)).toEqual(said(first));
-    expect(second).toMatchObject([{ warnings: [expect.stringContaining("with other settings: it stays as it is")] }]);
+    expect(second).toMatchObject([{ warnings: [expect.stringContaining("with different settings and was not changed")] }]);
     expect(world.state.networkByName(network.Name)?.spec).toEqual(network);
   });
 
-  test("takes the labels of the second", () => {
+  test("applies the second deploy's labels", () => {
     const world = new World();
     world.turn(creations());
     const Labels = { ...labels, a: "1" };
@@ -109,8 +109,8 @@ describe("what another deploy of the stack has made meanwhile", () => {
   });
 });
 
-describe("an update by one who has not seen the newest", () => {
-  test("is made where it comes from a compose file; a restart that was asked for meanwhile stays", () => {
+describe("an update based on a stale version", () => {
+  test("succeeds when it comes from a compose file, and preserves a concurrent restart", () => {
     const world = new World();
     world.turn(creations());
     const { version } = web(world).meta;
@@ -119,7 +119,7 @@ describe("an update by one who has not seen the newest", () => {
     expect(web(world).spec.TaskTemplate).toMatchObject({ ContainerSpec: { Image: "web:3" }, ForceUpdate: 1 });
   });
 
-  test("is refused where it comes from a compose file, but has waited, and is not what is there", () => {
+  test("fails when it comes from a compose file with overwrite disabled and the spec differs", () => {
     const world = new World();
     world.turn(creations());
     const { version } = web(world).meta;
@@ -135,7 +135,7 @@ describe("an update by one who has not seen the newest", () => {
     expect(web(world).spec.TaskTemplate.ContainerSpec.Image).toBe("web:2");
   });
 
-  test("is refused where it was read here and changed", () => {
+  test("fails when the client read and modified the stored spec", () => {
     const world = new World();
     world.turn(creations());
     const { spec, meta } = web(world);
@@ -146,7 +146,7 @@ describe("an update by one who has not seen the newest", () => {
     ]);
   });
 
-  test("is made for the labels of a secret", () => {
+  test("succeeds for a secret's labels", () => {
     const world = new World();
     world.turn(creations());
     const [secret] = world.state.secrets();

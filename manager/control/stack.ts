@@ -5,11 +5,15 @@ import type { ServiceSpec } from "../../model/service/spec.ts";
 import type { Draft } from "../store/draft.ts";
 
 /*
- * `stack deploy` reads what a stack contains, creates what is missing, and replaces each service's whole spec with that of the compose
- * file. Two deploys of the same stack may run at the same time, and neither must fail because the other one was faster.
+ * `stack deploy` reads a stack's objects, creates the missing objects, and replaces each service's spec with the
+ * compose file's. Two deploys of the same stack may run concurrently, and neither must fail because the other was
+ * faster.
  */
 
-/** The label that docker's command and Skein's set only on services of compose files. It contains the image as the file names it. */
+/**
+ * The docker and skein CLIs set this label only on services from compose files. It holds the image as written in the
+ * file.
+ */
 const imageLabel = "com.docker.stack.image";
 
 interface Named {
@@ -17,15 +21,16 @@ interface Named {
   readonly Labels: Labels;
 }
 
-/** Whether an existing object and a requested one are the same object of one stack. */
+/** Whether an existing object and a requested object have the same name and stack. */
 export function isSameStackObject(there: Named, asked: Named): boolean {
   const stack = asked.Labels[stackLabel];
   return stack !== undefined && stack === there.Labels[stackLabel] && asked.Name === there.Name;
 }
 
 /**
- * Returns the spec if it comes from a compose file, for a service of the same stack. It may then replace a spec that the caller has not
- * seen, because the file defines all of it. A compose file names networks; a spec that a client has read and changed contains their ids.
+ * Returns the spec if it comes from a compose file and targets a service of the same stack. Such a spec may overwrite
+ * unseen changes, because the file defines all of it. A compose file refers to networks by name, whereas a spec that a
+ * client read and modified has network IDs.
  */
 export function deployedSpec(draft: Draft, { spec: there }: Service, asked: ServiceSpec): ServiceSpec | undefined {
   if (!isSameStackObject(there, asked) || asked.Labels[imageLabel] === undefined) return undefined;

@@ -35,12 +35,12 @@ function cluster() {
   return { world, network, submit, create };
 }
 
-test("of two containers that start at the same time with one port, the second is refused", () => {
+test("rejects the second of two containers that start concurrently with the same port", () => {
   const { create } = cluster();
   const [first, second] = [create({ bindings: [http] }), create({ bindings: [http] })];
   first.start();
   expect(second.start()).toMatchObject({ message: expect.stringContaining("port is already allocated") });
-  first.report({ isStopped: true }); // The engine failed to start it.
+  first.report({ isStopped: true }); // The engine failed to start the first container.
   second.start();
   expect([first.ports(), second.ports()]).toEqual([[], [8080]]);
 });
@@ -72,7 +72,7 @@ test("a container that is about to start keeps its network in use", () => {
   expect(submit({ kind: "removeNetwork", id: network })).toMatchObject({ message: expect.stringContaining("in use") });
 });
 
-test("a node keeps the addresses of a limited number of stopped containers, and of all running ones", () => {
+test("keeps addresses for all running containers but only for a limited number of stopped containers", () => {
   const { create, world } = cluster();
   const running = create();
   running.report({ isStopped: false });
@@ -81,12 +81,12 @@ test("a node keeps the addresses of a limited number of stopped containers, and 
   expect(running.task()).toBeDefined();
 });
 
-test("the ports of a container from an older version follow its state once its node is upgraded", () => {
+test("publishes an older container's ports according to its state once its node is upgraded", () => {
   const { create, network } = cluster();
   const container = create({ networks: [{ Target: network }], ports: [{ ...http, PublishMode: "host" }] });
   expect(container.ports()).toEqual([8080]);
   container.report({ isStopped: true });
   expect(container.ports()).toEqual([]);
-  container.report({}); // After a downgrade of the node.
+  container.report({}); // Simulates a downgrade of the node.
   expect(container.ports()).toEqual([8080]);
 });

@@ -13,8 +13,8 @@ import { portKey } from "../store/index.ts";
 import { isPortTaken, isTunnelPort } from "../store/published-ports.ts";
 
 /**
- * Makes the DNS records and published ports of a standalone container follow its node's report. `before` is the task's row before the report
- * was written.
+ * Updates a standalone container's DNS records and published ports from its node's report. `before` is the task's row
+ * before the report was applied.
  */
 export function observeStandalone(draft: Draft, before: Task, { isStopped: reported }: TaskReport): void {
   if (before.spec.Runtime !== "attachment") return;
@@ -23,7 +23,7 @@ export function observeStandalone(draft: Draft, before: Task, { isStopped: repor
   const isStopped = reported === true;
   const [service, task] = [draft.service(before.serviceId), draft.task(before.id)];
   if (service === undefined || task === undefined || isTerminal(task)) return;
-  // The spec has the ports of a container that an older version attached.
+  // For a container attached by an older version, the ports are in the spec.
   const bindings = service.standalone?.bindings ?? (service.spec.EndpointSpec?.Ports ?? []).map(toBinding);
   const ports = isStopped ? [] : bindPorts(draft, task, bindings).flatMap((port) => port ?? []);
   const renamed = withAliasReplaced(service, before.status.containerName, task.status.containerName);
@@ -44,7 +44,7 @@ export function reserveForStart(draft: Draft, service: Service, bindings: readon
   putPorts(draft, { ...service, standalone: { bindings, isStarting: true } }, task, ports);
 }
 
-/** The service lists the ports too, so that no other service publishes one of them on the routing mesh. */
+/** The service lists the ports too, so that no other service can publish them on the routing mesh. */
 function putPorts(draft: Draft, service: Service, task: Task, ports: readonly PortConfig[]): void {
   const spec = { ...service.spec, EndpointSpec: { Mode: "dnsrr", Ports: ports } } as const;
   const nextService = { ...service, spec, endpoint: { ...service.endpoint, ports } };

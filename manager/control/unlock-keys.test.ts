@@ -10,7 +10,7 @@ let world: World;
 beforeEach(() => {
   world = new World();
   const { description, ...m1 } = joining("m1", "manager");
-  world.must({ ...m1, description: { ...description, canLock: true } as NonNullable<typeof description> }); // Nothing is left out.
+  world.must({ ...m1, description: { ...description, canLock: true } as NonNullable<typeof description> }); // The cast is safe because no field is omitted.
 });
 
 function update(locks: boolean, newUnlockKey: string, rotatesUnlockKey = false): Command {
@@ -29,7 +29,7 @@ function keys(): readonly string[] {
   return cluster === undefined ? [] : getActiveUnlockKeys(cluster);
 }
 
-test("a new key is taken when autolock begins and when the user asks for one; former ones are kept", () => {
+test("adds a key when autolock is enabled or rotation is requested, and keeps previous keys", () => {
   world.must(update(false, "a", true));
   expect(keys()).toEqual([]);
   world.must(update(true, "b"));
@@ -42,14 +42,14 @@ test("a new key is taken when autolock begins and when the user asks for one; fo
   expect(keys()).toEqual(["d", "b"]);
   world.must(update(false, "e"));
   expect(keys()).toEqual([]);
-  // A manager that has been off all the time is locked with the first key.
+  // A manager that was offline the whole time is still locked with the first key.
   world.must(update(true, "f"));
   expect(keys()).toEqual([]);
   tell("f");
   expect(keys()).toEqual(["f", "d", "b"]);
 });
 
-test("no disk is locked with a key that nobody was told", () => {
+test("never locks disks with a key that has not been revealed to a user", () => {
   world.must(update(true, "a"));
   expect(keys()).toEqual([]);
   tell("a");
@@ -61,13 +61,13 @@ test("no disk is locked with a key that nobody was told", () => {
   expect(keys()).toEqual(["c", "b", "a"]);
 });
 
-test("the number of keys has a limit", () => {
+test("limits the number of stored keys", () => {
   for (let at = 0; at < limits.unlockKeysMax + 5; at += 1) world.must(update(true, `key ${at}`, true));
   tell(`key ${limits.unlockKeysMax + 4}`);
   expect(keys()).toHaveLength(limits.unlockKeysMax);
 });
 
-test("no manager of a version without autolock is in a swarm with it", () => {
+test("does not allow autolock together with managers that do not support it", () => {
   const older = "runs a version of Skein without autolock";
   world.must(joining("m2", "manager"));
   expect(() => world.must(update(true, "a"))).toThrow(`node m2 ${older}`);

@@ -9,8 +9,8 @@ import type { Draft } from "../store/draft.ts";
 import { clusterOf, done, precondition } from "./check.ts";
 
 /**
- * The fields of the cluster's row that an update of the swarm gives to autolock. A new key does not count before `tellUnlockKey`. Throws
- * PRECONDITION if a manager cannot lock its disk.
+ * Returns the cluster's autolock fields after a swarm update. A new key takes effect only once it is revealed to a
+ * user. Throws PRECONDITION if a manager does not support autolock.
  */
 export function unlockKeysAfter(
   draft: Draft,
@@ -24,7 +24,7 @@ export function unlockKeysAfter(
   return { unlockKeys: [newest, ...(clusterOf(draft).unlockKeys ?? [])].slice(0, limits.unlockKeysMax) };
 }
 
-/** From now on managers lock their disks with this key, unless it has been replaced meanwhile. */
+/** Activates the unlock key, so that managers encrypt their disks with it. Fails if the key has since been replaced. */
 export function tellUnlockKey(draft: Draft, { unlockKey }: Command & { kind: "tellUnlockKey" }): CommandResult {
   const cluster = clusterOf(draft);
   const newest = getNewestUnlockKey(cluster);
@@ -33,17 +33,20 @@ export function tellUnlockKey(draft: Draft, { unlockKey }: Command & { kind: "te
   return done;
 }
 
-/** Whether managers lock their disks, or will do so as soon as a user knows the key. */
+/** Whether autolock is enabled, even if the key has not been revealed to a user yet. */
 export function isAutolocked(draft: Draft): boolean {
   return clusterOf(draft).spec.EncryptionConfig.AutoLockManagers;
 }
 
-/** Throws PRECONDITION if the node runs a version whose disk cannot be locked. A node that was never described counts as able. */
+/**
+ * Throws PRECONDITION if the node's version does not support autolock. A node without a description is assumed to be
+ * capable.
+ */
 export function requireAutolock({ id, description }: Pick<Node, "id" | "description">): void {
   if (description === undefined || description.canLock === true) return;
   const name = description.hostname === "" ? id : description.hostname;
   throw precondition(
-    `node ${name} runs a version of Skein without autolock, and would keep the swarm's secrets unlocked on its disk: upgrade it first`,
+    `node ${name} runs a version of Skein without autolock and would store the swarm's secrets unencrypted: upgrade it first`,
   );
 }
 

@@ -38,7 +38,7 @@ export function reportVolumes(
   const reported = new Set(volumes.map(({ name }) => name));
   for (const copy of draft.find("volume", "node", node.id)) {
     if (reported.has(copy.name) || copy.isChosen === true) continue;
-    // The absence from another store says nothing about the data. Neither does the absence from an incomplete list.
+    // A volume that is missing from a different store or from a partial list may still have its data.
     const isUnknown = isOfOtherStore(copy, storeId) || isPartial || isAnonymousName(copy.name);
     if (!isUnknown || !holdsData(copy)) draft.drop("volume", copy.id);
   }
@@ -160,7 +160,7 @@ export function volumeWarnings(draft: Draft, service: Service): readonly string[
   const locator = new VolumeLocator(draft, service, service.spec.TaskTemplate);
   const location = locator.locate(1, undefined);
   const subject = `service ${service.spec.Name}`;
-  if (location.kind === "wait") return location.isBrief === true ? [] : [`${subject} waits: ${location.reason}`];
+  if (location.kind === "wait") return location.isBrief === true ? [] : [`${subject} is waiting: ${location.reason}`];
   if (location.kind === "anywhere") {
     const [copy] = locator.foreignCopies(1);
     if (copy === undefined) return [];
@@ -172,7 +172,7 @@ export function volumeWarnings(draft: Draft, service: Service): readonly string[
   const obstacle = obstacleOn(node, service);
   return obstacle === undefined
     ? []
-    : [`${subject} waits: its volume data is on ${getHostname(node)}, which ${obstacle}`];
+    : [`${subject} is waiting: its volume data is on ${getHostname(node)}, which ${obstacle}`];
 }
 
 function obstacleOn(node: Node, { spec }: Service): string | undefined {

@@ -39,15 +39,15 @@ function volume(Options: Readonly<Record<string, string>>, Name = "local"): Part
   return { Mounts: [{ Type: "volume", Source: "shop_data", Target: "/data", VolumeOptions }] };
 }
 
-describe("what gives root on a node needs a right of its own", () => {
+describe("settings that give root access to a node", () => {
   test.each<[string, ServiceSpec]>([
-    ["a mount of /etc of the host", withContainer({ Mounts: [{ Type: "bind", Source: "/etc", Target: "/x" }] })],
-    ["a mount of /var/run/docker.sock", withContainer({ Mounts: [socket] })],
+    ["a bind mount of /etc from the host", withContainer({ Mounts: [{ Type: "bind", Source: "/etc", Target: "/x" }] })],
+    ["a bind mount of /var/run/docker.sock", withContainer({ Mounts: [socket] })],
     ["skein.docker-socket", withContainer({ Labels: { "skein.docker-socket": "engine" } })],
-    ["a volume with options of its own", withContainer(volume({ type: "none", o: "bind", device: "/" }))],
-    ["a volume with options of its own", withContainer(volume({ type: "nfs", o: "addr=h,rbind", device: "/" }))],
-    ["a volume with options of its own", withContainer(volume({ type: "nfs", o: '{{"rb"}}ind', device: "/" }))],
-    ["a volume with options of its own", withContainer(volume({ type: "ext4", device: "/dev/sda1" }))],
+    ["a volume with custom driver options", withContainer(volume({ type: "none", o: "bind", device: "/" }))],
+    ["a volume with custom driver options", withContainer(volume({ type: "nfs", o: "addr=h,rbind", device: "/" }))],
+    ["a volume with custom driver options", withContainer(volume({ type: "nfs", o: '{{"rb"}}ind', device: "/" }))],
+    ["a volume with custom driver options", withContainer(volume({ type: "ext4", device: "/dev/sda1" }))],
     ["the volume driver sshfs", withContainer(volume({}, "sshfs"))],
     ["skein.privileged", withContainer({ Labels: { "skein.privileged": "true" } })],
     ["skein.devices", withContainer({ Labels: { "skein.devices": "/dev/sda" } })],
@@ -56,12 +56,12 @@ describe("what gives root on a node needs a right of its own", () => {
     ["skein.ipc", withContainer({ Labels: { "skein.ipc": "host" } })],
     ["the capability SYS_ADMIN", withContainer({ CapabilityAdd: ["CHOWN", "cap_sys_admin"] })],
     ["the capability ALL", withContainer({ CapabilityAdd: ["ALL"] })],
-    ["a seccomp profile", withContainer({ Privileges: { Seccomp: { Mode: "unconfined" } } })],
-    ["no AppArmor profile", withContainer({ Privileges: { AppArmor: { Mode: "disabled" } } })],
-    ["an SELinux context", withContainer({ Privileges: { SELinuxContext: { Disable: true } } })],
+    ["a custom or unconfined seccomp profile", withContainer({ Privileges: { Seccomp: { Mode: "unconfined" } } })],
+    ["a disabled AppArmor profile", withContainer({ Privileges: { AppArmor: { Mode: "disabled" } } })],
+    ["a custom SELinux context", withContainer({ Privileges: { SELinuxContext: { Disable: true } } })],
     ["the OOM score -1000", withContainer({ OomScoreAdj: -1000 })],
-    ["the network host", withContainer({}, { Networks: [{ Target: "hostnet" }] })],
-    ["the network host", withContainer({}, { Networks: [{ Target: "host" }] })],
+    ["the host network", withContainer({}, { Networks: [{ Target: "hostnet" }] })],
+    ["the host network", withContainer({}, { Networks: [{ Target: "host" }] })],
     [
       "skein.mesh-address",
       withContainer({}, { Networks: [{ Target: "proxy", DriverOpts: { "skein.mesh-address": "10.200.1.9" } }] }),
@@ -83,25 +83,25 @@ describe("what gives root on a node needs a right of its own", () => {
       withContainer({}, { LogDriver: { Name, Options: { [option]: value } } }),
     ]),
     ["skein.take-ports", { ...withContainer({}), Labels: { ...inShop, "skein.take-ports": "true" } }],
-  ])("%s", (words, spec) => {
-    expect(create(deployer, spec)).toThrow(`ci (role deploy) lacks the right to use ${words}`);
+  ])("require a privileged grant: %s", (words, spec) => {
+    expect(create(deployer, spec)).toThrow(`ci (role deploy) lacks permission to use ${words}`);
     expect(create({ ...deployer, privileged: true }, spec)).not.toThrow();
   });
 
   test.each<[string, ServiceSpec]>([
-    ["files of other machines", withContainer(volume({ type: "nfs", o: "addr=10.0.0.9,rw", device: ":/data" }))],
+    ["a remote file system", withContainer(volume({ type: "nfs", o: "addr=10.0.0.9,rw", device: ":/data" }))],
     ["a volume", withContainer({ Mounts: [{ Type: "volume", Source: "any", Target: "/data" }] })],
-    ["memory", withContainer({ Mounts: [{ Type: "tmpfs", Target: "/data" }] })],
-    ["usual capabilities", withContainer({ CapabilityAdd: ["NET_BIND_SERVICE", "NET_RAW"] })],
-    ["sysctls, which are the container's", withContainer({ Sysctls: { "net.core.somaxconn": "1024" } })],
-    ["logs for a server", withContainer({}, { LogDriver: { Name: "gelf", Options: { "gelf-address": "udp://h:1" } } })],
-    ["a Docker socket that only reads", withContainer({ Mounts: [socket], Labels: { "skein.docker-socket": "view" } })],
-  ])("%s is no such thing", (_, spec) => {
+    ["a tmpfs mount", withContainer({ Mounts: [{ Type: "tmpfs", Target: "/data" }] })],
+    ["default capabilities", withContainer({ CapabilityAdd: ["NET_BIND_SERVICE", "NET_RAW"] })],
+    ["namespaced sysctls", withContainer({ Sysctls: { "net.core.somaxconn": "1024" } })],
+    ["a remote log driver", withContainer({}, { LogDriver: { Name: "gelf", Options: { "gelf-address": "udp://h:1" } } })],
+    ["a read-only Docker socket", withContainer({ Mounts: [socket], Labels: { "skein.docker-socket": "view" } })],
+  ])("do not include %s", (_, spec) => {
     expect(create(deployer, spec)).not.toThrow();
   });
 });
 
-describe("a caller of one stack", () => {
+describe("a caller limited to one stack", () => {
   const onNetwork = (Target: string, Aliases: readonly string[] = []) =>
     withContainer({}, { Networks: [{ Target, Aliases }] });
   const named = (Hostname: string, Target = "proxy") => withContainer({ Hostname }, { Networks: [{ Target }] });
@@ -123,33 +123,33 @@ describe("a caller of one stack", () => {
     withContainer({ Mounts: [{ Type: "volume", Source, Target: "/data", VolumeOptions: { Labels } }] });
 
   test.each<[string, ServiceSpec]>([
-    ["service shop_web in stack shop", { ...withContainer({}), Labels: {} }],
-    ["service shop_web in stack shop", { ...withContainer({}), Labels: inOther }],
-    ['a name for service web that begins with "shop_"', { ...withContainer({}), Name: "web" }],
-    ['a name for service shop_admin_web that begins with "shop_"', { ...withContainer({}), Name: "shop_admin_web" }],
-    ["the right to label containers for stack shop_admin", withContainer({ Labels: inOther })],
-    ["the right to label a volume for stack shop_admin", mounted("shop_data", inOther)],
-    ["the right to use volume data", mounted("data")],
-    ["the right to use volume shop_admin_data", mounted("shop_admin_data")],
-    ["the right to use volume shop_{{", mounted('shop_{{"admin_data"}}')],
-    ["the right to use volume shop_ {{-", mounted('shop_ {{- "admin_data"}}')],
-    ["the right to use volume shop_a\n{{-", mounted('shop_a\n{{- "dmin_data"}}')],
-    ["the right to use volume shop{{", mounted('shop{{"_admin_data"}}')],
-    ["the right to place tasks by service shop_admin_db", labelled({ "skein.affinity": "service!=shop_admin_db" })],
-    ["the right to place tasks by service admin_db:", labelled({ "skein.prefer": "service==admin_db" })],
-    ["the right to answer for the name shop_admin_db", onNetwork("proxy", ["shop_admin_db"])],
-    ["the right to answer for the name shop_admin_db on a network: use a hostname", named("shop_admin_db")],
-    ["the right to answer for the name blog_db{{.Task.Slot}}", named("blog_db{{.Task.Slot}}")],
-    ["the right to answer for the name shop_{{", named('shop_{{"admin_db"}}')],
+    ["permission to put service shop_web outside stack shop", { ...withContainer({}), Labels: {} }],
+    ["permission to put service shop_web outside stack shop", { ...withContainer({}), Labels: inOther }],
+    ['permission to create service web (names must begin with "shop_")', { ...withContainer({}), Name: "web" }],
+    ['permission to create service shop_admin_web (names must begin with "shop_")', { ...withContainer({}), Name: "shop_admin_web" }],
+    ["permission to label containers for stack shop_admin", withContainer({ Labels: inOther })],
+    ["permission to label a volume for stack shop_admin", mounted("shop_data", inOther)],
+    ["permission to use volume data", mounted("data")],
+    ["permission to use volume shop_admin_data", mounted("shop_admin_data")],
+    ["permission to use volume shop_{{", mounted('shop_{{"admin_data"}}')],
+    ["permission to use volume shop_ {{-", mounted('shop_ {{- "admin_data"}}')],
+    ["permission to use volume shop_a\n{{-", mounted('shop_a\n{{- "dmin_data"}}')],
+    ["permission to use volume shop{{", mounted('shop{{"_admin_data"}}')],
+    ["permission to place tasks relative to service shop_admin_db", labelled({ "skein.affinity": "service!=shop_admin_db" })],
+    ["permission to place tasks relative to service admin_db:", labelled({ "skein.prefer": "service==admin_db" })],
+    ["permission to use the DNS name shop_admin_db", onNetwork("proxy", ["shop_admin_db"])],
+    ["permission to use the DNS name shop_admin_db on a network: use a hostname", named("shop_admin_db")],
+    ["permission to use the DNS name blog_db{{.Task.Slot}}", named("blog_db{{.Task.Slot}}")],
+    ["permission to use the DNS name shop_{{", named('shop_{{"admin_db"}}')],
     [
-      "the right to use a Docker socket, which shows all stacks",
+      "permission to use a Docker socket, which exposes all stacks",
       withContainer({ Mounts: [socket], Labels: { "skein.docker-socket": "view" } }),
     ],
-  ])("lacks %s", (words, spec) => {
+  ])("is denied %s", (words, spec) => {
     expect(create(ofShop, spec)).toThrow(`ci (role deploy) lacks ${words}`);
   });
 
-  test("finds nothing of another one", () => {
+  test('gets "not found" for another stack\'s objects', () => {
     expect(create(ofShop, onNetwork("othernet"))).toThrow("network othernet not found");
     expect(create(ofShop, onNetwork("shop_admin_net"))).toThrow("network shop_admin_net not found");
     const File = { Name: "key", UID: "0", GID: "0", Mode: 0o400 };
@@ -164,7 +164,7 @@ describe("a caller of one stack", () => {
     }
   });
 
-  test("may do all the rest", () => {
+  test("may make all other changes within the stack", () => {
     for (const spec of [
       onNetwork("shop_net", ["web"]),
       onNetwork("proxy", ["web"]),
@@ -178,7 +178,7 @@ describe("a caller of one stack", () => {
   });
 });
 
-describe("what an admin has set up", () => {
+describe("a privileged service created by an admin", () => {
   const update = (before: ServiceSpec, spec: ServiceSpec) => () => {
     cluster.put("service", sample.service("web", before));
     const command = { kind: "updateService", version: 1, registryAuthFrom: "spec", rollback: false, spec } as const;
@@ -187,23 +187,23 @@ describe("what an admin has set up", () => {
   const onHost = withContainer({ Mounts: [{ Type: "bind", Source: "/srv/{{.Service.Labels.dir}}", Target: "/x" }] });
   const fixed = withContainer({ Mounts: [{ Type: "bind", Source: "/srv", Target: "/x" }] });
 
-  test("may be scaled and relabelled, but runs nothing else", () => {
+  test("can be scaled and relabeled by a deployer, but its containers cannot be changed", () => {
     expect(update(fixed, { ...fixed, Mode: { Replicated: { Replicas: 5 } } })).not.toThrow();
     expect(update(fixed, { ...fixed, Labels: { ...inShop, tier: "a" } })).not.toThrow();
     const { TaskTemplate } = fixed;
     const ContainerSpec = { ...TaskTemplate.ContainerSpec, Image: "mine" };
-    expect(update(fixed, { ...fixed, TaskTemplate: { ...TaskTemplate, ContainerSpec } })).toThrow("/srv of the host");
+    expect(update(fixed, { ...fixed, TaskTemplate: { ...TaskTemplate, ContainerSpec } })).toThrow("/srv from the host");
   });
 
-  test("keeps its name, and its place beside other stacks", () => {
+  test("keeps its name and its affinity to other stacks' services", () => {
     const Labels = { ...inShop, "skein.affinity": "service==shop_admin_db" };
     const beside = { ...fixed, Name: "frontend", Labels };
     expect(update(beside, { ...beside, Mode: { Replicated: { Replicas: 5 } } })).not.toThrow();
-    expect(update(fixed, { ...fixed, Labels })).toThrow("the right to place tasks by service shop_admin_db");
-    expect(update(beside, { ...beside, Labels: inOther })).toThrow("lacks service frontend in stack shop");
+    expect(update(fixed, { ...fixed, Labels })).toThrow("permission to place tasks relative to service shop_admin_db");
+    expect(update(beside, { ...beside, Labels: inOther })).toThrow("lacks permission to put service frontend outside stack shop");
   });
 
-  describe("whose templates read the service's labels", () => {
+  describe("with templates that read the service's labels", () => {
     const { ContainerSpec: onSrv } = fixed.TaskTemplate;
     const File = { Name: "/run.sh", UID: "0", GID: "0", Mode: 0o555 };
     const withConfig = (text: string): Partial<ContainerSpec> => {
@@ -217,44 +217,47 @@ describe("what an admin has set up", () => {
       ["a config", withConfig],
     ];
 
-    test.each(places)("in %s keeps them", (_, put) => {
+    test.each(places)("cannot be relabeled when the template is in %s", (_, put) => {
       const relabel = (text: string) => {
         const spec = withContainer({ ...onSrv, ...put(text) });
         return update(spec, { ...spec, Labels: { ...inShop, hook: "mine" } });
       };
-      expect(relabel("{{.Service.Labels.hook}}")).toThrow("of the host");
+      expect(relabel("{{.Service.Labels.hook}}")).toThrow("from the host");
       expect(relabel("{{.Node.Hostname}}")).not.toThrow();
     });
   });
 
-  test("does not get another meaning by its labels", () => {
-    expect(update(onHost, { ...onHost, Labels: { ...inShop, dir: "../etc" } })).toThrow("of the host");
+  test("cannot have a mount redirected by a label change", () => {
+    expect(update(onHost, { ...onHost, Labels: { ...inShop, dir: "../etc" } })).toThrow("from the host");
     const taking = { ...fixed, Labels: { ...inShop, "skein.take-ports": "true" } };
     expect(update(fixed, taking)).toThrow("skein.take-ports");
     expect(update(taking, { ...taking, Mode: { Replicated: { Replicas: 5 } } })).not.toThrow();
   });
 });
 
-test("whoever only looks changes nothing, and nobody but admins changes nodes and the swarm", () => {
+test("denies all changes to viewers, and node and swarm changes to non-admins", () => {
   const removal = { kind: "removeService", id: asId<"service">("other") } as const;
-  expect(() => requireRightTo({ ...deployer, role: "view" }, removal, cluster.view())).toThrow("lacks the role deploy");
+  expect(() => requireRightTo({ ...deployer, role: "view" }, removal, cluster.view())).toThrow("lacks the deploy role");
   const node = { kind: "removeNode", id: asId<"node">("n1"), force: true } as const;
-  expect(() => requireRightTo({ ...deployer, privileged: true }, node, cluster.view())).toThrow("lacks the role admin");
+  expect(() => requireRightTo({ ...deployer, privileged: true }, node, cluster.view())).toThrow("lacks the admin role");
 });
 
-test.each(["macvlan", "ipvlan", "bridge"])("a %s network is admin's to make, and a privilege to use", (Driver) => {
-  const lan = sample.network("lanid", "lan", { kind: "local", spec: { Driver } });
-  cluster.put("network", lan);
-  const privileged = { ...deployer, privileged: true } as const;
-  const commands: Command[] = [
-    { kind: "createNetwork", spec: lan.spec },
-    { kind: "removeNetwork", id: lan.id },
-  ];
-  for (const command of commands)
-    expect(() => requireRightTo(privileged, command, cluster.view())).toThrow("the role admin");
-  for (const Target of [lan.id, "lan"]) {
-    const spec = withContainer({}, { Networks: [{ Target }] });
-    expect(create(deployer, spec)).toThrow(`the right to use the ${Driver} network lan`);
-    expect(create(privileged, spec)).not.toThrow();
-  }
-});
+test.each(["macvlan", "ipvlan", "bridge"])(
+  "requires an admin to create a %s network and a privileged grant to use it",
+  (Driver) => {
+    const lan = sample.network("lanid", "lan", { kind: "local", spec: { Driver } });
+    cluster.put("network", lan);
+    const privileged = { ...deployer, privileged: true } as const;
+    const commands: Command[] = [
+      { kind: "createNetwork", spec: lan.spec },
+      { kind: "removeNetwork", id: lan.id },
+    ];
+    for (const command of commands)
+      expect(() => requireRightTo(privileged, command, cluster.view())).toThrow("the admin role");
+    for (const Target of [lan.id, "lan"]) {
+      const spec = withContainer({}, { Networks: [{ Target }] });
+      expect(create(deployer, spec)).toThrow(`permission to use the ${Driver} network lan`);
+      expect(create(privileged, spec)).not.toThrow();
+    }
+  },
+);

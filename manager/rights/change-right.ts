@@ -16,10 +16,13 @@ import { isNamedAfter, stacksOf } from "./stack-name.ts";
 import { hasStackPrefix, ownerOf, stackByName } from "./stack-owner.ts";
 import { isOfOwnStack, VisibleView } from "./visible-view.ts";
 
-/** Throws FORBIDDEN, naming the right that the caller lacks for this change. `all` has the rows of all stacks. */
+/**
+ * Throws FORBIDDEN with the missing permission if the caller may not make this change. `all` has the rows of all
+ * stacks.
+ */
 export function requireRightTo(caller: Caller, command: Command, all: View): void {
   if (caller.role === "admin") return;
-  if (caller.role === "view") throw lacks(caller, "the role deploy");
+  if (caller.role === "view") throw lacks(caller, "the deploy role");
   const rows = { all, visible: new VisibleView(caller, all) };
   switch (command.kind) {
     case "createService":
@@ -43,7 +46,7 @@ export function requireRightTo(caller: Caller, command: Command, all: View): voi
       if (!isOfOwnStack(caller, network?.spec.Labels ?? {}))
         throw lacks(
           caller,
-          `the right to remove network ${network?.spec.Name ?? command.id}, which is not part of its stacks`,
+          `permission to remove network ${network?.spec.Name ?? command.id}, which is not in the granted stacks`,
         );
       break;
     }
@@ -62,7 +65,7 @@ export function requireRightTo(caller: Caller, command: Command, all: View): voi
       if (command.kind === "updateConfig") requireOwnLabels(caller, "config", command.spec);
       break;
     default:
-      throw lacks(caller, "the role admin");
+      throw lacks(caller, "the admin role");
   }
 }
 
@@ -73,14 +76,14 @@ interface AllAndVisible {
 
 type SpecCommand = Command & { kind: "createService" | "updateService" | "rollBackService" };
 
-/** The caller may give a service this spec. */
+/** Throws unless the caller may apply this spec to a service. */
 function requireSpec(caller: Caller, command: SpecCommand, rows: AllAndVisible): void {
   const before = command.kind === "createService" ? undefined : requireService(rows, command.id);
   const spec = specOf(command, before);
-  // Without such a revision there is nothing to allow: the leader refuses the command.
+  // The revision does not exist, so the leader will reject the command anyway.
   if (spec === undefined) return;
   if (before === undefined) requireOwn(caller, "service", spec, rows.all);
-  else requireOwnLabels(caller, "service", spec); // A service keeps its name.
+  else requireOwnLabels(caller, "service", spec); // An update cannot rename a service, so only its labels need checking.
   requireUsable(caller, spec, { ...rows, ...(before !== undefined && { before: before.spec }) });
 }
 
@@ -118,15 +121,18 @@ function requireOwn(caller: Caller, kind: string, object: Named, all: View): voi
   const fix = hasStackPrefix(object.Name, stack)
     ? "this name is reserved, so choose another name"
     : `name it ${stack}_${object.Name}${kind === "service" ? "" : `, and set "name: ${stack}_${object.Name}" in the compose file`}`;
-  throw lacks(caller, `a name for ${kind} ${object.Name} that begins with "${stack}_": ${fix}`);
+  throw lacks(caller, `permission to create ${kind} ${object.Name} (names must begin with "${stack}_"): ${fix}`);
 }
 
 function requireOwnLabels(caller: Caller, kind: string, { Name, Labels }: Named): void {
   const { stacks } = caller;
   if (stacks === undefined || stacks.includes(stackOf(kind, Labels))) return;
-  const own = `${stacks.length === 1 ? "stack" : "one of the stacks"} ${stacks.join(", ")}`;
+  const own = `${stacks.length === 1 ? "stack" : "stacks"} ${stacks.join(", ")}`;
   const label = `${stackLabel}=${stackByName(caller, Name) ?? stacks[0]}`;
-  throw lacks(caller, `${kind} ${Name} in ${own}: deploy it with the stack, or create it with --label ${label}`);
+  throw lacks(
+    caller,
+    `permission to put ${kind} ${Name} outside ${own}: deploy it with the stack, or create it with --label ${label}`,
+  );
 }
 
 function stackOf(kind: string, labels: Labels): string {
@@ -134,28 +140,30 @@ function stackOf(kind: string, labels: Labels): string {
 }
 
 interface Rowed extends AllAndVisible {
-  /** The spec that the service has so far. */
+  /** The service's current spec. */
   readonly before?: ServiceSpec;
 }
 
-/** The service refers only to what the caller sees, and asks for nothing that gives root on a node. */
+/**
+ * Throws unless the spec refers only to objects visible to the caller and requests no privileges that the caller lacks.
+ */
 function requireUsable(caller: Caller, spec: ServiceSpec, rows: Rowed): void {
   const { all, visible, before } = rows;
   const isPlaced = before !== undefined && isSame(parseAffinity(before.Labels), parseAffinity(spec.Labels));
   if (caller.stacks !== undefined && !isPlaced) requireOwnNeighbours(caller, spec, rows);
-  // What an admin has set up may be scaled and relabelled, as long as the same containers run.
+  // A deployer may scale and relabel a service that an admin set up, as long as its containers stay the same.
   const kept = before !== undefined && isSame(workOf(before, all), workOf(spec, all));
   if (!kept) requireVisible(spec, visible);
   const privileges = caller.privileged === true ? [] : allPrivilegesOf(caller, spec, all);
   const former = kept ? allPrivilegesOf(caller, before, all) : [];
   const privilege = privileges.find((one) => !former.includes(one));
   if (privilege !== undefined)
-    throw lacks(caller, `the right to use ${privilege} (\`skein access grant --privileged\`)`);
+    throw lacks(caller, `permission to use ${privilege} (\`skein access grant --privileged\`)`);
   const isLimited = caller.stacks !== undefined && caller.privileged !== true;
   if (isLimited && !kept) requireOwnContainers(caller, spec, rows);
 }
 
-/** All that the service's containers are made from. Templates in it may use the service's labels. */
+/** Returns everything that determines the service's containers, including its labels if templates may read them. */
 function workOf({ Labels, TaskTemplate, Networks }: ServiceSpec, all: View): object {
   const isRead = mayReadLabels(TaskTemplate.ContainerSpec, all);
   return { TaskTemplate: { ...TaskTemplate, ForceUpdate: 0 }, Networks, ...(isRead && { Labels }) };
@@ -171,7 +179,9 @@ function mayReadLabels(container: ContainerSpec, all: View): boolean {
   return [Hostname, ...Env, ...files].some((text) => text.includes("{{") && text.includes(".Labels"));
 }
 
-/** Where the tasks of other stacks run is not the caller's to find out, or to decide. */
+/**
+ * Rejects affinity to other stacks' services, because the caller must not discover or influence where their tasks run.
+ */
 function requireOwnNeighbours(caller: Caller, spec: ServiceSpec, { all, visible }: AllAndVisible): void {
   const { needs = [], prefers = [] } = parseAffinity(spec.Labels) ?? {};
   for (const { names } of [...needs, ...prefers]) {
@@ -179,8 +189,8 @@ function requireOwnNeighbours(caller: Caller, spec: ServiceSpec, { all, visible 
     const meant = names.find((name) => all.serviceByName(name) !== undefined);
     if (meant === undefined ? !mayBeOfOtherStack(caller, written) : visible.serviceByName(meant) !== undefined)
       continue;
-    const fix = `name a service of the stack, such as ${spec.Labels[stackLabel]}_NAME`;
-    throw lacks(caller, `the right to place tasks by service ${written}: ${fix}`);
+    const fix = `specify a service of this stack, such as ${spec.Labels[stackLabel]}_NAME`;
+    throw lacks(caller, `permission to place tasks relative to service ${written}: ${fix}`);
   }
 }
 
@@ -214,18 +224,21 @@ function requireOwnAliases(caller: Caller, spec: ServiceSpec, { all, visible, be
     if (isDenied(hostname) || (isShared && hostname.includes("{{") && hostname !== previousHostname)) {
       const fix = `use a hostname that begins with "${stack}_", and only templates such as {{.Task.Slot}}`;
       const name = spec.TaskTemplate.ContainerSpec.Hostname;
-      throw lacks(caller, `the right to answer for the name ${name} on a network: ${fix}`);
+      throw lacks(caller, `permission to use the DNS name ${name} on a network: ${fix}`);
     }
     const denied = Aliases.find(isDenied);
     if (denied === undefined) continue;
     throw lacks(
       caller,
-      `the right to answer for the name ${denied} on a network: use an alias that begins with "${stack}_"`,
+      `permission to use the DNS name ${denied} on a network: use an alias that begins with "${stack}_"`,
     );
   }
 }
 
-/** The hostname with sample values for the usual templates. Other templates stay, and could expand to any name. */
+/**
+ * Returns the hostname with common templates replaced by sample values. Other templates are kept, and could expand to
+ * any name.
+ */
 function sampleHostnameOf({ Name, TaskTemplate }: ServiceSpec): string {
   return (TaskTemplate.ContainerSpec.Hostname ?? "")
     .replace(/\{\{ *\.(?:Service|Task)\.Name *\}\}/g, () => Name)
@@ -241,7 +254,7 @@ function hasOtherStacks(networkId: string | undefined, { all, visible }: AllAndV
   );
 }
 
-/** No volume, label or name of the containers is another stack's. */
+/** Throws if the containers use another stack's volume, label or DNS name. */
 function requireOwnContainers(caller: Caller, spec: ServiceSpec, rows: Rowed): void {
   const stack = spec.Labels[stackLabel] ?? "";
   const stacks = stacksOf(rows.all);
@@ -251,26 +264,26 @@ function requireOwnContainers(caller: Caller, spec: ServiceSpec, rows: Rowed): v
     if (Type !== "volume") continue;
     requireOwnStackLabel(caller, "a volume", VolumeOptions?.Labels ?? {});
     if (Source === "" || isOwnVolume(stack, Source, stacks)) continue;
-    throw lacks(caller, `the right to use volume ${Source}: name it "${stack}_…"`);
+    throw lacks(caller, `permission to use volume ${Source}: name it "${stack}_…"`);
   }
   requireOwnAliases(caller, spec, rows);
 }
 
-/** Objects without the label belong to no stack by it. */
+/** Objects without a stack label are allowed. */
 function requireOwnStackLabel(caller: Caller, what: string, labels: Labels): void {
   if (labels[stackLabel] === undefined || isOfOwnStack(caller, labels)) return;
-  throw lacks(caller, `the right to label ${what} for stack ${labels[stackLabel]}`);
+  throw lacks(caller, `permission to label ${what} for stack ${labels[stackLabel]}`);
 }
 
-/** A template in the name may become anything, so what comes before it must tell. */
+/** A template can expand to anything, so the literal prefix alone must identify the stack. */
 function isOwnVolume(stack: string, source: string, stacks: ReadonlySet<string>): boolean {
   const [before = "", ...templates] = source.split("{{");
-  const fixed = before.trimEnd(); // "{{- " removes the white space before it.
+  const fixed = before.trimEnd(); // "{{- " trims the whitespace before it.
   if (!isNamedAfter(stack, fixed, stacks)) return false;
   return templates.length === 0 || (fixed !== stack && ![...stacks].some((other) => other.startsWith(fixed)));
 }
 
-/** Throws the errors that a service gets for what does not exist. */
+/** Reports hidden objects with the same errors as nonexistent objects. */
 function requireVisible(spec: ServiceSpec, visible: View): void {
   const { Secrets = [], Configs = [] } = spec.TaskTemplate.ContainerSpec;
   for (const { SecretID, SecretName } of Secrets) {
@@ -285,10 +298,10 @@ function requireVisible(spec: ServiceSpec, visible: View): void {
   }
 }
 
-/** Networks of the engines' drivers change the interfaces and routes of the machines. */
+/** Only admins may manage engine-driver networks, because those change the hosts' interfaces and routes. */
 function requireOverlay(caller: Caller, { Ingress, Driver }: NetworkSpec): void {
-  if (Ingress) throw lacks(caller, "the role admin, for the ingress network");
-  if (localDrivers.includes(Driver)) throw lacks(caller, `the role admin, for a network of the driver ${Driver}`);
+  if (Ingress) throw lacks(caller, "the admin role, which is required for the ingress network");
+  if (localDrivers.includes(Driver)) throw lacks(caller, `the admin role, which is required for ${Driver} networks`);
 }
 
 function allPrivilegesOf(caller: Caller, spec: ServiceSpec, all: View): readonly string[] {
@@ -298,7 +311,7 @@ function allPrivilegesOf(caller: Caller, spec: ServiceSpec, all: View): readonly
   return [...privilegesOf(caller, withNetworkNames(spec, all)), ...privilegesOfNetworks(networks)];
 }
 
-/** The spec with the names of its networks: clients may send ids. */
+/** Replaces network IDs in the spec with names. */
 function withNetworkNames(spec: ServiceSpec, all: View): ServiceSpec {
   const named = (networks: ServiceSpec["Networks"] = []): NonNullable<ServiceSpec["Networks"]> =>
     networks.map((one) => ({ ...one, Target: all.network(asId(one.Target))?.spec.Name ?? one.Target }));

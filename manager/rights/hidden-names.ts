@@ -4,8 +4,8 @@ import { getPools } from "../../model/network/addressing.ts";
 import { isVisible } from "./visible-view.ts";
 
 /**
- * Removes from a text what names objects that somebody with these rights does not see: their names, ids and subnets.
- * The function is made once for many texts.
+ * Returns a reusable function that redacts the names, IDs and subnets of objects hidden from a caller with these
+ * permissions.
  */
 export function hidingNames(rights: Permissions, all: View): (text: string) => string {
   if (rights.stacks === undefined) return (text) => text;
@@ -19,7 +19,7 @@ export function hidingNames(rights: Permissions, all: View): (text: string) => s
       for (const name of [row.id, row.spec.Name, ...getPools(row).map(({ subnet }) => subnet)]) hidden.add(name);
   }
   hidden.delete("");
-  // A name ends where the text goes on with a sign that names can have, too: "web.1", "web.", "10.0.0.0/24".
+  // Also matches a hidden name that is followed by a separator, as in "web.1", "web." or "10.0.0.0/24".
   const hide = (word: string): string => {
     if (hidden.has(word)) return replacement;
     const end = Math.max(word.lastIndexOf("."), word.lastIndexOf("/"), word.lastIndexOf("-"));

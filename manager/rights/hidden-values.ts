@@ -7,11 +7,9 @@ import type { Service } from "../../model/service/service.ts";
 import type { Mount, ServiceSpec, TaskSpec } from "../../model/service/spec.ts";
 import type { Task } from "../../model/task/task.ts";
 
-/*
- * Rows without what may be secret in them. Rows are immutable, so each is converted once.
- */
+/* Functions that redact sensitive values from rows. Rows are immutable, so the results are memoized. */
 
-/** The cluster's row without keys and join tokens: with those, anybody can become root on every node. */
+/** Removes the keys and join tokens from the cluster row, because they give root access to every node. */
 export const withoutKeys = once(({ unlockKeys: _, ...cluster }: Cluster): Cluster => {
   const { certificate } = cluster.rootCa;
   const { LogDriver } = cluster.spec.TaskDefaults;
@@ -24,7 +22,7 @@ export const withoutKeys = once(({ unlockKeys: _, ...cluster }: Cluster): Cluste
   };
 });
 
-/** A service without the values of environment variables, and of options of drivers; their names stay. */
+/** Redacts a service's environment variable values and driver option values, keeping their names. */
 export const withoutValues = once((service: Service): Service => {
   const { registryAuth: _, previousRegistryAuth: __, previousSpec, revisions, ...rest } = service;
   return {
@@ -42,7 +40,7 @@ export const withoutLogOptions = once((task: Task): Task => {
   return LogDriver === undefined ? task : { ...task, spec: { ...task.spec, LogDriver: bareDriver(LogDriver) } };
 });
 
-/** A secret or config without its content. */
+/** Removes the content of a secret or config. */
 export function withoutContent<Row extends Secret | Config>(row: Row): Row {
   const { Data: _, Driver, ...spec } = row.spec;
   return { ...row, spec: { ...spec, ...(Driver !== undefined && { Driver: bareDriver(Driver) }) } };
@@ -72,7 +70,7 @@ function bareMount(mount: Mount): Mount {
     : { ...mount, VolumeOptions: { ...VolumeOptions, DriverConfig: bareDriver(driver) } };
 }
 
-/** Network file systems have their passwords in such options, log servers their tokens. */
+/** Driver options can hold network file system passwords and log server tokens. */
 function bareDriver<Driver extends { readonly Options?: Labels }>(driver: Driver): Driver {
   if (driver.Options === undefined) return driver;
   return { ...driver, Options: Object.fromEntries(Object.keys(driver.Options).map((name) => [name, ""])) };
@@ -82,7 +80,7 @@ function bareRevision(revision: Revision): Revision {
   return { ...revision, spec: bareSpec(revision.spec) };
 }
 
-/** "TOKEN=" for "TOKEN=abc". */
+/** Turns "TOKEN=abc" into "TOKEN=". */
 function nameAlone(variable: string): string {
   return variable.replace(/=.*$/s, "=");
 }

@@ -14,7 +14,7 @@ import type { Network } from "../../model/network/network.ts";
 import type { ContainerSpec, Mount, NetworkAttachmentConfig, ServiceSpec, TaskSpec } from "../../model/service/spec.ts";
 
 /**
- * What a service asks for that gives root on its nodes, or leads there, each in a few words. Empty if it stays in its
+ * Lists the service's settings that could give root access to its nodes. Empty if the service is confined to its
  * containers. Networks must be given by name.
  */
 export function privilegesOf(rights: Permissions, spec: ServiceSpec): readonly string[] {
@@ -29,24 +29,24 @@ export function privilegesOf(rights: Permissions, spec: ServiceSpec): readonly s
 
 interface RunningTask {
   readonly spec: TaskSpec;
-  /** By name. */
+  /** The network names. */
   readonly networks: readonly string[];
 }
 
-/** The same for a task: what somebody has who can run programs in its container. */
+/** Lists the privileges that a user gains by running commands in the task's container. */
 export function privilegesOfTask(rights: Permissions, { spec, networks }: RunningTask): readonly string[] {
   const { ContainerSpec: container } = spec;
   return [
     ...(container.Mounts ?? []).flatMap((mount) => ofMount(rights, mount, container)),
     ...ofLabels(container),
     ...ofSecurity(container),
-    ...(networks.includes("host") ? ["the network host"] : []),
+    ...(networks.includes("host") ? ["the host network"] : []),
   ];
 }
 
 /**
- * The networks among these that put a task on a network of the machines, where it can take any neighbour's address. A
- * bridge counts, because it can be one that the host's own interface is part of.
+ * Lists the networks that put a task on a host network, where it could take over a neighbor's address. Bridge networks
+ * count, because the host's own interface may be part of the bridge.
  */
 export function privilegesOfNetworks(networks: readonly (Network | undefined)[]): readonly string[] {
   return networks.flatMap((one) => (one?.kind === "local" ? [`the ${one.spec.Driver} network ${one.spec.Name}`] : []));
@@ -55,19 +55,19 @@ export function privilegesOfNetworks(networks: readonly (Network | undefined)[])
 function ofMount(rights: Permissions, { Type, Source = "", Target, VolumeOptions }: Mount, container: ContainerSpec) {
   if (Type === "tmpfs" || Type === "image") return [];
   if (Type === "bind" && isDockerSocket(Source) && usesReadOnlySocket(container.Labels ?? {})) {
-    return rights.stacks === undefined ? [] : ["a Docker socket, which shows all stacks"];
+    return rights.stacks === undefined ? [] : ["a Docker socket, which exposes all stacks"];
   }
-  if (Type !== "volume") return [`a mount of ${Source} of the host`];
+  if (Type !== "volume") return [`a bind mount of ${Source} from the host`];
   const { Name = "", Options = {} } = VolumeOptions?.DriverConfig ?? {};
   if (!["", "local"].includes(Name)) return [`the volume driver ${Name}`];
   return Object.keys(Options).length === 0 || isElsewhere(Options)
     ? []
-    : [`a volume with options of its own at ${Target}`];
+    : [`a volume with custom driver options at ${Target}`];
 }
 
 /**
- * The local driver mounts whatever it is told to: only what lies on other machines or in memory is harmless. With some
- * flags the type does not count, and a template may become one of them.
+ * The local volume driver can mount anything, so only remote and in-memory file systems are safe. Flags such as `bind`
+ * override the type, and a template could expand to such a flag.
  */
 function isElsewhere({ type = "", o = "" }: Readonly<Record<string, string>>): boolean {
   return /^(?:nfs4?|cifs|tmpfs)$/.test(type) && !/\b(?:r?bind|remount|move)\b|\{\{/.test(o);
@@ -84,7 +84,7 @@ function ofLabels({ Labels = {} }: ContainerSpec): readonly string[] {
   ];
 }
 
-/** Capabilities that every container has by default, and those that reach nothing outside of it. */
+/** Capabilities that containers have by default or that have no effect outside the container. */
 const harmless: ReadonlySet<string> = new Set([
   "AUDIT_WRITE",
   "CHOWN",
@@ -110,32 +110,32 @@ function ofSecurity({ CapabilityAdd = [], Privileges = {}, OomScoreAdj = 0 }: Co
   const { Seccomp, AppArmor, SELinuxContext } = Privileges;
   return [
     ...added.map((name) => `the capability ${name}`),
-    ...(Seccomp?.Mode === "unconfined" || Seccomp?.Mode === "custom" ? ["a seccomp profile of its own"] : []),
-    ...(AppArmor?.Mode === "disabled" ? ["no AppArmor profile"] : []),
-    ...(SELinuxContext === undefined ? [] : ["an SELinux context of its own"]),
-    // When memory is short, the kernel would end the node's own processes first.
+    ...(Seccomp?.Mode === "unconfined" || Seccomp?.Mode === "custom" ? ["a custom or unconfined seccomp profile"] : []),
+    ...(AppArmor?.Mode === "disabled" ? ["a disabled AppArmor profile"] : []),
+    ...(SELinuxContext === undefined ? [] : ["a custom SELinux context"]),
+    // With a negative score, the OOM killer would kill the node's own processes first.
     ...(OomScoreAdj < 0 ? [`the OOM score ${OomScoreAdj}`] : []),
   ];
 }
 
-/** Drivers that write files of their own, or send lines to a server which the options name. */
+/** Log drivers that write their own files or send logs to a server named in their options. */
 const logDrivers: readonly string[] = [
   ...["", "none", "json-file", "local", "journald", "syslog", "gelf", "fluentd", "splunk"],
 ];
 
-/** The engine writes logs as root, with the node's own files, sockets and credentials. */
+/** The engine writes logs as root, with access to the node's files, sockets and credentials. */
 function ofLogDriver({ Name = "", Options = {} }: NonNullable<TaskSpec["LogDriver"]> = {}): readonly string[] {
   if (!logDrivers.includes(Name)) return [`the log driver ${Name}`];
   const onHost = Object.entries(Options).find(([name, value]) => namesHostFile(name, value.trim()));
-  return onHost === undefined ? [] : [`the log option ${onHost[0]}, which names a file of the host`];
+  return onHost === undefined ? [] : [`the log option ${onHost[0]}, which refers to a file on the host`];
 }
 
-/** The engine reads the scheme of an address in any case, and opens relative paths, too. */
+/** The engine matches URL schemes case-insensitively and also opens relative paths. */
 function namesHostFile(option: string, value: string): boolean {
   return /^(?:unix|\/)/i.test(value) || (value !== "" && /-(?:cert|key|capath)$/.test(option));
 }
 
-/** By such options Skein's own network driver is told what a container's address on the mesh is. */
+/** These options tell Skein's network driver which mesh address a container has. */
 function ofEndpoint({ DriverOpts = {} }: NetworkAttachmentConfig): readonly string[] {
   return Object.keys(DriverOpts).filter((option) => option.startsWith("skein."));
 }

@@ -1,7 +1,7 @@
 import { SkeinError } from "../../base/error.ts";
 import { type AccessRole, type Caller, isAtLeast } from "../../model/cluster/access.ts";
 
-/** Skein's routes that need less than the role admin. Whatever is not listed is admin's. */
+/** Skein's routes that non-admin roles may call. Unlisted routes require the admin role. */
 const routesOf = {
   view: [
     "GET /_ping",
@@ -67,7 +67,7 @@ const routesOf = {
   ],
 } as const satisfies Partial<Record<AccessRole, readonly string[]>>;
 
-/** The same for the routes that an engine answers. "*" stands for a name that may have slashes. */
+/** The engine's routes that non-admin roles may call. "*" matches a name that may contain slashes. */
 const engineRoutesOf = {
   view: [
     "GET /containers/:id/top",
@@ -104,7 +104,7 @@ const engineRoles = limited.flatMap((role) =>
   }),
 );
 
-/** The refusal of a request that never becomes a command, so that the leader does not know of it. */
+/** A permission error raised before a request becomes a command, so the leader has not recorded it. */
 export class MissingRight extends SkeinError<"FORBIDDEN"> {
   constructor(reason: string) {
     super("FORBIDDEN", { reason });
@@ -116,7 +116,7 @@ interface Route {
   readonly path: string;
 }
 
-/** The role that a route needs; `undefined` is a route that nobody knows. */
+/** Returns the role that a route requires. Unknown routes require the admin role. */
 function roleFor(route: Route | undefined): AccessRole {
   return (route && roles.get(`${route.method} ${route.path}`)) ?? "admin";
 }
@@ -126,14 +126,16 @@ export function requireRole(caller: Caller, route: Route | undefined, asked: Rou
   requireAtLeast(roleFor(route), caller, asked);
 }
 
-/** The same for what an engine answers. `path` has no version and no query. */
+/** Like requireRole, but for routes that the engine serves. `path` has no version prefix or query. */
 export function requireEngineRole(caller: Caller, asked: Route): void {
   if (caller.role === "admin") return;
   const route = `${asked.method} ${decoded(asked.path)}`;
   requireAtLeast(engineRoles.find(({ pattern }) => pattern.test(route))?.role ?? "admin", caller, asked);
 }
 
-/** The path as engines match it. "" if it is not written plainly: "/images/../containers/web/json". */
+/**
+ * Decodes the path as an engine would. Returns "" for a non-canonical path such as "/images/../containers/web/json".
+ */
 function decoded(path: string): string {
   try {
     const plain = decodeURIComponent(path);
@@ -150,6 +152,6 @@ function decoded(path: string): string {
 
 function requireAtLeast(wanted: AccessRole, caller: Caller, asked: Route): void {
   if (isAtLeast(caller.role, wanted)) return;
-  const reason = `${caller.name} has the role ${caller.role}: ${asked.method} ${asked.path} needs the role ${wanted}`;
+  const reason = `${caller.name} has the role ${caller.role}: ${asked.method} ${asked.path} requires the ${wanted} role`;
   throw new MissingRight(reason);
 }

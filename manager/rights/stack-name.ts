@@ -13,7 +13,7 @@ export function stacksOf(all: View): ReadonlySet<string> {
   return stacks;
 }
 
-/** Whether the name begins with the stack's, and not with that of another stack whose own name is longer. */
+/** Whether the name has this stack's prefix and does not match another stack's longer prefix. */
 export function isNamedAfter(stack: string, name: string, stacks: ReadonlySet<string>): boolean {
   if (stack === "" || !hasStackPrefix(name, stack)) return false;
   for (const other of stacks) {

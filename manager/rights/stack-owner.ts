@@ -24,7 +24,7 @@ export function stackByName({ stacks = [] }: Permissions, name: string): string 
   return stacks.filter((stack) => hasStackPrefix(name, stack)).sort((left, right) => right.length - left.length)[0];
 }
 
-/** Adds the owner label to a secret or config that a caller limited to stacks sends without any stack. */
+/** Adds the owner label when a caller limited to stacks sends a secret or config without a stack label. */
 export function withOwnerLabel(rights: Permissions, command: Command): Command {
   switch (command.kind) {
     case "createSecret":

@@ -6,7 +6,7 @@ test.each([
   ["service shop_proxy", "service shop_proxy"],
   ["service blog_proxy", "a service of another stack"],
   ["service shopping_proxy", "a service of another stack"],
-])("for a caller of the stack shop, %s is %s", (by, shown) => {
+])("shows a caller limited to stack shop the author %s as %s", (by, shown) => {
   expect(visibleAuthor({ role: "deploy", stacks: ["shop"] }, by)).toBe(shown);
   expect(visibleAuthor({ role: "view" }, by)).toBe(by);
 });

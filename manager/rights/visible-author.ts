@@ -1,8 +1,8 @@
 import type { Permissions } from "../../model/cluster/access.ts";
 
 /**
- * Who made a change, for somebody with these rights. A container that calls the API is known by its service, which may
- * belong to another stack.
+ * Returns the author of a change as this caller may see it. A container that calls the API is identified by its
+ * service, which may belong to another stack.
  */
 export function visibleAuthor({ stacks }: Permissions, by: string): string {
   const [, service] = /^service (.+)$/.exec(by) ?? [];

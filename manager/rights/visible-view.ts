@@ -18,12 +18,12 @@ import { isNamedAfter, stacksOf } from "./stack-name.ts";
 import { ownerOf } from "./stack-owner.ts";
 import { visibleAuthor } from "./visible-author.ts";
 
-/** Whether these rights include the objects of a stack; `labels` are those of a service, network, secret or config. */
+/** Whether these permissions cover the stack in an object's labels. */
 export function isOfOwnStack({ stacks }: Permissions, labels: Labels): boolean {
   return stacks === undefined || stacks.includes(labels[stackLabel] ?? "");
 }
 
-/** Whether somebody with these rights sees the row at all. */
+/** Whether a caller with these permissions may see the row. */
 export function isVisible<Table extends TableName>(rights: Permissions, table: Table, row: Rows[Table]): boolean {
   if (rights.role === "admin") return true;
   switch (table) {
@@ -47,14 +47,14 @@ export function isVisible<Table extends TableName>(rights: Permissions, table: T
   }
 }
 
-/** Networks that belong to no stack are there for all. */
+/** Networks that belong to no stack are visible to all callers. */
 function isSharedNetwork({ spec }: Network): boolean {
   return spec.Labels[stackLabel] === undefined;
 }
 
 /**
- * The rows as somebody with these rights sees them: without other stacks, without the swarm's keys and tokens and, for
- * those who only look, without the values of environment variables and the content of configs.
+ * A view of the cluster state filtered by permissions. It hides other stacks and the swarm's keys and tokens. For
+ * read-only users it also hides environment variable values and config contents.
  */
 export class VisibleView implements View {
   readonly #rights: Permissions;
@@ -131,7 +131,7 @@ export class VisibleView implements View {
     if (this.#rights.role === "view") return withoutValuesInTask(row);
     const { LogDriver } = row.spec;
     if (LogDriver?.Options === undefined) return row;
-    // A driver that the service does not name is the swarm's default, whose options only admins see.
+    // A log driver that the service did not set is the swarm's default, whose options only admins may see.
     const own = this.#all.service(row.serviceId)?.spec.TaskTemplate.LogDriver;
     return isSame(LogDriver, own) ? row : withoutLogOptions(row);
   }

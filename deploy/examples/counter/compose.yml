@@ -1,5 +1,6 @@
-# A page that counts its visits in redis: three replicas behind one published port, one stateful task that stays where its
-# data is, and one agent on every node. Works with `skein stack deploy` and with `docker stack deploy`.
+# A web page that counts its visits in Redis. The stack has three replicas behind a published port, a stateful task
+# pinned to the node with its data, and an agent on every node. Works with both `skein stack deploy` and `docker stack
+# deploy`.
 version: "3.8"
 
 services:
@@ -41,7 +42,7 @@ services:
         constraints:
           - node.hostname == w2
 
-  # An example of a service that runs once on every machine, like a log shipper or a metrics exporter.
+  # An example of a global service, such as a log shipper or a metrics exporter, with one task on every node.
   agent:
     image: busybox:latest
     command: ["sh", "-c", "echo agent is up; trap 'exit 0' TERM; while :; do sleep 3600 & wait $$!; done"]

@@ -1,13 +1,13 @@
-# Prometheus, which finds all that it asks by itself, and Grafana with boards:
+# Prometheus with automatic target discovery, and Grafana with dashboards:
 #
 #   skein stack deploy -c deploy/examples/monitoring/compose.yml monitoring
 #
-# Grafana is then at http://127.0.0.1:3000 on every node, and Prometheus at http://127.0.0.1:9090. From another machine:
-# ssh -L 3000:127.0.0.1:3000 NODE. Nothing has to be set on the nodes.
+# Grafana is then available at http://127.0.0.1:3000 on every node, and Prometheus at http://127.0.0.1:9090. For remote
+# access, run: ssh -L 3000:127.0.0.1:3000 NODE. The nodes need no configuration.
 services:
   prometheus:
     image: prom/prometheus:v3.12.0
-    # The API's socket is for root and the group docker, whose number differs between machines.
+    # Only root and the docker group can open the API socket, and the group ID differs between hosts.
     user: root
     command:
       - --config.file=/etc/prometheus/prometheus.yml
@@ -15,7 +15,7 @@ services:
       - --storage.tsdb.retention.time=30d
       - --storage.tsdb.retention.size=10GB
     labels:
-      # The mounted socket only reads.
+      # Mounts the read-only API socket.
       skein.docker-socket: view
     volumes:
       - /var/run/docker.sock:/var/run/docker.sock:ro
@@ -30,7 +30,7 @@ services:
     deploy:
       labels:
         prometheus.port: "9090"
-        # Where a manager is lost, another one goes on watching, without the past.
+        # If this manager fails, Prometheus restarts on another manager with an empty history.
         skein.volume-affinity: "off"
       placement:
         constraints: [node.role == manager]
@@ -38,13 +38,13 @@ services:
   grafana:
     image: grafana/grafana:12.4.10
     environment:
-      # Whoever reaches the port may look, and nobody may change anything: there is no administrator with a known password.
+      # Anyone who can reach the port has read-only access. There is no admin account with a default password.
       GF_AUTH_ANONYMOUS_ENABLED: "true"
       GF_AUTH_ANONYMOUS_ORG_ROLE: Viewer
       GF_AUTH_DISABLE_LOGIN_FORM: "true"
       GF_SECURITY_DISABLE_INITIAL_ADMIN_CREATION: "true"
       GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /etc/grafana/boards/cluster.json
-      # Nothing is loaded from elsewhere or told to others.
+      # Disables downloads and usage reporting.
       GF_ANALYTICS_REPORTING_ENABLED: "false"
       GF_ANALYTICS_CHECK_FOR_UPDATES: "false"
       GF_ANALYTICS_CHECK_FOR_PLUGIN_UPDATES: "false"
@@ -65,7 +65,8 @@ services:
     networks: [monitoring]
     ports: ["127.0.0.1:3000:3000"]
 
-  # Hands each manager's metrics from its socket to Prometheus. The leader's include what all nodes and tasks use.
+  # Relays each manager's metrics from its API socket to Prometheus. The leader's metrics include the resource usage of
+  # all nodes and tasks.
   skeind:
     image: alpine/socat:1.8.0.3
     command: ["TCP-LISTEN:9324,fork,reuseaddr", "EXEC:sh /relay.sh /var/run/docker.sock"]
@@ -85,7 +86,8 @@ services:
         constraints: [node.role == manager]
 
 networks:
-  # Services of other stacks are asked, too, if they are on this network (external: true) and have the label prometheus.port.
+  # Prometheus also scrapes services of other stacks if they join this network (external: true) and have the
+  # prometheus.port label.
   monitoring:
     name: monitoring
 

@@ -16,7 +16,10 @@ import { until } from "../../tools/until.ts";
 import { fillCluster } from "./test/cluster.ts";
 import { Prometheus } from "./test/prometheus.ts";
 
-/* A real Prometheus reads the example's own files, and finds a cluster in memory: on the socket that only reads, and over TLS. */
+/*
+ * Runs a real Prometheus with the example's files against an in-memory cluster, both on the read-only socket and over
+ * TLS.
+ */
 
 const folder = fileURLToPath(new URL(".", import.meta.url));
 const read = (name: string): string => readFileSync(`${folder}${name}`, "utf8");
@@ -34,7 +37,7 @@ interface Board {
 }
 
 const queries = readdirSync(`${folder}boards`).flatMap((name) => {
-  const { panels, templating } = JSON.parse(read(`boards/${name}`)) as Board; // As Grafana reads it.
+  const { panels, templating } = JSON.parse(read(`boards/${name}`)) as Board; // Reads the dashboard in Grafana's format.
   const shown = panels.flatMap(({ title, targets }) => targets.map(({ expr }) => [name, title, expr] as const));
   const chosen = templating.list.map(({ name: variable, query }) => {
     return [name, `$${variable}`, query.query.replace(/^label_values\((.+), \w+\)$/, "$1")] as const;
@@ -56,8 +59,8 @@ beforeAll(async () => {
   await once(others, "listening");
   cleanups.push(() => others.close().closeAllConnections());
   port = portOf(others);
-  // With the example's own labels, so that both files are tested together.
-  const { services } = parse(read("compose.yml")) as Compose; // `stack config` checks it.
+  // Uses the labels from compose.yml, so that it is tested together with prometheus.yml.
+  const { services } = parse(read("compose.yml")) as Compose; // `stack config` validates the file.
   relayPort = await freePort();
   const words = (services["skeind"]?.command ?? []).map((word) =>
     word
@@ -96,18 +99,18 @@ afterAll(async () => {
   for (const cleanup of cleanups.reverse()) await cleanup();
 });
 
-test("the stack can be deployed as it is", async () => {
+test("the example stack is valid without changes", async () => {
   const words = ["stack", "config", "--compose-file", `${folder}compose.yml`];
   const { exitCode, stderr } = await skein(words, { host: "unix:///nowhere/skein.sock" });
   expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: "" });
 });
 
-test("each alert is there when something is wrong, and only then", () => {
+test("each alert fires only when its condition holds", () => {
   const printed = execFileSync("promtool", ["test", "rules", `${folder}rules.test.yml`], { encoding: "utf8" });
   expect(printed).toContain("SUCCESS");
 });
 
-test.each(["local", "remote"] as const)("managers and tasks are found, and nothing else: %s", async (access) => {
+test.each(["local", "remote"] as const)("discovers exactly the managers and the labeled tasks: %s", async (access) => {
   expect(await prometheus[access].targets(2)).toEqual([
     { job: "skeind", instance: "m1" },
     { job: "tasks", instance: `127.0.0.1:${port}`, node: "m1", service: "db" },
@@ -118,19 +121,19 @@ test.each(["local", "remote"] as const)("managers and tasks are found, and nothi
     .toMatchObject({ activeAlertmanagers: [{ url: `http://127.0.0.1:${port}/api/v2/alerts` }] });
 });
 
-test("the relay answers with metrics, whatever it is asked for", async () => {
+test("the relay responds with metrics for any request path", async () => {
   await prometheus.local.targets(2);
   expect(await (await fetch(`http://127.0.0.1:${relayPort}/services`)).text()).toMatch(/^# HELP /);
 });
 
-test("every alert in the manual's table has a rule", () => {
+test("every documented alert has a rule", () => {
   const table = /^\| Expression .*/ms.exec(read("../../../docs/guides/monitoring.md"))?.[0] ?? "";
   const meant = [...table.matchAll(/^\| `(.+?)`/gm)].map(([, query = ""]) => query.replaceAll("\\|", "|"));
   expect(meant).not.toEqual([]);
   expect(meant.filter((query) => !read("rules.yml").includes(`expr: ${query}\n`))).toEqual([]);
 });
 
-test.each(queries)("%s, %s: the query finds something", async (_, __, query) => {
+test.each(queries)("%s, %s: the panel's query returns data", async (_, __, query) => {
   const filled = query
     .replace(" or vector(0)", "")
     .replaceAll("$__rate_interval", "1m")
@@ -139,7 +142,7 @@ test.each(queries)("%s, %s: the query finds something", async (_, __, query) => 
   await until({ what: filled, timeoutMs: 20_000 }, async () => (await prometheus.local.count(filled)) > 0);
 });
 
-test("a service of which no task runs can be chosen on its board", async () => {
+test("the service dashboard offers a service that has no running tasks", async () => {
   const [, , query] = queries.find(([, title]) => title === "$service") ?? [];
   await until({ what: "services", timeoutMs: 20_000 }, async () => (await prometheus.local.count(`${query}`)) > 0);
   expect(
@@ -149,7 +152,9 @@ test("a service of which no task runs can be chosen on its board", async () => {
   ).toBe(1);
 });
 
-/** The configuration with the lines that its comment gives for TLS, and with their files. */
+/**
+ * Returns the configuration with the TLS settings from its header comment applied, and writes the files they refer to.
+ */
 async function overTls(endpoint: RemoteEndpoint, text: string): Promise<string> {
   const { folder: secrets } = endpoint.base;
   writeFileSync(`${secrets}/token`, "skein_1\n");
@@ -163,5 +168,5 @@ async function overTls(endpoint: RemoteEndpoint, text: string): Promise<string> 
 }
 
 function portOf(server: Server): number {
-  return (server.address() as AddressInfo).port; // It listens on a port, not on a path.
+  return (server.address() as AddressInfo).port; // The endpoint listens on a TCP port, not on a Unix socket.
 }

@@ -1,5 +1,6 @@
-# The mounted socket is a manager's. Where there is none, such as on a worker, the API is asked over TLS (`skeind --host`), with
-# `skein access grant prometheus --role view --token`, `skein swarm ca`, and instead of each `host`:
+# The mounted socket must belong to a manager. To run Prometheus elsewhere, such as on a worker, use the API over TLS
+# (`skeind --host`). Get the credentials with `skein access grant prometheus --role view --token` and `skein swarm ca`,
+# and replace each `host` with:
 #   host: https://m1:2376
 #   authorization: { credentials_file: /run/secrets/token }
 #   tls_config: { ca_file: /run/secrets/ca.pem }
@@ -9,7 +10,7 @@ global:
 
 rule_files: [rules.yml]
 
-# An Alertmanager is found by its service's label prometheus.job=alertmanager, on the network `monitoring`.
+# Discovers Alertmanagers on the `monitoring` network by the service label prometheus.job=alertmanager.
 alerting:
   alertmanagers:
     - dockerswarm_sd_configs:
@@ -27,7 +28,8 @@ alerting:
           action: keep
 
 scrape_configs:
-  # The managers. Labels that their figures have of their own, such as `node` and `service`, name what the figure is about.
+  # Scrapes the managers. Their own metric labels, such as `node` and `service`, identify the object that a metric
+  # describes.
   - job_name: skeind
     dockerswarm_sd_configs:
       - host: unix:///var/run/docker.sock
@@ -45,13 +47,13 @@ scrape_configs:
       - source_labels: [__meta_dockerswarm_node_hostname]
         target_label: instance
     metric_relabel_configs:
-      # What nodes and tasks use stays one series when another manager leads.
+      # Keeps node and task resource usage in a single series across leader changes.
       - source_labels: [__name__]
         regex: skein_(machine|task)_.*
         target_label: instance
         replacement: leader
 
-  # Tasks of all services that say, by labels under `deploy`, at which port they have figures, and perhaps at which path:
+  # Scrapes the tasks of every service that declares a metrics port, and optionally a path, in its `deploy` labels:
   #   prometheus.port: "9187"
   #   prometheus.path: /stats
   - job_name: tasks

@@ -1,6 +1,6 @@
 # promtool test rules deploy/examples/monitoring/rules.test.yml
 rule_files: [rules.yml]
-# Long steps, because one of the rules waits for a day.
+# The interval is long because one rule fires only after a day.
 evaluation_interval: 5m
 
 tests:
@@ -77,7 +77,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, service: web }
             exp_annotations:
-              summary: "web runs with 1 tasks, fewer than it should"
+              summary: "Service web has fewer running tasks (1) than desired"
               remedy: skein service explain web
 
   - name: a task that starts again and again is noticed, though it runs now and then

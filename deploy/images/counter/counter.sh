@@ -1,9 +1,10 @@
 #!/bin/sh
-# Process 1 of the demo service. It is a shell and not httpd, because process 1 gets only signals that it handles.
+# PID 1 of the demo service. It is a shell rather than httpd, because PID 1 only receives signals for which it has a
+# handler.
 httpd -f -p 80 -h /srv/www &
 server=$!
 
-# Stops accepting connections, waits up to a second for pages that are being sent, then ends.
+# Stops accepting connections, waits up to a second for in-flight responses, then exits.
 finish() {
   kill "$server"
   for _ in 1 2 3 4 5 6 7 8 9 10; do

@@ -6,8 +6,8 @@ client=${REMOTE_ADDR#[}
 client=${client#::ffff:}
 client=${client%]}
 
-# Waits at most three seconds for redis, whether its name does not resolve, it refuses the connection or it does not answer. A lost DNS
-# query is repeated after one second.
+# Waits at most three seconds for Redis, whether DNS fails, the connection is refused or Redis hangs. A lost DNS query
+# is retried after one second.
 pipe=/dev/shm/counter.$$
 mkfifo "$pipe"
 exec 3<>"$pipe" 4<"$pipe" # Opened for reading and writing first, because opening only one end blocks until the other is open.

@@ -3,7 +3,7 @@
 # gzip and SHA-256 work on every RPM distribution, also in FIPS mode.
 %define _binary_payload w6.gzdio
 %define _binary_filedigest_algorithm 8
-# Node.js is shipped as its makers build it, and may be for another architecture than the builder's.
+# Ships the official Node.js binary unmodified. It may be for a different architecture than the build host.
 %define __os_install_post %{nil}
 %define _build_id_links none
 %define debug_package %{nil}
@@ -30,7 +30,7 @@ cp -a "$SKEIN_STAGED/." "%{buildroot}"
 if [ "$1" = 1 ]; then
   systemctl enable --quiet skeind.socket skeind.service || :
 fi
-# Left by a removal that could not remove everything.
+# An incomplete package removal may have left this file.
 rm -f /etc/docker/plugins/skein.json
 if [ -d /run/systemd/system ]; then
   /usr/lib/skein/bin/apply-sysctl
@@ -46,7 +46,8 @@ fi
 
 %preun
 [ "$1" = 0 ] || exit 0
-# The Debian package's script: it protects the quorum, and removes the swarm's containers and networks from this host.
+# Runs the Debian prerm script, which protects the quorum and removes the swarm's containers and networks from this
+# host.
 (
 set -- remove
 %include %{skein_prerm}

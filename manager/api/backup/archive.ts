@@ -23,7 +23,7 @@ export function encrypterFor(
     try {
       encrypter.addRecipient(recipient);
     } catch {
-      // The value is not repeated, because it may be a secret key that was given by mistake.
+      // The error omits the value, because it may be a secret key passed by mistake.
       throw badRequest("invalid recipient: specify an age public key, which starts with age1");
     }
   }
@@ -32,7 +32,7 @@ export function encrypterFor(
       yield Buffer.from(`${JSON.stringify(header)}\n`);
       yield* snapshot;
     };
-    // zlib works on another thread, so the event loop runs between the snapshot's chunks.
+    // zlib compresses on another thread, so the event loop runs between snapshot chunks.
     const gzip = pipeline(Readable.from(plaintext(), { highWaterMark: 1 }), createGzip({ level: 1 }), ignoreError);
     return await encrypter.encrypt(ReadableStream.from<Uint8Array>(gzip));
   };
@@ -40,7 +40,7 @@ export function encrypterFor(
 
 export interface OpenedBackup {
   readonly header: BackupHeader;
-  /** Throws BAD_REQUEST if the file is damaged or truncated, which is certain only at its end. */
+  /** Throws BAD_REQUEST if the file is damaged or truncated. This may not be detected until the end of the stream. */
   readonly snapshot: AsyncIterable<Uint8Array>;
 }
 
@@ -83,7 +83,7 @@ async function* decompressed(compressed: AsyncIterable<Uint8Array>): AsyncGenera
 function parseHeader(line: Buffer): BackupHeader {
   let header: Partial<BackupHeader> | null;
   try {
-    header = JSON.parse(line.toString("utf8")) as Partial<BackupHeader> | null; // Checked below.
+    header = JSON.parse(line.toString("utf8")) as Partial<BackupHeader> | null; // The fields are validated below.
   } catch {
     throw notBackup();
   }

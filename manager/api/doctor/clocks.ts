@@ -4,13 +4,13 @@ import { nameOf, type Report } from "./report.ts";
 
 export interface ClockReading {
   readonly node: Node;
-  /** Ahead of the leader's clock, give or take `errorMs`. */
+  /** The offset from the leader's clock, accurate to within `errorMs`. */
   readonly aheadMs: number;
   readonly errorMs: number;
 }
 
 const toleranceMs = 2_000;
-const remedy = "synchronise it, for example with `timedatectl set-ntp true`";
+const remedy = "synchronize the clock, for example with `timedatectl set-ntp true`";
 
 /** Compares all clocks with the median, because the wrong one may be the leader's. */
 export function judgeClocks(readings: readonly ClockReading[], report: Report): void {

@@ -4,7 +4,7 @@ import type { DoctorReport, DoctorStep, ProbeResult } from "../../../model/netwo
 import { FakeEndpoint } from "../test/fake-endpoint.ts";
 import { sample } from "../test/fake-manager.ts";
 
-/* The command and the leader, with nodes that only pretend to send packets. */
+/* Tests the doctor command and the leader with fake nodes that send no packets. */
 
 let endpoint: FakeEndpoint;
 beforeEach(async () => {
@@ -15,7 +15,7 @@ afterEach(() => endpoint.stop());
 
 interface Behaviour {
   readonly aheadMs?: number;
-  /** Why its data port receives nothing. */
+  /** The failure that the node reports for its data port. */
   readonly failure?: string;
   readonly isFormer?: boolean;
   readonly reply?: unknown;
@@ -42,19 +42,19 @@ function addNode(name: string, { aheadMs = 0, failure, isFormer = false, reply }
 
 const doctor = (...words: readonly string[]) => skein(["doctor", ...words], { host: `unix://${endpoint.socketPath}` });
 
-test("senders with the same finding share a line, and only the nodes that are named take part", async () => {
+test("groups senders with the same finding on one line and tests only the requested nodes", async () => {
   for (const name of ["a", "b"]) addNode(name);
   addNode("c", { failure: "filtered" });
   const { exitCode, stdout } = await doctor();
   expect(exitCode).toBe(2);
   expect(stdout).toMatch(/data-port +FAILED \(2 of 6\)/);
-  expect(stdout).toContain("\nerror: a, b → c: UDP 4789 arrives, but c drops it; open it in c's firewall\n");
+  expect(stdout).toContain("\nerror: a, b → c: UDP 4789 arrives, but c drops it; open the port in c's firewall\n");
   expect(await doctor("--format", "{{.Nodes}}", "a", "b")).toMatchObject({ exitCode: 0, stdout: "2\n" });
 });
 
-test("nodes of a former version are a warning; those that are down or talk nonsense are errors", async () => {
+test("reports a warning for an older node, and an error for a node that is down or sends an invalid response", async () => {
   addNode("old\u001b[2J", { isFormer: true });
-  expect(await doctor()).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/warning: old.*former version/) });
+  expect(await doctor()).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/warning: old.*older version/) });
   addNode("odd", { reply: { results: [{ kind: "constructor" }] } });
   endpoint.manager.put(
     "node",
@@ -73,7 +73,7 @@ test("warns about a low neighbour table limit, and names the fix", async () => {
   expect(await doctor()).toMatchObject({ exitCode: 0, stdout });
 });
 
-test("the leader's clock is named if the others agree with each other", async () => {
+test("blames the leader's clock when the other nodes agree with each other", async () => {
   addNode("leader");
   for (const name of ["a", "b"]) addNode(name, { aheadMs: 630_000 });
   expect((await doctor()).stdout.match(/^error: .*/gm)).toEqual([
@@ -88,20 +88,20 @@ test("each of 1,024 nodes is tested with 31 others, and the report stays short",
   expect(report.Findings).toHaveLength(200);
 });
 
-test("a target that only IPv6 reaches is a warning, with what tasks need for it", async () => {
+test("warns when a target is reachable only over IPv6 and explains what tasks need", async () => {
   addNode("a", { reply: { results: [{ kind: "ipv6Egress", subject: "[fd00::5]:443", failure: "no IPv4" }] } });
   expect(await doctor("--egress", "[fd00::5]:443")).toMatchObject({
     exitCode: 0,
-    stdout: expect.stringMatching(/warning: a.*: the node reaches \[fd00::5\]:443 over IPv6 only.*--ipv6/),
+    stdout: expect.stringMatching(/warning: a.*: the node can reach \[fd00::5\]:443 only over IPv6.*--ipv6/),
   });
 });
 
 test.each([
-  [["--egress", "localhost"], "write HOST:PORT"],
-  [["--egress", "fd00::5:443"], "write HOST:PORT"],
-  [["--egress", "[fd00::x]:443"], "write HOST:PORT"],
-  [["--egress", "localhost:70000"], "write HOST:PORT"],
+  [["--egress", "localhost"], "use HOST:PORT"],
+  [["--egress", "fd00::5:443"], "use HOST:PORT"],
+  [["--egress", "[fd00::x]:443"], "use HOST:PORT"],
+  [["--egress", "localhost:70000"], "use HOST:PORT"],
   [["nobody"], "node nobody not found"],
-])("%j is refused", async (words, error) => {
+])("rejects %j", async (words, error) => {
   expect(await doctor(...words)).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(error) });
 });

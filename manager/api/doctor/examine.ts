@@ -33,7 +33,7 @@ const groupsAtOnce = 16;
 const answerMs = { clock: 5_000, prepare: 15_000, probe: 30_000, finish: 15_000 } as const;
 
 const words = boundedString(1_000);
-const kind = choice(...(Object.keys(probeKinds) as ProbeKind[])); // Object.keys forgets which they are.
+const kind = choice(...(Object.keys(probeKinds) as ProbeKind[])); // The cast is needed because Object.keys loses the key type.
 const result = objectSchema<ProbeResult>(
   { kind, peer: words, subject: words, failure: words },
   { defaults: { kind: "mesh", subject: "" } },
@@ -44,7 +44,7 @@ const reply = objectSchema<{ results: readonly ProbeResult[] }>(
 );
 const time = objectSchema<{ now: number }>({ now: integer }, { defaults: { now: 0 } });
 
-/** Has these nodes test each other. */
+/** Runs connectivity tests between the given nodes. */
 export async function examine(nodes: readonly Node[], options: ExamineOptions): Promise<DoctorReport> {
   const run = new Run(options);
   const groups = groupsOf(
@@ -61,7 +61,7 @@ export async function examine(nodes: readonly Node[], options: ExamineOptions): 
   return run.report.finished({ Nodes: nodes.length, Groups: groups.length });
 }
 
-/** Drawn at random, so that each run tests other pairs. */
+/** Splits the nodes into random groups, so that each run tests different pairs. */
 function groupsOf(nodes: readonly Node[], random: Random): readonly (readonly Node[])[] {
   const count = Math.ceil(nodes.length / doctorGroupMax);
   const drawn = nodes.map((node) => ({ node, lot: random.fraction() })).sort((left, right) => left.lot - right.lot);
@@ -87,7 +87,7 @@ class Run {
     });
   }
 
-  /** Whether the node can take part. If not, the report says why. */
+  /** Whether the node can be tested. If not, the reason is added to the report. */
   admit(node: Node): boolean {
     const questions = this.#options.manager.questionsOf(node.id);
     const { state, message } = node.status;
@@ -98,22 +98,22 @@ class Run {
     }
     const fullDisk = formatFullDiskMessage(node);
     if (fullDisk !== undefined) {
-      const remedy = "free disk space there (see `docker system df`); recovery is automatic";
+      const remedy = "free disk space on the node (see `docker system df`); it recovers automatically";
       this.report.add("node", [node], { cause: `was not tested: ${fullDisk}`, remedy });
       return false;
     }
     for (const { cause, fix } of getDisabledControllers(node))
       this.report.add("node", [node], { cause, remedy: fix, isWarning: true });
     if (questions.knows("doctor")) return true;
-    const cause = "runs a former version of Skein, and was not tested";
-    this.report.add("node", [node], { cause, remedy: "upgrade it", isWarning: true });
+    const cause = "runs an older version of Skein and was not tested";
+    this.report.add("node", [node], { cause, remedy: "upgrade the node", isWarning: true });
     return false;
   }
 
   async test(group: readonly Node[]): Promise<void> {
     const { manager, egress } = this.#options;
     const results = new Map<Node, ProbeResult[]>(group.map((node) => [node, []]));
-    /** A node that fails a step takes no further part, and what others have found about it does not count. */
+    /** A node that fails a step is dropped from the run, and other nodes' results about it are discarded. */
     const onAll = async (work: (node: Node) => Promise<readonly ProbeResult[]>): Promise<void> => {
       const onOne = async ([node, own]: [Node, ProbeResult[]]): Promise<void> => {
         try {
@@ -154,23 +154,23 @@ class Run {
     return readDocument(reply, await this.#ask(node, "doctor", step, answerMs[step.step])).results;
   }
 
-  /** Goes on when the client leaves, so that nodes get to remove what they have prepared. */
+  /** Ignores client disconnects, so that nodes can still clean up their test resources. */
   async #ask({ id }: Node, topic: string, body: unknown, ms: number): Promise<unknown> {
     const questions = this.#options.manager.questionsOf(id);
-    if (questions === undefined) throw new Error("it has lost its connection to the leader");
+    if (questions === undefined) throw new Error("the node lost its connection to the leader");
     return await withTimeout(ms, new AbortController().signal, (signal) => questions.ask(topic, body, signal));
   }
 
   #noteFailure(node: Node, error: unknown): void {
     const isSilent = error instanceof Error && error.name === "TimeoutError";
     const problem = isSilent
-      ? { cause: "does not answer the leader", remedy: this.#howToConnect() }
-      : { cause: `could not be tested: ${getErrorMessage(error)}`, remedy: "see its skeind's log, and try again" };
+      ? { cause: "does not respond to the leader", remedy: this.#howToConnect() }
+      : { cause: `could not be tested: ${getErrorMessage(error)}`, remedy: "check the node's skeind log and try again" };
     this.report.add("node", [node], problem);
   }
 
   #howToConnect(): string {
     const ports = [...new Set(this.#managers.map(({ port }) => port))].join(", ");
-    return `see that skeind runs there and reaches the managers on TCP ${ports}, and what \`docker info\` says there`;
+    return `check that skeind is running on the node and can reach the managers on TCP ${ports}; run \`docker info\` on the node for details`;
   }
 }

@@ -14,7 +14,7 @@ import { nameOf, type Problem, type Report } from "./report.ts";
 type Results = ReadonlyMap<Node, readonly ProbeResult[]>;
 type Pair = readonly [from: Node, to: Node];
 
-/** Turns what the nodes of a group have seen into findings. What only follows from a closed port is left out. */
+/** Converts a group's probe results to findings. Failures that are only a consequence of a closed port are omitted. */
 export function judgeProbes(results: Results, view: View, report: Report): void {
   const isMeshPlain = !isMeshEncrypted(view.cluster());
   const needsDataPort = isMeshPlain || [...view.networks()].some((one) => one.kind === "overlay" && !isEncrypted(one));
@@ -49,12 +49,12 @@ function judgePair(results: Results, pair: Pair, { isMeshPlain, needsDataPort }:
   if (needsDataPort && resultOf("sendData") !== undefined) {
     const limited = data && {
       ...data,
-      cause: `${data.cause}, which only networks without encryption need`,
+      cause: `${data.cause}; only unencrypted networks need this port`,
       isWarning: true,
     };
     report.add("data-port", pair, isMeshPlain ? data : limited);
   }
-  // WireGuard works if one of the two can be reached, so the port is looked at only to explain a failure.
+  // WireGuard works if either peer is reachable, so the port is checked only to explain a failure.
   const wireguard = resultOf("wireguard");
   const broken = problemOf(wireguard, nameOf(pair[1]));
   const closed = broken && portProblem("Encrypted", pair);

@@ -1,7 +1,7 @@
 import { type ProbeKind, type ProbeResult, probeFailures } from "../../../model/network/doctor.ts";
 import type { Problem } from "./report.ts";
 
-/** The cause and the remedy if the probe has failed. `to` names the node that packets were sent to. */
+/** Returns the cause and the fix for a failed probe. `to` is the name of the destination node. */
 export function problemOf(result: ProbeResult | undefined, to = ""): Problem | undefined {
   return result?.failure === undefined ? undefined : wordings[result.kind](result.subject, result.failure, to);
 }
@@ -9,67 +9,69 @@ export function problemOf(result: ProbeResult | undefined, to = ""): Problem | u
 type Wording = (subject: string, failure: string, to: string) => Problem;
 
 const unsent: Wording = (port, failure) => ({
-  cause: `UDP ${port} cannot be sent (${failure})`,
+  cause: `failed to send to UDP ${port} (${failure})`,
   remedy:
     failure === "EPERM"
-      ? "allow it outbound in the sender's firewall"
-      : "see that the sender has a route to the other node's data path address",
+      ? "allow outbound traffic to this port in the sender's firewall"
+      : "check that the sender has a route to the other node's data path address",
 });
 
 const unreceived: Wording = (port, failure, to) =>
   failure === probeFailures.filtered
-    ? { cause: `UDP ${port} arrives, but ${to} drops it`, remedy: `open it in ${to}'s firewall` }
+    ? { cause: `UDP ${port} arrives, but ${to} drops it`, remedy: `open the port in ${to}'s firewall` }
     : {
         cause: `UDP ${port} does not arrive from the sender's address`,
-        remedy: `open it at ${to}'s provider and in the firewalls on the way, and see that none translates addresses`,
+        remedy: `open the port at ${to}'s hosting provider and in any firewall in between, and check that there is no NAT between the nodes`,
       };
 
-const forwarding = "look for rules that drop forwarded packets, in `iptables -S DOCKER-USER` and `nft list ruleset`";
+const forwarding = "check `iptables -S DOCKER-USER` and `nft list ruleset` for rules that drop forwarded packets";
 
 const wordings: Readonly<Record<ProbeKind, Wording>> = {
   manager: (address, failure, to) => ({
     cause: `no TCP connection to ${address} (${failure})`,
-    remedy: `open the port in ${to}'s firewall or its provider's, and see that skeind listens at that address`,
+    remedy: `open the port in ${to}'s firewall or at its hosting provider, and check that skeind listens on that address`,
   }),
   sendData: unsent,
   receiveData: unreceived,
   sendEncrypted: unsent,
   receiveEncrypted: unreceived,
   wireguard: (port, failure) => ({
-    cause: `UDP ${port} arrives, but WireGuard carries nothing (${failure})`,
-    remedy: "see both skeinds' logs, and that no other program has the port",
+    cause: `UDP ${port} arrives, but no traffic passes through WireGuard (${failure})`,
+    remedy: "check the skeind logs on both nodes, and check that no other process is using the port",
   }),
   fullPacket: (mtu, failure) => ({
     cause: `tasks send packets of ${mtu} bytes, but ${failure}`,
-    remedy: "nodes adapt within a few minutes; if this stays, set the MTU of their interfaces to what the path carries",
+    remedy:
+      "nodes adjust their MTU within a few minutes; if the problem persists, set their interface MTU to the path MTU",
   }),
   networkMtu: (network, failure) => ({
     cause: `network ${network} has ${failure}`,
-    remedy: "create it without the option com.docker.network.driver.mtu",
+    remedy: "recreate the network without the com.docker.network.driver.mtu option",
     isWarning: true,
   }),
   resolver: (address, failure) => ({
-    cause: `tasks that publish ports but have no overlay, or have internal ones only, do not reach the resolver at ${address} (${failure})`,
-    remedy: "allow port 53 from the interfaces skg* in the node's firewall",
+    cause: `tasks with published ports and no overlay network (or only internal networks) cannot reach the DNS resolver at ${address} (${failure})`,
+    remedy: "allow port 53 from the skg* interfaces in the node's firewall",
     isWarning: true,
   }),
   nameserver: (servers, failure) => ({
-    cause: `names outside the swarm cannot be resolved with ${servers} (${failure})`,
-    remedy: "name a nameserver that the node reaches in its /etc/resolv.conf",
+    cause: `failed to resolve external DNS names with ${servers} (${failure})`,
+    remedy: "add a reachable nameserver to the node's /etc/resolv.conf",
     isWarning: true,
   }),
   serviceName: (subject, failure) => ({
-    cause: `${subject} cannot be resolved (${failure})`,
-    remedy: "see that the container's own packet rules let it ask, or replace it with `docker service update --force`",
+    cause: `failed to resolve ${subject} (${failure})`,
+    remedy:
+      "check that the container's own firewall rules allow DNS queries, or recreate the container with `docker service update --force`",
   }),
   translation: (_, failure) => ({
-    cause: `virtual IPs are not translated (${failure})`,
-    remedy: "load the kernel's modules nft_nat and nft_chain_nat",
+    cause: `NAT for virtual IPs is not working (${failure})`,
+    remedy: "load the kernel modules nft_nat and nft_chain_nat",
   }),
   virtualIp: (subject, failure) => ({
-    cause: `${subject} is not reached (${failure})`,
+    cause: `${subject} is unreachable (${failure})`,
     remedy:
-      "mend closed ports first; unless the containers filter packets themselves, restart skeind, which writes their rules again",
+      "open any closed ports first; then, unless the containers have their own firewall rules, restart skeind to rewrite their nftables rules",
   }),
   mesh: (_, failure, to) => ({
     cause: `published ports do not reach tasks on ${to} (${failure})`,
@@ -79,11 +81,11 @@ const wordings: Readonly<Record<ProbeKind, Wording>> = {
         : `on ${to}, ${forwarding}; on VMware (vmxnet3), run \`ethtool -K INTERFACE tx-checksum-ip-generic off\` on every node`,
   }),
   hostEgress: (target, failure) => ({
-    cause: `the node itself does not reach ${target} (${failure})`,
-    remedy: "see that the target is up, and check the node's default route, nameservers and outbound firewall",
+    cause: `the node cannot reach ${target} (${failure})`,
+    remedy: "check that the target is up, and check the node's default route, nameservers and outbound firewall",
   }),
   taskEgress: (target, failure) => ({
-    cause: `the node reaches ${target}, but its tasks do not (${failure})`,
+    cause: `the node can reach ${target}, but its tasks cannot (${failure})`,
     remedy: forwarding,
   }),
   neighbourTable: (setting, failure) => ({
@@ -93,12 +95,12 @@ const wordings: Readonly<Record<ProbeKind, Wording>> = {
   }),
   conntrackTable: (setting, failure) => ({
     cause: `${setting} ${failure}`,
-    remedy: "raise it in /etc/sysctl.d/, then run `sysctl --system`",
+    remedy: "raise the limit in /etc/sysctl.d/, then run `sysctl --system`",
     isWarning: true,
   }),
   ipv6Egress: (target, failure) => ({
-    cause: `the node reaches ${target} over IPv6 only (IPv4: ${failure}), which is not tested for tasks`,
-    remedy: "put the services that need it on a network with --ipv6",
+    cause: `the node can reach ${target} only over IPv6 (IPv4: ${failure}); IPv6 egress from tasks was not tested`,
+    remedy: "attach services that need this target to a network created with --ipv6",
     isWarning: true,
   }),
 };

@@ -6,24 +6,27 @@ import { hostnameOf } from "../rows.ts";
 export interface Problem {
   readonly cause: string;
   readonly remedy: string;
-  /** The swarm may work in spite of it. */
+  /** Set if the swarm may still work despite the problem. */
   readonly isWarning?: boolean;
 }
 
-/** For each check and severity, so that one fault of all pairs hides no other. */
+/**
+ * The limit applies per check and severity, so that a fault affecting every pair of nodes does not crowd out other
+ * findings.
+ */
 const findingsMax = 200;
 
 export function nameOf(node: Node): string {
   return hostnameOf(node) || node.id;
 }
 
-/** Counts the tests of a run, and keeps what they find. */
+/** Collects the test counts and findings of a doctor run. */
 export class Report {
   readonly #counts = new Map<`${DoctorCheck} ${Finding["Severity"] | "passed"}`, number>();
   readonly #findings: Finding[] = [];
   #omitted = 0;
 
-  /** Adds one test of a node or a pair, which has passed if there is no problem. */
+  /** Records one test of a node or a pair of nodes. The test passed if `problem` is undefined. */
   add(Check: DoctorCheck, [from, to]: readonly [Node, (Node | undefined)?], problem: Problem | undefined): void {
     const Severity = problem?.isWarning === true ? "warning" : "error";
     const key = `${Check} ${problem === undefined ? "passed" : Severity}` as const;

@@ -16,9 +16,9 @@ const body = objectSchema<{ Nodes?: readonly string[]; Egress?: string }>(
   { defaults: {} },
 );
 
-/** `POST /skein/v1/doctor`: has the nodes test their network, and tells what is wrong. */
+/** `POST /skein/v1/doctor`: runs network tests on the nodes and reports the problems found. */
 export function doctorRoutes(clock: Clock, random: Random): readonly ClusterRoute[] {
-  // Runs take turns, because a node is prepared for one at a time.
+  // Runs are serialized, because a node can take part in only one run at a time.
   let last: Promise<unknown> = Promise.resolve();
   const handle = async (manager: ManagerPort, call: Call): Promise<Answer> => {
     const { Nodes = [], Egress } = call.body.length === 0 ? {} : readDocument(body, readJson(call));
@@ -26,14 +26,14 @@ export function doctorRoutes(clock: Clock, random: Random): readonly ClusterRout
     const nodes = chosenNodes(manager.view(), Nodes);
     const { examine } = await import("./examine.ts");
     const report = last.then(() => examine(nodes, { manager, egress, clock, random, signal: call.signal }));
-    last = report.catch(() => undefined); // Its own caller is told.
+    last = report.catch(() => undefined); // The error reaches this run's caller through `report`.
     return json(200, await report);
   };
-  // A large swarm takes longer than other requests may. Each step has its own time limit.
+  // Exempt from the request timeout, because a large swarm takes longer. Each step has its own timeout.
   return [{ method: "POST", path: "/skein/v1/doctor", streams: true, handle }];
 }
 
-/** A single node needs others to be tested with. */
+/** If only one node is requested, the managers are added as its test peers. */
 function chosenNodes(view: View, names: readonly string[]): readonly Node[] {
   const ids = new Set(names.map((name) => findNode(view, name).id));
   return [...view.nodes()].filter(({ id, manager }) => ids.size === 0 || ids.has(id) || (ids.size === 1 && manager));
@@ -42,6 +42,6 @@ function chosenNodes(view: View, names: readonly string[]): readonly Node[] {
 function destinationOf(given: string): Destination {
   const { host, port = 0 } = splitHostPort(given);
   if ((/^[\w.-]{1,253}$/.test(host) || isIpAddress(host)) && port >= 1 && port <= 65_535) return { host, port };
-  const reason = `invalid Egress ${JSON.stringify(given)}: write HOST:PORT, with a name, an IPv4 address, or an IPv6 address in brackets`;
+  const reason = `invalid Egress ${JSON.stringify(given)}: use HOST:PORT, where HOST is a DNS name, an IPv4 address, or an IPv6 address in brackets`;
   throw new SkeinError("BAD_REQUEST", { reason });
 }

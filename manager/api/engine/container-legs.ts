@@ -13,13 +13,13 @@ export type Document = Readonly<Record<string, unknown>>;
 /** A container's connection to one of its engine's networks. */
 export interface Leg {
   readonly network: string;
-  /** EndpointSettings, as the Docker API has them. */
+  /** The EndpointSettings object of the Docker API. */
   readonly endpoint: Document;
 }
 
 /**
- * The networks in the body of a "create container" request, the main one first. Empty if the container has no network
- * of its own. Throws BAD_REQUEST for more networks than a container may have.
+ * Returns the networks in a container create request, primary network first. Empty if the container has no network
+ * namespace of its own. Throws BAD_REQUEST if there are too many.
  */
 export function legsOf(body: Document): readonly Leg[] {
   const mode = textOf(memberOf(body["HostConfig"], "NetworkMode"));
@@ -27,11 +27,12 @@ export function legsOf(body: Document): readonly Leg[] {
   const endpoints = objectOf(memberOf(body["NetworkingConfig"], "EndpointsConfig"));
   const isNamed = mode !== "" && mode !== "default";
   const names = new Set([...(isNamed ? [mode] : []), ...Object.keys(endpoints)]);
-  if (names.size > limits.networksMax) throw refuse(`a container can be on at most ${limits.networksMax} networks`);
+  if (names.size > limits.networksMax)
+    throw refuse(`a container can be connected to at most ${limits.networksMax} networks`);
   return [...names].map((network) => ({ network, endpoint: objectOf(endpoints[network]) }));
 }
 
-/** The body with this network alone, for engines that accept only one when a container is created. */
+/** Returns the body with only this network, for engines that accept a single network at container creation. */
 export function withFirstLeg(body: Document, { network, endpoint }: Leg): Document {
   return {
     ...body,
@@ -41,14 +42,14 @@ export function withFirstLeg(body: Document, { network, endpoint }: Leg): Docume
 }
 
 /**
- * What a container requests from a network of the swarm: its names, under which it is found as on an engine's network,
- * and perhaps an address and driver options.
+ * Builds a container's attachment request for a swarm network: its DNS names, as on an engine network, and optionally
+ * an address and driver options.
  */
 export function attachmentOf({ endpoint }: Leg, containerName: string | null): Omit<NetworkAttachmentConfig, "Target"> {
   const Address = textOf(memberOf(endpoint["IPAMConfig"], "IPv4Address"));
   const Aliases = [containerName ?? "", ...listOf(endpoint["Aliases"]).map(textOf)].filter((name) => name !== "");
   const IPv6Address = textOf(memberOf(endpoint["IPAMConfig"], "IPv6Address"));
-  // Programs that copy a container send Skein's own options too, with the other container's mesh address.
+  // Tools that clone a container also send Skein's internal options, which hold the original container's mesh address.
   const options = Object.entries(objectOf(endpoint["DriverOpts"])).filter(([key]) => !key.startsWith("skein."));
   const addresses = { ...(Address !== "" && { Address }), ...(IPv6Address !== "" && { IPv6Address }) };
   const request = JSON.stringify({ Aliases: listOf(endpoint["Aliases"]).map(textOf), ...addresses });
@@ -62,7 +63,9 @@ export function attachmentOf({ endpoint }: Leg, containerName: string | null): O
   };
 }
 
-/** Like `attachmentOf`, for a connection that exists. Its address is requested only if the user chose that address. */
+/**
+ * Like `toAttachmentRequest`, but for an existing connection. Requests the current address only if the user chose it.
+ */
 export function originalRequestOf(leg: Leg, containerName: string): Omit<NetworkAttachmentConfig, "Target"> {
   const request = parseLabel(memberOf(leg.endpoint["DriverOpts"], requestOption));
   if (request === undefined) return attachmentOf(leg, containerName);
@@ -74,8 +77,8 @@ export function originalRequestOf(leg: Leg, containerName: string): Omit<Network
 }
 
 /**
- * All connections of a container with this attachment to the swarm. `isOurs` tells which of the wanted networks are the
- * swarm's.
+ * Returns all endpoints of a container with this swarm attachment. `isSwarmNetwork` selects the requested networks that
+ * belong to the swarm.
  */
 export function legsWith(
   wanted: readonly Leg[],
@@ -84,16 +87,20 @@ export function legsWith(
 ): readonly Leg[] {
   const given = networking.attachments.map((one) => legAsAsked(one, wanted.filter(isOurs)));
   if (wanted.every(isOurs)) return given;
-  // Here a network of the engine already leads outside and publishes the ports, so Skein's only lead to its DNS server.
+  // An engine network already provides the default route and publishes the ports, so Skein's networks must not set a
+  // default route.
   const aside = given.map(({ network, endpoint }): Leg => {
     const DriverOpts = { ...objectOf(endpoint["DriverOpts"]), [defaultRouteOption]: "false" };
     return { network, endpoint: { ...endpoint, DriverOpts } };
   });
   const legs = wanted.map((leg) => (isOurs(leg) ? (aside.shift() ?? leg) : leg));
-  return [...legs, ...aside]; // What is left is the gateway network, if there is one.
+  return [...legs, ...aside]; // The remaining endpoint, if any, is on the gateway network.
 }
 
-/** A driver of the engine also gets what the user has set for it. On an overlay, the MAC follows from the address. */
+/**
+ * Engine-local drivers also get the user's endpoint settings. On an overlay network, the MAC address is derived from
+ * the IP address.
+ */
 function legAsAsked(attachment: EngineAttachment, wanted: readonly Leg[]): Leg {
   const leg = legAt(attachment);
   const { name, driver, labels } = attachment.network;
@@ -105,7 +112,7 @@ function legAsAsked(attachment: EngineAttachment, wanted: readonly Leg[]): Leg {
   return { ...leg, endpoint: { Links, MacAddress, GwPriority, ...leg.endpoint } };
 }
 
-/** The connections without the one to the gateway network, for a container that needs neither names nor ports from it. */
+/** Drops the gateway network, for a container that needs it for neither DNS nor published ports. */
 export function withoutGateway(networking: ContainerNetworking): ContainerNetworking {
   return {
     ...networking,

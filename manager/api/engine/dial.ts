@@ -1,14 +1,14 @@
 import { connect, type Socket } from "node:net";
 
-/** For tests: a client's connection, and the text that it has received. */
+/** A raw client connection for tests, which records the text that it receives. */
 export interface Dialled extends Socket {
   text(): string;
-  /** Resolves when the text has arrived; the test's own time limit bounds it. */
+  /** Resolves when the text has been received. Only the test's timeout limits the wait. */
   until(text: string): Promise<void>;
   readonly ended: Promise<void>;
 }
 
-/** Connects and sends `first`. The client's side stays open until the server ends the connection, or the test does. */
+/** Connects and sends `first`. The client side stays open until the server or the test closes the connection. */
 export async function dial(path: string, first: string): Promise<Dialled> {
   const socket = connect({ path, allowHalfOpen: true });
   let received = "";

@@ -14,7 +14,7 @@ afterEach(async () => {
   rmSync(folder, { recursive: true });
 });
 
-/** An engine that speaks the versions from `MinAPIVersion` to `ApiVersion`. */
+/** Starts a fake engine that supports API versions from `MinAPIVersion` to `ApiVersion`. */
 async function engineWith(versions: { readonly ApiVersion: string; readonly MinAPIVersion?: string }): Promise<Engine> {
   server = createServer((_, response) => response.end(JSON.stringify(versions)));
   folder = mkdtempSync(join(tmpdir(), "skein-versions-"));
@@ -32,7 +32,7 @@ test.each([
   ["/v1.55/images/json", "/v1.52/images/json"],
   [`/v1.41/volumes/prune?filters=${encodeURIComponent('{"label":["a"]}')}`, `/v1.44/volumes/prune?filters=${all}`],
   ["/v1.42/volumes/prune", "/v1.44/volumes/prune"],
-])("an engine with API 1.44 to 1.52 is asked for %s as %s", async (url, asked) => {
+])("rewrites %s to %s for an engine with API 1.44 to 1.52", async (url, asked) => {
   const engine = await engineWith({ ApiVersion: "1.52", MinAPIVersion: "1.44" });
   expect(await engine.pathFor(url)).toBe(asked);
 });
@@ -41,12 +41,12 @@ test.each([
   ["/v1.50/images/json", "/v1.41/images/json"],
   ["/v1.24/volumes/prune", "/v1.24/volumes/prune"],
   ["/images/json", "/images/json"],
-])("an engine with API 1.12 to 1.41 is asked for %s as %s", async (url, asked) => {
+])("rewrites %s to %s for an engine with API 1.12 to 1.41", async (url, asked) => {
   const engine = await engineWith({ ApiVersion: "1.41", MinAPIVersion: "1.12" });
   expect(await engine.pathFor(url)).toBe(asked);
 });
 
-test("a request without a version has Skein's newest version when the engine is newer", async () => {
+test("uses Skein's newest API version for an unversioned request when the engine is newer", async () => {
   const engine = await engineWith({ ApiVersion: "1.60", MinAPIVersion: "1.44" });
   expect(await engine.pathFor("/images/json")).toBe("/v1.55/images/json");
 });

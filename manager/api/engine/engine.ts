@@ -12,29 +12,30 @@ import { minorMax } from "../http/api-version.ts";
 import { inNewerWords } from "./newer-engine.ts";
 import { inOlderWords } from "./older-engine.ts";
 
-/** A Docker Engine, this node's or another's, as the API uses it. */
+/** A client for the Docker Engine of this node or of another node. */
 export interface Engine {
   /** A raw connection, for callers that write HTTP themselves. It emits "connect" when the engine is reached. */
   connect(): Duplex;
-  /** A request on a connection of its own, to be sent by the caller. */
+  /** Creates a request on a new connection. The caller must send it. */
   request(options: RequestOptions): ClientRequest;
-  /** A GET of a short JSON document. Throws UNAVAILABLE when the engine does not answer. */
+  /** Fetches a short JSON document. Throws UNAVAILABLE if the engine does not respond. */
   get(
     path: string,
     signal: AbortSignal,
   ): Promise<{ readonly status: number; readonly value: unknown; readonly headers: Headers }>;
-  /** Passes a call on as it came, and returns the engine's answer; a stream stays one. */
+  /** Proxies a call unchanged and returns the engine's response without buffering it. */
   relay(call: Pick<Call, "method" | "url" | "headers" | "body" | "signal">, url?: string): Promise<Answer>;
   /**
-   * The path with an API version that this engine speaks. Throws BAD_REQUEST if the engine would ignore a parameter.
+   * Rewrites the path to an API version that this engine supports. Throws BAD_REQUEST if the engine would ignore a
+   * parameter.
    */
   pathFor(url: string): Promise<string>;
-  /** The newest API version of the engine is 1.<minor>. Throws UNAVAILABLE when the engine does not answer. */
+  /** Returns the minor number of the engine's newest API version. Throws UNAVAILABLE if the engine does not respond. */
   minor(): Promise<number>;
 }
 type Headers = Readonly<Record<string, string>>;
 
-/** The minor versions of the API that an engine speaks. */
+/** The range of minor API versions that an engine supports. */
 interface Versions {
   readonly newest: number;
   readonly oldest: number;
@@ -62,8 +63,8 @@ export function createEngine(connect: () => Duplex): Engine {
     };
   };
   const versions = (): Promise<Versions> => {
-    // The version is asked for again after a while: the engine may have been upgraded, and failures on raw connections
-    // do not show that here.
+    // The cached versions expire, because the engine may have been upgraded and failures on raw connections do not
+    // reset the cache.
     if (performance.now() > knownUntil) known = undefined;
     if (known === undefined) knownUntil = performance.now() + versionMs;
     known ??= askVersions();
@@ -75,7 +76,7 @@ export function createEngine(connect: () => Duplex): Engine {
   const pathFor = async (url: string): Promise<string> => {
     const match = /^\/v1\.(\d+)(?=[/?]|$)/.exec(url);
     const { newest, oldest } = await versions();
-    // Without a version the newest one is meant: Skein's, whatever the engine has beyond it.
+    // An unversioned request means Skein's newest version, even if the engine supports a newer version.
     if (match === null) return newest > minorMax ? `/v1.${minorMax}${url}` : url;
     const asked = Number(match[1]);
     const rest = url.slice(match[0].length);
@@ -94,7 +95,7 @@ export function createEngine(connect: () => Duplex): Engine {
     },
     async relay(call, url = call.url) {
       const path = await pathFor(url);
-      // The length is set again, because the body may have been changed since the client sent it.
+      // Recomputes Content-Length, because the body may have been rewritten.
       const { "content-length": _, ...rest } = endToEnd(call.headers);
       const headers = { ...rest, ...(call.body.length > 0 && { "content-length": String(call.body.length) }) };
       const reply = await send({ method: call.method, path, headers, body: call.body, signal: call.signal });
@@ -104,8 +105,7 @@ export function createEngine(connect: () => Duplex): Engine {
 }
 
 /**
- * Opens one connection for each request: the engine may be restarted at any time, and a local connect costs next to
- * nothing.
+ * Opens a new connection for each request, because the engine may restart at any time and local connections are cheap.
  */
 class OneEach extends Agent {
   readonly #connect: () => Duplex;
@@ -121,8 +121,8 @@ class OneEach extends Agent {
 }
 
 export function unreachableEngine(error: unknown): SkeinError {
-  if (error instanceof SkeinError) return error; // From another node's engine; it names that node.
-  const reason = `the Docker Engine of this node does not answer: ${getErrorMessage(error)}`;
+  if (error instanceof SkeinError) return error; // This error comes from another node's engine and already names that node.
+  const reason = `the Docker Engine on this node is not responding: ${getErrorMessage(error)}`;
   return new SkeinError("UNAVAILABLE", { reason }, error);
 }
 
@@ -144,14 +144,14 @@ function exchange(request: Engine["request"], { method, path, headers, body, sig
 }
 
 /**
- * With "Connection: close", the engine may close between Node's last two writes, which fails a call that was answered
- * already. So this side closes the connection.
+ * With "Connection: close", the engine may close the socket between Node's last two writes, which fails a call that
+ * already has a response. So Skein closes the connection itself.
  */
 export const closedByUs = { Connection: "keep-alive" } as const;
 
 async function textOf(reply: IncomingMessage): Promise<string> {
   const parts: Buffer[] = [];
-  // A message without encoding yields bytes.
+  // The chunks are bytes because no encoding is set.
   for await (const part of reply) parts.push(Buffer.from(part as Uint8Array));
   return Buffer.concat(parts).toString("utf8");
 }
@@ -160,7 +160,7 @@ function jsonOf(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    return text; // `/_ping` answers plain text.
+    return text; // `/_ping` returns plain text.
   }
 }
 
@@ -190,7 +190,7 @@ export function isHopByHop(name: string): boolean {
   return hopByHop.has(name.toLowerCase());
 }
 
-/** Headers that are meant for the other end, in lower case, with one value each. */
+/** Returns the end-to-end headers, with lowercase names and a single value each. */
 export function endToEnd(
   headers: Readonly<Record<string, string | readonly string[] | undefined>>,
 ): Record<string, string> {

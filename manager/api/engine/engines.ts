@@ -10,19 +10,19 @@ import { pattern, plainUrl, type Target } from "./target.ts";
 import { VisibleObjects } from "./visible-objects.ts";
 
 /**
- * How many exec sessions are remembered. Each is used three or four times, within moments unless it is an interactive
- * shell.
+ * The number of exec sessions to cache. Each is used three or four times in quick succession, unless it is an
+ * interactive shell.
  */
 const sessionsMax = 1_000;
 
 /**
- * Finds the engine of a container: this node's or, on a manager, that of the node which runs the container for the
- * swarm. So `docker exec`, `logs`, `cp` and all others work for every task, whichever manager is asked.
+ * Finds the engine that has a container: the local engine or, on a manager, the engine of the node that runs the task.
+ * This makes `docker exec`, `logs`, `cp` and similar commands work for every task from any manager.
  */
 export class Engines {
   readonly #here: Omit<Here, "engines">;
   readonly #others = new Map<NodeId, Engine>();
-  /** The nodes of the exec sessions that were created through this node, the most recently used last. */
+  /** Maps exec sessions created through this node to their nodes, in least recently used order. */
   readonly #sessions = new Map<string, NodeId>();
 
   constructor(here: Omit<Here, "engines">) {
@@ -30,15 +30,15 @@ export class Engines {
   }
 
   /**
-   * Throws UNAVAILABLE when this node's engine does not answer, and NOT_FOUND or FORBIDDEN for a container that the
-   * caller may not see or use.
+   * Throws UNAVAILABLE if the local engine does not respond, and NOT_FOUND or FORBIDDEN if the caller may not see or
+   * use the container.
    */
   async targetOf(url: string, caller: Caller, signal: AbortSignal): Promise<Target> {
     if (caller.role === "admin") return await this.#targetOf(url, signal);
     return await limitedTarget(await this.#targetOf(plainUrl(url), signal), this.#objectsOf(caller), signal);
   }
 
-  /** This node's engine as the caller may use it. */
+  /** Returns the local engine, restricted to the caller's permissions. */
   ownFor(caller: Caller): Engine {
     const { engine } = this.#here;
     return caller.role === "admin" ? engine : limitedEngine(engine, this.#objectsOf(caller));
@@ -65,13 +65,13 @@ export class Engines {
     const found = await attemptCluster(this.#here, callFor(path, signal));
     const [nodeId, id] = [memberOf(found.value, "NodeID") as NodeId, textOf(memberOf(found.value, "ID"))];
     if (found.refusal !== undefined) throw found.refusal;
-    if (found.status !== 200) return own; // The managers do not know it either: this node's engine answers 404.
+    if (found.status !== 200) return own; // The managers cannot find the container either, so let the local engine return 404.
     const named = { engine: own.engine, url: `${version}/containers/${id}${rest}` };
-    // The container is on this node after all, under a name that its engine does not know.
+    // The container may be local after all, if the client used a name that the engine does not recognize.
     return nodeId === this.#here.node.state().nodeId ? named : { ...named, engine: this.#engineOf(nodeId), nodeId };
   }
 
-  /** Remembers the node of an exec session that is in use. */
+  /** Records the node of an exec session and marks the session as recently used. */
   remember(session: string, nodeId: NodeId): void {
     this.#sessions.delete(session);
     const [oldest] = this.#sessions.keys();

@@ -1,15 +1,15 @@
-/** Changes a member of an object while it is parsed; its own members have been changed already. */
+/** Transforms a field during parsing. Nested fields are transformed first. */
 type Change = (key: string, value: unknown) => unknown;
 
 /**
- * Parses an engine's JSON. Numbers beyond 2^53 stay as they are written, so that `JSON.stringify` gives them back:
- * Docker's clients read them as 64 bits.
+ * Parses an engine's JSON. Integers above 2^53 are kept as raw text so that `JSON.stringify` restores them exactly,
+ * because Docker clients read them as 64-bit integers.
  */
 export function parseExact(text: string, change: Change = (_, value) => value): unknown {
   const revive = (key: string, value: unknown, { source = "" }: { readonly source?: string }): unknown =>
     typeof value === "number" && !Number.isSafeInteger(value) ? rawJson(source) : change(key, value);
-  return JSON.parse(text, revive as Change); // TypeScript's library does not know the third argument.
+  return JSON.parse(text, revive as Change); // TypeScript's type definitions lack the reviver's third argument.
 }
 
-/** Part of the language, but not yet of TypeScript's library. */
+/** JSON.rawJSON is standard JavaScript, but is missing from TypeScript's type definitions. */
 const { rawJSON: rawJson } = JSON as unknown as { readonly rawJSON: (text: string) => unknown };

@@ -33,7 +33,7 @@ beforeEach(async () => {
 });
 afterEach(() => endpoint.stop());
 
-/** A container with the service's spec; its labels say what the service wants them to say. */
+/** Adds a container with the service's spec. The service controls the container's labels. */
 function addTask(name: string, Labels: Readonly<Record<string, string>>, more: Partial<ContainerSpec> = {}): void {
   const spec = sample.spec(name, { Labels });
   const { TaskTemplate } = spec;
@@ -52,52 +52,61 @@ function exec(container: string, body: object = { Cmd: ["sh"] }): Promise<Reply>
   return endpoint.post(`/v1.41/containers/${container}/exec`, body);
 }
 
-describe("programs run", () => {
+describe("exec", () => {
   beforeEach(() => {
     endpoint.caller = ofShop;
   });
 
-  test("in containers of the caller's stacks, whatever labels others have", async () => {
+  test("is allowed only in containers of the caller's stacks, regardless of container labels", async () => {
     expect(await exec("web")).toMatchObject({ status: 201, value: { Id: "made" } });
     for (const name of ["db", "hand", "nobody"]) {
       expect(await exec(name)).toMatchObject({ status: 404, value: { message: `container ${name} not found` } });
     }
   });
 
-  test.each(["Privileged", "privileged", "PRIVILEGED"])("never with root on the node: %s", async (field) => {
-    const reply = await exec("web", { Cmd: ["sh"], [field]: true });
-    expect(reply).toMatchObject({ status: 403, value: { message: expect.stringContaining("needs the role admin") } });
-    expect(endpoint.engine.requests.filter((line) => line.startsWith("POST"))).toEqual([]);
-  });
+  test.each(["Privileged", "privileged", "PRIVILEGED"])(
+    "is denied when it would give root access to the node: %s",
+    async (field) => {
+      const reply = await exec("web", { Cmd: ["sh"], [field]: true });
+      expect(reply).toMatchObject({
+        status: 403,
+        value: { message: expect.stringContaining("requires the admin role") },
+      });
+      expect(endpoint.engine.requests.filter((line) => line.startsWith("POST"))).toEqual([]);
+    },
+  );
 
-  test.each(["exec", "archive?path=/", "export"])("nowhere that leads to the node: %s", async (what) => {
-    addTask("agent", inShop, { Mounts: [{ Type: "bind", Source: "/", Target: "/host" }] });
-    const method = what === "exec" ? "POST" : "GET";
-    const json = { "content-type": "application/json" };
-    const ask = () =>
-      endpoint.send(method, `/v1.41/containers/agent/${what}`, method === "POST" ? {} : undefined, json);
-    expect(await ask()).toMatchObject({
-      status: 403,
-      value: { message: expect.stringContaining("lacks the right to use a mount of / of the host") },
-    });
-    endpoint.caller = { ...ofShop, privileged: true };
-    expect((await ask()).status).toBeLessThan(300);
-  });
+  test.each(["exec", "archive?path=/", "export"])(
+    "is denied in a container with access to the host: %s",
+    async (what) => {
+      addTask("agent", inShop, { Mounts: [{ Type: "bind", Source: "/", Target: "/host" }] });
+      const method = what === "exec" ? "POST" : "GET";
+      const json = { "content-type": "application/json" };
+      const ask = () =>
+        endpoint.send(method, `/v1.41/containers/agent/${what}`, method === "POST" ? {} : undefined, json);
+      expect(await ask()).toMatchObject({
+        status: 403,
+        value: { message: expect.stringContaining("lacks permission to use a bind mount of / from the host") },
+      });
+      endpoint.caller = { ...ofShop, privileged: true };
+      expect((await ask()).status).toBeLessThan(300);
+    },
+  );
 
-  test("not in containers that were started by hand", async () => {
+  test("is denied in standalone containers", async () => {
     endpoint.caller = { name: "ci", role: "deploy" };
     expect(await exec("hand")).toMatchObject({ status: 403 });
     expect((await endpoint.get("/v1.41/containers/hand/logs?stdout=1")).status).toBe(200);
   });
 
-  test("and their sessions belong to whoever may do so", async () => {
+  test("sessions are accessible only to callers who may exec in the container", async () => {
     const idOf = (name: string) => containers.get(name)?.Id;
     expect((await endpoint.post(`/v1.41/exec/${idOf("web")}-1/resize?h=1&w=1`, {})).status).toBe(200);
     expect((await endpoint.post(`/v1.41/exec/${idOf("db")}-1/resize?h=1&w=1`, {})).status).toBe(404);
     expect((await endpoint.post(`/v1.41/exec/${idOf("web")}-root/resize?h=1&w=1`, {})).status).toBe(403);
   });
 
-  test("with their input and output", async () => {
+  test("streams input and output", async () => {
     const socket = connect(endpoint.socketPath);
     const head = `POST /v1.41/exec/${containers.get("web")?.Id}-1/start HTTP/1.1\r\nHost: docker\r\n`;
     socket.write(`${head}Connection: Upgrade\r\nUpgrade: tcp\r\nContent-Length: 2\r\n\r\n{}`);
@@ -106,12 +115,12 @@ describe("programs run", () => {
   });
 });
 
-describe("whoever only looks", () => {
+describe("a read-only user", () => {
   beforeEach(() => {
     endpoint.caller = viewer;
   });
 
-  test("sees containers without values, and all numbers as they are", async () => {
+  test("sees containers with sensitive values redacted and large numbers intact", async () => {
     const Ulimits = [{ Name: "nofile", Hard: 1 }];
     const found = { Id: "b0".repeat(32), Config: { Env: ["KEY=a=b\nc", "EMPTY="] }, HostConfig: { Ulimits } };
     containers.set("big", found);
@@ -125,24 +134,24 @@ describe("whoever only looks", () => {
     ["?ps_args=aux", 200],
     ["?ps_args=auxe", 403],
     ["?ps_args=e", 403],
-  ])("sees processes, and not their environment: %s", async (query, status) => {
+  ])("sees processes but not their environment: %s", async (query, status) => {
     expect((await endpoint.get(`/v1.41/containers/web/top${query}`)).status).toBe(status);
   });
 
-  test("gets nothing past Skein by asking for another protocol", async () => {
+  test("cannot bypass filtering with a protocol upgrade", async () => {
     const socket = connect(endpoint.socketPath);
     socket.end("GET /v1.41/volumes HTTP/1.1\r\nHost: docker\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n");
-    expect(await text(socket)).toMatch(/^HTTP\/1\.1 400 [\s\S]*cannot go on in another protocol/);
+    expect(await text(socket)).toMatch(/^HTTP\/1\.1 400 [\s\S]*does not support a protocol upgrade/);
     expect(endpoint.engine.requests.filter((line) => line.startsWith("UPGRADE"))).toEqual([]);
   });
 
-  test("makes no networks on the node, nor does a deployer", async () => {
+  test("cannot create local networks, and neither can a deployer", async () => {
     for (const caller of [ofShop, { name: "ci", role: "deploy" } as const]) {
       endpoint.caller = caller;
       const reply = await endpoint.post("/v1.41/networks/create", { Name: "shop_local", Driver: "bridge" });
       expect(reply).toMatchObject({
         status: 403,
-        value: { message: expect.stringContaining("on a node's own engine needs the role admin") },
+        value: { message: expect.stringContaining("on a node's Docker Engine requires the admin role") },
       });
     }
   });
@@ -156,7 +165,7 @@ test.each([
   "/containers/db/%6cogs",
   "/v1.41/containers/db/json",
   "/v01.41/containers/%64b/json",
-])("however a path is written, it is the same container: %s", async (path) => {
+])("applies the same permissions to any spelling of a container path: %s", async (path) => {
   endpoint.caller = ofShop;
   expect(await endpoint.get(`${path}?stdout=1`)).toMatchObject({
     status: 404,
@@ -165,7 +174,7 @@ test.each([
   expect((await endpoint.get(`${path.replace(/db|%64b/, "web")}?stdout=1`)).status).toBe(200);
 });
 
-test("a path that leads elsewhere is not followed", async () => {
+test("rejects path traversal", async () => {
   endpoint.caller = ofShop;
   for (const path of ["/distribution/a/../../containers/db/json", "/distribution/a%2f..%2f../containers/db/json"]) {
     expect((await endpoint.get(path)).status).toBe(403);
@@ -173,7 +182,7 @@ test("a path that leads elsewhere is not followed", async () => {
   expect(endpoint.engine.requests.filter((line) => line.includes("db"))).toEqual([]);
 });
 
-test("a limit counts the caller's own containers, running or not", async () => {
+test("applies the list limit to the caller's own containers, including stopped containers", async () => {
   endpoint.caller = ofShop;
   const listed = [...containers.values()].reverse().map(({ Id, Config }) => ({ Id, ...Config }));
   const asked: string[] = [];
@@ -188,7 +197,7 @@ test("a limit counts the caller's own containers, running or not", async () => {
   expect((await endpoint.get(`/v1.41/containers/json?filters=${filters}`)).status).toBe(403);
 });
 
-test("a stream is cut to what the caller may see, line by line", async () => {
+test("filters a stream line by line to the objects that the caller may see", async () => {
   endpoint.caller = ofShop;
   const event = (name: string, timeNano: number) => {
     const Attributes = { "com.docker.swarm.task.id": `${name}task`, name };

@@ -28,15 +28,15 @@ import {
 import type { VisibleObjects } from "./visible-objects.ts";
 
 /**
- * The engine as a caller with limited rights sees it: without other stacks' objects and, for those who only look,
- * without values. What is not listed here is refused, whoever asks for it on the caller's behalf.
+ * Wraps an engine for a non-admin caller. Hides other stacks' objects, and redacts sensitive values for read-only
+ * users. Requests that are not in `routes` are denied, even if Skein makes them on the caller's behalf.
  */
 export function limitedEngine(engine: Engine, objects: VisibleObjects): Engine {
   const relay = async (call: Sent, asked = call.url): Promise<Answer> => {
     const url = plainUrl(asked);
     const { path } = splitVersion(splitUrl(url).path);
     const found = routes.find(({ pattern }) => pattern.test(`${call.method} ${path}`));
-    const isElsewhere = /\/\.{1,2}(?:\/|$)/.test(decodeURIComponent(path)); // As in "/images/../containers/web/json".
+    const isElsewhere = /\/\.{1,2}(?:\/|$)/.test(decodeURIComponent(path)); // Detects path traversal such as "/images/../containers/web/json".
     if (found === undefined || isElsewhere) throw refusal(objects, call.method, path);
     const ask = async (other: string): Promise<unknown> => (await engine.get(other, call.signal)).value;
     const whole = { ...call, headers: withoutEncoding(call.headers) };
@@ -52,7 +52,7 @@ export function limitedEngine(engine: Engine, objects: VisibleObjects): Engine {
     return shown(answer, path, objects.isPartial ? await found.show(value, objects, ask) : value);
   };
   return {
-    // Raw connections are for requests that `limitedTarget` has admitted.
+    // Raw connections are used only for requests that `restrictTarget` has authorized.
     ...engine,
     relay,
     async get(path, signal) {
@@ -68,7 +68,7 @@ type Sent = Pick<Call, "method" | "url" | "headers" | "body" | "signal">;
 
 interface Route {
   readonly pattern: RegExp;
-  /** For an answer that may have what the caller must not see. */
+  /** Filters a response that may contain data that the caller must not see. */
   readonly show?: Show;
 }
 
@@ -82,7 +82,7 @@ const routes: readonly Route[] = [
   { pattern: /^GET \/events$/ },
   { pattern: /^GET \/containers\/json$/, show: showContainers },
   { pattern: /^GET \/containers\/[^/]+\/json$/, show: showContainer },
-  // `limitedTarget` has looked at the container.
+  // `restrictTarget` has already authorized access to the container.
   { pattern: /^GET \/containers\/[^/]+\/(?:top|logs|stats|changes|export|archive)$/ },
   { pattern: /^POST \/containers\/[^/]+\/exec$/ },
   { pattern: /^GET \/exec\/[^/]+\/json$/ },
@@ -98,11 +98,11 @@ const routes: readonly Route[] = [
 ];
 
 function refusal({ caller: { name, role } }: VisibleObjects, method: string, path: string): SkeinError {
-  const reason = `${name} has the role ${role}: ${method} ${path} on a node's own engine needs the role admin`;
+  const reason = `${name} has the role ${role}: ${method} ${path} on a node's Docker Engine requires the admin role`;
   return new MissingRight(reason);
 }
 
-/** The engine must not compress what is read here. */
+/** Drops Accept-Encoding, because Skein must be able to parse the response. */
 function withoutEncoding({ "accept-encoding": _, ...headers }: Sent["headers"]): Sent["headers"] {
   return headers;
 }
@@ -117,15 +117,15 @@ function shown(answer: Answer, path: string, value: unknown): Answer {
   return { ...answer, headers, body: json(200, value).body };
 }
 
-/** In the words for what does not exist. */
+/** Responds as if the object did not exist. */
 function missing(path: string): Answer {
   const [, noun = "", key = ""] = /^\/(\w+)s\/(.+?)(?:\/(?:json|history))?$/.exec(path) ?? [];
   return json(404, { message: `No such ${noun}: ${decodeURIComponent(key)}` });
 }
 
 /**
- * The engine would count containers of other stacks for `limit`, and find them for `before` and `since`, so the list is
- * cut here.
+ * Applies `limit` here, because the engine would count other stacks' containers toward it, and would reveal them
+ * through `before` and `since`.
  */
 async function listContainers(
   engine: Engine,
@@ -135,11 +135,11 @@ async function listContainers(
   const { path, query } = splitUrl(url);
   const asked = new URLSearchParams(query);
   const limit = Number(asked.get("limit") ?? 0);
-  if (limit > 0) asked.set("all", "1"); // As an engine understands a limit.
+  if (limit > 0) asked.set("all", "1"); // As in the engine, a limit implies `all`.
   for (const name of ["limit", "before", "since"]) asked.delete(name);
   const { before, since, ...filters } = Object.fromEntries(parseFilters(asked.get("filters") ?? ""));
   if (before !== undefined || since !== undefined) {
-    const reason = "the filters before and since need rights for all stacks";
+    const reason = 'the "before" and "since" filters require access to all stacks';
     throw new MissingRight(reason);
   }
   if (asked.has("filters")) asked.set("filters", JSON.stringify(filters));

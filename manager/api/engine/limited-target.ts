@@ -9,8 +9,8 @@ import { pattern, type Target } from "./target.ts";
 import type { VisibleObjects } from "./visible-objects.ts";
 
 /**
- * The target for a caller with limited rights. Throws NOT_FOUND for a container or exec session of another stack, as
- * for one that does not exist, and FORBIDDEN for a container in which the caller may not run programs.
+ * Authorizes a non-admin caller's access to a target. Throws NOT_FOUND for another stack's container or exec session,
+ * as if it did not exist. Throws FORBIDDEN if the caller may not run commands in the container.
  */
 export async function limitedTarget(target: Target, objects: VisibleObjects, signal: AbortSignal): Promise<Target> {
   const limited = { ...target, engine: limitedEngine(target.engine, objects) };
@@ -28,16 +28,16 @@ export async function limitedTarget(target: Target, objects: VisibleObjects, sig
   if (container === undefined || !objects.hasContainer(labelsOf(container))) throw missing("container", key);
   if (/^\/(?:exec|archive|export)(?:\?|$)/.test(rest)) requireUse(container, objects);
   else if (objects.caller.role === "view") requireHarmlessTop(rest, objects);
-  // By its id, because meanwhile another container may get the name.
+  // Uses the ID, because another container could take the name after the check.
   return { ...limited, url: `${version}/containers/${textOf(memberOf(container, "Id"))}${rest}` };
 }
 
-/** Throws FORBIDDEN unless the caller may do in the container what its processes can do. */
+/** Throws FORBIDDEN unless the caller has all the privileges that the container has. */
 function requireUse(container: unknown, objects: VisibleObjects): void {
   const { caller } = objects;
   const task = objects.taskOf(labelsOf(container));
   if (task === undefined) {
-    const reason = `${caller.name} has the role ${caller.role}: a container that is no service's needs the role admin`;
+    const reason = `${caller.name} has the role ${caller.role}: access to a standalone container requires the admin role`;
     throw new MissingRight(reason);
   }
   if (caller.privileged === true) return;
@@ -46,22 +46,22 @@ function requireUse(container: unknown, objects: VisibleObjects): void {
   const [privilege] = [...privilegesOfTask(caller, { spec: task.spec, networks }), ...privilegesOfNetworks(rows)];
   if (privilege === undefined) return;
   const reason =
-    `${caller.name} (role ${caller.role}) lacks the right to use ${privilege}, which this container has ` +
+    `${caller.name} (role ${caller.role}) is not allowed to use ${privilege}, which this container has ` +
     "(`skein access grant --privileged`)";
   throw new MissingRight(reason);
 }
 
-/** `ps` shows the environment of processes if it is asked to. */
+/** Restricts `ps` arguments, because some make it print process environments. */
 function requireHarmlessTop(rest: string, { caller }: VisibleObjects): void {
   const [, query] = /^\/top\?(.*)$/.exec(rest) ?? [];
   const words = new URLSearchParams(query).get("ps_args") ?? "";
   if (["", "-ef", "-aux", "aux"].includes(words)) return;
-  const reason = `${caller.name} has the role ${caller.role}: ps_args other than -ef and aux need the role deploy`;
+  const reason = `${caller.name} has the role ${caller.role}: ps_args other than -ef and aux require the deploy role`;
   throw new MissingRight(reason);
 }
 
 function lacksPrivileges({ caller }: VisibleObjects): SkeinError {
-  const reason = `${caller.name} has the role ${caller.role}: a privileged exec session needs the role admin`;
+  const reason = `${caller.name} has the role ${caller.role}: a privileged exec session requires the admin role`;
   return new MissingRight(reason);
 }
 
@@ -75,7 +75,7 @@ async function found(engine: Engine, path: string, signal: AbortSignal): Promise
 }
 
 function labelsOf(container: unknown): Labels {
-  return objectOf(memberOf(memberOf(container, "Config"), "Labels")) as Labels; // The API's shape.
+  return objectOf(memberOf(memberOf(container, "Config"), "Labels")) as Labels; // The cast follows Docker's API schema.
 }
 
 function missing(kind: string, key: string): SkeinError {

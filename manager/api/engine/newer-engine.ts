@@ -1,12 +1,12 @@
 import { parseFilters } from "../filters.ts";
 import { splitUrl } from "../http/api-version.ts";
 
-/** From this version on, pruning volumes spares named ones, unless it is asked for all. */
+/** From this API version on, volume prune skips named volumes unless `all` is set. */
 const sparingMinor = 42;
 
 /**
- * Translates a URL (without version prefix) of a client with API 1.`asked` for an engine that speaks only newer
- * versions, from 1.`spoken` on. All other URLs mean the same to it.
+ * Translates a client's URL (without version prefix) for an engine whose oldest API version is newer than the client's.
+ * Only volume prune needs a change.
  */
 export function inNewerWords(
   url: string,

@@ -11,7 +11,7 @@ test.each([
   ["/images/a/b/json?platform={}", 49],
   ["/images/a?platforms={}", 50],
   ["/build/prune?min-free-space=1", 48],
-])("%s is refused by engines before API 1.%i, which would not heed it", (url, minor) => {
+])("rejects %s for engines before API 1.%i, which would ignore it", (url, minor) => {
   expect(inOlderWords(url, minor)).toBe(url);
   expect(() => inOlderWords(url, minor - 1)).toThrow(`needs engine API 1.${minor} (Docker Engine `);
 });
@@ -22,11 +22,11 @@ test.each([
   "/containers/a/kill?signal=INT",
   "/images/create?fromImage=a&platform=linux/arm64",
   "/images/json",
-])("%s is the same for an old engine", (url) => {
+])("passes %s unchanged to an old engine", (url) => {
   expect(inOlderWords(url, 41)).toBe(url);
 });
 
-test("what is spared of the build cache has another name there", () => {
+test("renames reserved-space to keep-storage for an old engine's build prune", () => {
   const url = "/build/prune?all=1&reserved-space=10";
   expect(inOlderWords(url, 47)).toBe("/build/prune?all=1&keep-storage=10");
   expect(inOlderWords(url, 48)).toBe(url);
@@ -44,17 +44,17 @@ test.each<[string, number, Record<string, unknown>]>([
   ["HostConfig.Annotations", 43, { HostConfig: { Annotations: { a: "b" } } }],
   ["EndpointsConfig.GwPriority", 48, onNetworks({ GwPriority: 1 })],
   ["a MAC address on a second network", 44, onNetworks({}, { MacAddress: "02:00:00:00:00:01" })],
-])("%s is refused by engines before API 1.%i", (field, minor, body) => {
+])("rejects %s for engines before API 1.%i", (field, minor, body) => {
   expect(() => refuseUnknownFields(body, minor)).not.toThrow();
   expect(() => refuseUnknownFields(body, minor - 1)).toThrow(`${field} needs engine API 1.${minor} (Docker Engine `);
 });
 
-test("what most containers have is no trouble to an old engine", () => {
+test("accepts common container settings for an old engine", () => {
   const HostConfig = { NetworkMode: "default", Annotations: {}, Mounts: null, PortBindings: {} };
   expect(() => refuseUnknownFields({ Image: "a", HostConfig, Healthcheck: { Test: [] } }, 41)).not.toThrow();
 });
 
-test("an old engine looks for the MAC address at the container, a newer one at its network", () => {
+test("sets the MAC address on the container for an old engine and on the endpoint for a newer engine", () => {
   const MacAddress = "02:00:00:00:00:01";
   expect(withOldMac(onNetworks({ MacAddress }), 43)).toMatchObject({ MacAddress });
   expect(withOldMac(onNetworks({ MacAddress }), 44)).toEqual(onNetworks({ MacAddress }));

@@ -6,8 +6,8 @@ import { listOf, memberOf, objectOf, textOf } from "../json.ts";
 import { type Document, type Leg, legsOf } from "./container-legs.ts";
 
 /*
- * Clients speak the newest API with Skein, whatever this node's engine knows. What an older engine would silently
- * ignore is refused here, as the docker CLI refuses it when it talks to such an engine.
+ * Clients use the newest API version with Skein, regardless of the local engine's version. Parameters that an older
+ * engine would silently ignore are rejected here, just as the docker CLI would reject them.
  */
 
 interface Parameter {
@@ -37,8 +37,8 @@ const parameters: readonly Parameter[] = [
 ];
 
 /**
- * Translates a URL (without version prefix) for an engine that speaks API 1.`spoken`. Throws BAD_REQUEST for what the
- * engine cannot do.
+ * Translates a URL (without version prefix) for an engine with an older API version. Throws BAD_REQUEST for features
+ * that the engine lacks.
  */
 export function inOlderWords(url: string, spoken: number): string {
   const { path, query } = splitUrl(url);
@@ -55,7 +55,7 @@ export function inOlderWords(url: string, spoken: number): string {
   return isRenamed ? `${path}?${query.replace(/(^|&)reserved-space=/, "$1keep-storage=")}` : url;
 }
 
-/** Whether "create container" takes more than one network. */
+/** Whether the engine accepts more than one network at container creation. */
 export function takesManyNetworks(spoken: number): boolean {
   return spoken >= perEndpointMinor;
 }
@@ -63,20 +63,17 @@ export function takesManyNetworks(spoken: number): boolean {
 /** From this version on, a container can be created on several networks, and has a MAC address on each of them. */
 const perEndpointMinor = 44;
 
-/** The body with the MAC address where older engines look for it: they have one for the whole container. */
+/** Copies the MAC address to the container-level field, where older engines expect it. */
 export function withOldMac(body: Document, spoken: number): Document {
   const [first] = spoken >= perEndpointMinor ? [] : legsOf(body);
   const MacAddress = textOf(first?.endpoint["MacAddress"]);
   return MacAddress === "" ? body : { ...body, MacAddress };
 }
 
-/**
- * Throws BAD_REQUEST for a container that an engine with API 1.`spoken` would create differently from what the body
- * says.
- */
+/** Throws BAD_REQUEST if the engine's API version is too old for a field in the container create request. */
 export function refuseUnknownFields(body: Document, spoken: number): void {
   const host = objectOf(body["HostConfig"]);
-  const Mounts = listOf(host["Mounts"]).map(objectOf) as unknown as readonly Mount[]; // The API's shape.
+  const Mounts = listOf(host["Mounts"]).map(objectOf) as unknown as readonly Mount[]; // The cast follows Docker's API schema.
   const reason = checkEngineSupport({ Healthcheck: objectOf(body["Healthcheck"]), Mounts }, spoken);
   if (reason !== undefined) throw refuse(reason);
   const field = fields.find(({ minor, isSet }) => spoken < minor && isSet(host, legsOf(body)));

@@ -13,7 +13,7 @@ beforeEach(async () => {
 afterEach(() => endpoint.stop());
 
 describe("plain requests", () => {
-  test("go to the engine in a version that it speaks, with headers and body as they came", async () => {
+  test("are proxied in an API version that the engine supports, with headers and body unchanged", async () => {
     const reply = await endpoint.post("/v1.50/containers/create?name=a%20b", '{"Image":"x"}', {
       "X-Registry-Auth": "abc",
     });
@@ -30,22 +30,22 @@ describe("plain requests", () => {
     ["/v1.30/images/json", "/v1.30/images/json"],
     ["/images/json", "/images/json"],
     ["/v1.41/auth", "/v1.41/auth"],
-  ])("%s is asked as %s", async (path, asked) => {
+  ])("rewrites %s to %s", async (path, asked) => {
     expect(await endpoint.get(path)).toMatchObject({ status: 200, value: { url: asked } });
   });
 
-  test("an engine that is not there is a clear 503", async () => {
+  test("return a descriptive 503 when the engine is unavailable", async () => {
     await endpoint.engine.close();
     const reply = await endpoint.get("/images/json");
     expect(reply.status).toBe(503);
     expect(reply.value).toEqual({
-      message: expect.stringContaining("the Docker Engine of this node does not answer"),
+      message: expect.stringContaining("the Docker Engine on this node is not responding"),
     });
   });
 
-  test("an engine that answers and closes at once does not fail the call", async () => {
+  test("succeed when the engine responds and closes the connection immediately", async () => {
     await endpoint.engine.close();
-    // In a thread of its own, so that the engine can answer between two writes in one turn of this thread's event loop.
+    // The engine runs in a separate thread, so that it can respond between two writes in a single event loop iteration.
     const hasty = new Worker(hastyEngine, { eval: true, workerData: endpoint.engineSocket });
     await once(hasty, "message");
     const statuses = new Set<number>();
@@ -57,14 +57,14 @@ describe("plain requests", () => {
     expect([...statuses]).toEqual([200]);
   });
 
-  test("a stream comes as it is made", async () => {
+  test("stream the response without buffering", async () => {
     const reply = await endpoint.open("GET", "/slow");
     const [first] = await firstOf(reply);
     expect(first?.toString()).toBe("begin\n");
     reply.destroy();
   });
 
-  test("a client that leaves ends the engine's work", async () => {
+  test("are canceled at the engine when the client disconnects", async () => {
     const aborted = new Promise<void>((resolve) => {
       endpoint.engine.onAborted = resolve;
     });
@@ -73,7 +73,7 @@ describe("plain requests", () => {
     await aborted;
   });
 
-  test("a client that leaves before the answer ends the engine's work, too", async () => {
+  test("are canceled at the engine when the client disconnects before the response", async () => {
     const aborted = new Promise<void>((resolve) => {
       endpoint.engine.onAborted = resolve;
     });
@@ -87,7 +87,7 @@ describe("plain requests", () => {
     await aborted;
   });
 
-  test("100 MB go through, and no faster than the engine takes them", async () => {
+  test("stream a 100 MB upload with backpressure", async () => {
     const part = Buffer.alloc(1024 * 1024, "skein");
     const parts = 100;
     let waitingMax = 0;
@@ -123,7 +123,7 @@ describe("hijacked connections", () => {
   const length = `Content-Length: ${body.length}\r\n`;
   const upgrade = `Connection: Upgrade\r\nUpgrade: tcp\r\nContent-Type: application/json\r\n${length}`;
 
-  test("with Upgrade: both ways raw, the body in one piece with the head, half-close kept", async () => {
+  test("with Upgrade, relay raw bytes both ways and preserve half-close when the body arrives with the headers", async () => {
     const socket = await dial(
       endpoint.socketPath,
       `POST /v1.50/exec/e1/start HTTP/1.1\r\nHost: docker\r\n${upgrade}\r\n${body}`,
@@ -137,7 +137,7 @@ describe("hijacked connections", () => {
     expect(endpoint.engine.requests).toContain("UPGRADE POST /v1.41/exec/e1/start");
   });
 
-  test("with Upgrade: the body after the head", async () => {
+  test("with Upgrade, relay a body that arrives after the headers", async () => {
     const socket = await dial(
       endpoint.socketPath,
       `POST /v1.41/exec/e1/start HTTP/1.1\r\nHost: docker\r\n${upgrade}\r\n`,
@@ -149,7 +149,7 @@ describe("hijacked connections", () => {
     await socket.until("after the end");
   });
 
-  test("with Upgrade: a refusal closes, so that the connection is not used past us", async () => {
+  test("with Upgrade, close after an error so that the connection cannot bypass Skein", async () => {
     const socket = await dial(
       endpoint.socketPath,
       `POST /v1.41/exec/missing/start HTTP/1.1\r\nHost: docker\r\n${upgrade}\r\n${body}`,
@@ -159,7 +159,7 @@ describe("hijacked connections", () => {
     expect(socket.text()).toContain("No such exec instance");
   });
 
-  test("without Upgrade, as old clients do: a plain 200, then raw, half-close kept", async () => {
+  test("without Upgrade, return a plain 200, then relay raw bytes and preserve half-close", async () => {
     const head = `POST /v1.41/containers/c1/attach?stream=1 HTTP/1.1\r\nHost: docker\r\n${length}\r\n`;
     const socket = await dial(endpoint.socketPath, head + body);
     await socket.until(`body:${body};`);
@@ -170,7 +170,7 @@ describe("hijacked connections", () => {
     await socket.until("after the end");
   });
 
-  test("our own routes stay ours when a client offers another protocol", async () => {
+  test("are not used for Skein's own routes when the client offers an upgrade", async () => {
     const socket = await dial(
       endpoint.socketPath,
       "GET /v1.41/services HTTP/1.1\r\nHost: docker\r\nConnection: Upgrade\r\nUpgrade: h2c\r\n\r\n",
@@ -179,7 +179,7 @@ describe("hijacked connections", () => {
     socket.destroy();
   });
 
-  test("without an engine there is an answer", async () => {
+  test("return an error when the engine is unavailable", async () => {
     await endpoint.engine.close();
     const socket = await dial(
       endpoint.socketPath,
@@ -187,14 +187,14 @@ describe("hijacked connections", () => {
     );
     await socket.ended;
     expect(socket.text()).toContain("HTTP/1.1 503");
-    expect(socket.text()).toContain("does not answer");
+    expect(socket.text()).toContain("is not responding");
   });
 });
 
-describe("clients that leave while their container is looked for", () => {
+describe("clients that disconnect during the container lookup", () => {
   const upgrade = "Connection: Upgrade\r\nUpgrade: tcp\r\nContent-Length: 0\r\n\r\n";
 
-  test("leave nothing open", async () => {
+  test("leave no open connections", async () => {
     const asked = Promise.withResolvers<void>();
     const client = await dial(endpoint.socketPath, "GET /v1.41/containers/c1/logs HTTP/1.1\r\nHost: docker\r\n\r\n");
     endpoint.engine.replyTo = () => {
@@ -207,7 +207,7 @@ describe("clients that leave while their container is looked for", () => {
     await vi.waitFor(() => expect(endpoint.engine.connections).toBe(0));
   });
 
-  test("are not answered, and nothing breaks over it", async () => {
+  test("get no response and cause no error", async () => {
     await endpoint.engine.close();
     for (let round = 0; round < 20; round += 1) {
       const client = await dial(
@@ -234,6 +234,6 @@ const hastyEngine = `
 `;
 
 async function firstOf(stream: AsyncIterable<unknown>): Promise<Buffer[]> {
-  for await (const part of stream) return [Buffer.from(part as Uint8Array)]; // No encoding is set: bytes.
+  for await (const part of stream) return [Buffer.from(part as Uint8Array)]; // The chunks are bytes because no encoding is set.
   return [];
 }

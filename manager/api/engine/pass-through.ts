@@ -11,12 +11,12 @@ import { closedByUs, type Engine, endToEnd, isHopByHop, unreachableEngine } from
 import type { Engines } from "./engines.ts";
 
 /**
- * Passes every request that Skein does not answer itself to an engine, byte for byte: this node's, or that of the node
- * which has the container.
+ * Proxies every request that Skein does not serve itself, byte for byte, to the local engine or to the engine that has
+ * the container.
  */
 export interface PassThrough {
   pass(request: IncomingMessage, response: ServerResponse): void;
-  /** Handles a request for another protocol (attach, exec, build sessions): from here on, raw bytes go both ways. */
+  /** Handles a protocol upgrade (attach, exec, build sessions) by relaying raw bytes in both directions. */
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void;
   close(): void;
 }
@@ -62,23 +62,24 @@ async function proxy(asked: Asked, response: ServerResponse): Promise<void> {
   await new Promise<void>((resolve, reject) => {
     const sent = engine.request({ method: request.method, path, headers: forwardedHeaders(request) });
     response.once("close", () => {
-      sent.destroy(); // The client has disconnected: this ends the engine's work on the request.
+      sent.destroy(); // The client disconnected, so cancel the engine request.
       resolve();
     });
     let isAnswered = false;
-    // Once the engine has answered, an error while sending (for example a refused upload) is explained by that answer.
+    // Send errors are ignored once the engine has responded, because the response explains them (for example, a
+    // rejected upload).
     sent.on("error", (error) => isAnswered || reject(unreachableEngine(error)));
     sent.once("response", (reply) => {
       isAnswered = true;
       response.writeHead(reply.statusCode ?? 500, reply.statusMessage, answeredHeaders(reply));
       response.flushHeaders();
-      pipeline(reply, response, () => resolve()); // A broken reply destroys the response: the client sees it cut short.
+      pipeline(reply, response, () => resolve()); // If the engine's stream fails, `pipeline` destroys the response and the client sees it truncated.
     });
     request.pipe(sent);
   });
 }
 
-/** Answers a read of a caller with limited rights, without what they may not see. */
+/** Serves a non-admin caller's read request, with hidden data filtered out. */
 async function show(asked: Asked, response: ServerResponse): Promise<void> {
   const { engine, url } = await targetOf(asked);
   if (response.destroyed) return;
@@ -96,7 +97,8 @@ async function targetOf({ engines, request, caller }: Asked): Promise<{ engine: 
 }
 
 /**
- * The client's headers in their case and order. `transfer-encoding` stays, because it tells Node how to send the body.
+ * Returns the client's headers with their case and order preserved. `transfer-encoding` is kept, because it determines
+ * how Node sends the body.
  */
 function forwardedHeaders(request: IncomingMessage): string[] {
   const headers = pairsOf(request).filter(([name]) => !isHopByHop(name) || name.toLowerCase() === "transfer-encoding");
@@ -118,19 +120,19 @@ function pairsOf({ rawHeaders }: IncomingMessage): (readonly [string, string])[]
 
 interface Tunnel {
   readonly socket: Duplex;
-  /** Bytes that came after the request's head. */
+  /** The bytes received after the request headers. */
   readonly head: Buffer;
   readonly open: Set<Duplex>;
 }
 
-/** From node 26 on, the body of an upgrade request comes on the request and no longer in `head`. */
+/** Since Node 26, the body of an upgrade request arrives on the request stream instead of in `head`. */
 const bodyOnRequest = Number(process.versions.node.split(".")[0]) >= 26;
 
 async function tunnel(asked: Asked, { socket, head, open }: Tunnel): Promise<void> {
   const { request, caller } = asked;
   if (caller.role !== "admin" && !isHijack(request)) {
-    // The engine would answer in full, and nobody would look at the answer.
-    throw new SkeinError("BAD_REQUEST", { reason: "this request cannot go on in another protocol" });
+    // The engine's response would reach the caller unfiltered.
+    throw new SkeinError("BAD_REQUEST", { reason: "this request does not support a protocol upgrade" });
   }
   const { engine, path } = await targetOf(asked);
   const body = bodyOnRequest ? await bodyOf(request) : undefined;
@@ -139,8 +141,8 @@ async function tunnel(asked: Asked, { socket, head, open }: Tunnel): Promise<voi
 }
 
 /**
- * For clients from before the Upgrade header: the plain answer is followed by raw bytes both ways on the same
- * connection.
+ * Hijacks the connection for old clients that send no Upgrade header. A plain response is followed by raw bytes in both
+ * directions.
  */
 async function takeOver(asked: Asked, open: Set<Duplex>): Promise<void> {
   const { request } = asked;
@@ -151,8 +153,8 @@ async function takeOver(asked: Asked, open: Set<Duplex>): Promise<void> {
 }
 
 /**
- * The request's headers as bytes. They say "close", so that after a refusal the connection is not used for a next
- * request, which would bypass Skein.
+ * Serializes the request headers with "Connection: close". Otherwise a client could reuse the connection after an error
+ * and bypass Skein.
  */
 function headOf(request: IncomingMessage, path: string, body: Buffer | undefined): Buffer {
   const dropped = body === undefined ? ["connection"] : ["connection", "content-length", "transfer-encoding", "expect"];
@@ -169,20 +171,20 @@ function headOf(request: IncomingMessage, path: string, body: Buffer | undefined
 
 async function bodyOf(request: IncomingMessage): Promise<Buffer> {
   const parts: Buffer[] = [];
-  for await (const part of request) parts.push(Buffer.from(part as Uint8Array)); // No encoding is set: bytes.
+  for await (const part of request) parts.push(Buffer.from(part as Uint8Array)); // The chunks are bytes because no encoding is set.
   return Buffer.concat(parts);
 }
 
-/** Takes the connection away from node's HTTP server, which would read what follows as the next request. */
+/** Detaches the socket from Node's HTTP server, which would parse further bytes as the next request. */
 function detached(socket: Socket): Socket {
-  socket.on("data", () => undefined); // Makes the server's parser give up its direct hold on the handle.
+  socket.on("data", () => undefined); // Adding a data listener makes the HTTP parser release the socket handle.
   for (const event of ["data", "end", "error", "timeout"]) socket.removeAllListeners(event);
   return socket;
 }
 
 /**
- * Connects the client with the engine until the engine has ended. If the client closes only its own side, so does the
- * connection to the engine.
+ * Pipes data between the client and the engine until the engine closes. A half-close by the client is passed on to the
+ * engine.
  */
 function join(
   engine: Engine,
@@ -220,7 +222,7 @@ function isHijack(request: IncomingMessage): boolean {
   return /^\/containers\/[^/]+\/attach$|^\/exec\/[^/]+\/start$/.test(path);
 }
 
-/** Answers a request for another protocol with an error, and closes the connection. */
+/** Responds to an upgrade request with an error and closes the connection. */
 export function refuseRaw(socket: Duplex, answer: Answer): void {
   if (socket.destroyed || !(answer.body instanceof Uint8Array)) return;
   const headers = { ...commonHeaders, ...answer.headers, "Content-Length": answer.body.length, Connection: "close" };

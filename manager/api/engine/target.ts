@@ -11,12 +11,12 @@ export interface Target {
   readonly nodeId?: NodeId;
 }
 
-/** Matches URLs of one container or exec session, not those about all of them, such as `/containers/json`. */
+/** Matches URLs for a single container or exec session, but not collection URLs such as `/containers/json`. */
 export const pattern = /^(\/v1\.\d+)?\/(containers|exec)\/(?!(?:json|create|prune)(?:\?|$))([^/?]+)(.*)$/;
 
 /**
- * The URL in the one way in which `pattern` reads it: engines also take "/v01.41" for a version, and "%63ontainers" for
- * a word. Throws BAD_REQUEST.
+ * Normalizes a URL so that it can be matched reliably, because engines also accept spellings such as "/v01.41" and
+ * "%63ontainers". Throws BAD_REQUEST.
  */
 export function plainUrl(url: string): string {
   const { path, query } = splitUrl(url);
@@ -29,6 +29,6 @@ function decoded(word: string): string {
   try {
     return decodeURIComponent(word);
   } catch {
-    throw new SkeinError("BAD_REQUEST", { reason: `the URL has a wrong percent-encoding: ${word}` });
+    throw new SkeinError("BAD_REQUEST", { reason: `invalid percent-encoding in URL: ${word}` });
   }
 }

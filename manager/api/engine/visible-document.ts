@@ -2,11 +2,11 @@ import type { Labels } from "../../../model/cluster/meta.ts";
 import { listOf, memberOf, objectOf, textOf } from "../json.ts";
 import { namesIn, type VisibleObjects } from "./visible-objects.ts";
 
-/** An engine's answer, parsed. */
+/** A parsed engine response. */
 type Document = Readonly<Record<string, unknown>>;
-/** Asks the engine for another document, which is complete. */
+/** Fetches another, unfiltered document from the engine. */
 type Ask = (path: string) => Promise<unknown>;
-/** The part of a document that a caller may see; undefined if it is none of theirs. */
+/** Returns the part of a document that the caller may see, or undefined if the whole object is hidden. */
 export type Show = (document: unknown, objects: VisibleObjects, ask: Ask) => unknown;
 
 export const showContainers: Show = (list, objects) =>
@@ -54,7 +54,7 @@ export const showImages: Show = (list, objects) => {
 
 export const showImage: Show = (image, objects) => withNames(image, objects.imageNames());
 
-/** The image with those of its names that the caller's services use: other stacks may have given it more. */
+/** Keeps only the image names that the caller's services use, because other stacks may have added their own tags. */
 function withNames(image: unknown, own: ReadonlySet<string>): unknown {
   if (!namesIn(image).some((name) => own.has(name))) return undefined;
   const visible = (key: string): readonly unknown[] =>
@@ -70,7 +70,7 @@ function withoutIdentity(manifest: unknown): unknown {
   return Identity === undefined ? manifest : { ...objectOf(manifest), ImageData };
 }
 
-/** The layers of an image, of which some may be images of other stacks. */
+/** Filters the tags in an image's history, because some layers may be other stacks' images. */
 export const showHistory: Show = (layers, objects) => {
   const own = objects.imageNames();
   return listOf(layers).map((layer) => {
@@ -92,7 +92,7 @@ export const showUsage: Show = (usage, objects, ask) => {
   return {
     LayersSize,
     BuilderSize,
-    // An engine leaves out what the client has not asked for.
+    // The engine omits types that the client did not request.
     ...(Images !== undefined && { Images: showImages(Images, objects, ask) }),
     ...(Containers !== undefined && { Containers: showContainers(Containers, objects, ask) }),
     ...(Volumes !== undefined && { Volumes: listOf(Volumes).filter((volume) => objects.hasVolume(volume)) }),
@@ -100,7 +100,7 @@ export const showUsage: Show = (usage, objects, ask) => {
   };
 };
 
-/** The engine's description, with the numbers of the caller's own containers and images. */
+/** Rewrites the engine info so that it counts only the caller's containers and images. */
 export const showInfo: Show = async (info, objects, ask) => {
   const [containers, images] = await Promise.all([ask(allContainers), ask("/images/json")]);
   const states = listOf(await showContainers(containers, objects, ask)).map((one) => memberOf(one, "State"));
@@ -133,38 +133,38 @@ export function hasEvent(event: unknown, objects: VisibleObjects): boolean {
     case "plugin":
       return true;
     default:
-      // Events of networks name containers of other stacks, too.
+      // Network events are hidden, because they can name other stacks' containers.
       return false;
   }
 }
 
 function labelsOf(value: unknown): Labels {
-  return objectOf(memberOf(value, "Labels")) as Labels; // The API's shape.
+  return objectOf(memberOf(value, "Labels")) as Labels; // The cast follows Docker's API schema.
 }
 
 function idOf(container: unknown): string {
   return textOf(memberOf(container, "Id"));
 }
 
-/** Removes from an engine's document what may be secret in it: as `parseExact` calls it, member by member. */
+/** A `parseExact` reviver that redacts potentially sensitive values from an engine response. */
 export function withoutValues(key: string, value: unknown): unknown {
   if (key === "Env" && Array.isArray(value)) return value.map(nameAlone);
   // A step's description is its command line.
   if (key === "BuildCache") return listOf(value).map((step) => ({ ...objectOf(step), Description: "" }));
   if (typeof value !== "object" || value === null) return value;
-  // Passwords of network file systems, tokens of log servers.
+  // These options can hold network file system passwords and log server tokens.
   if (key === "DriverConfig") return { ...value, Options: emptied(memberOf(value, "Options")) };
   if (key === "LogConfig") return withoutLogOptions(key, value);
   return "Mountpoint" in value && "Options" in value ? { ...value, Options: emptied(value.Options) } : value;
 }
 
-/** The same for a container's log options alone. They include the defaults of the swarm and of the engine. */
+/** A reviver that redacts only log options, which include the swarm's and the engine's defaults. */
 export function withoutLogOptions(key: string, value: unknown): unknown {
   if (key !== "LogConfig" || typeof value !== "object" || value === null) return value;
   return { ...value, Config: emptied(memberOf(value, "Config")) };
 }
 
-/** "TOKEN=" for "TOKEN=abc"; plugins describe a variable with an object. */
+/** Turns "TOKEN=abc" into "TOKEN=". Plugins describe an environment variable with an object instead of a string. */
 function nameAlone(variable: unknown): unknown {
   return typeof variable === "string" ? variable.replace(/=.*$/s, "=") : { ...objectOf(variable), Value: "" };
 }

@@ -15,14 +15,14 @@ const taskLabel = "com.docker.swarm.task.id";
 const serviceLabel = "com.docker.swarm.service.id";
 
 /**
- * Tells which of an engine's objects a caller may see. An engine knows no stacks, so the rows tell whose a container
- * is, and not the labels that a service gives to it.
+ * Decides which engine objects a caller may see. Engines have no concept of stacks, and services can set arbitrary
+ * container labels, so ownership comes from the cluster state.
  */
 export class VisibleObjects {
   readonly caller: Caller;
   readonly #rows: () => View | undefined;
 
-  /** `rows` are undefined on workers, where callers see all stacks or none. */
+  /** `rows` returns undefined on workers, where callers see either all stacks or none. */
   constructor(caller: Caller, rows: () => View | undefined) {
     this.caller = caller;
     this.#rows = rows;
@@ -43,12 +43,12 @@ export class VisibleObjects {
 
   hasContainer(labels: Labels): boolean {
     if (!this.isPartial) return true;
-    if (labels[taskLabel] === undefined) return false; // Started by hand.
+    if (labels[taskLabel] === undefined) return false; // A container without a task label is a standalone container.
     const task = this.taskOf(labels);
     if (task !== undefined) return isVisible(this.caller, "task", task);
     const service = this.#rows()?.service(asId(labels[serviceLabel] ?? ""));
     if (service !== undefined) return isVisible(this.caller, "service", service);
-    return isOfOwnStack(this.caller, labels); // The last events of a removed service.
+    return isOfOwnStack(this.caller, labels); // Falls back to the labels for the final events of a removed service.
   }
 
   hasNetwork(network: unknown): boolean {
@@ -59,7 +59,7 @@ export class VisibleObjects {
     return stack === undefined || this.#isOwnStack(stack);
   }
 
-  /** Engines name a network of the swarm as the swarm does. */
+  /** A swarm network has the same name on every engine. */
   hasNetworkNamed(name: string): boolean {
     const network = this.#rows()?.networkByName(name);
     return !this.isPartial || network === undefined || this.#isVisibleNetwork(network);
@@ -80,7 +80,7 @@ export class VisibleObjects {
     return stacks.some((stack) => isNamedAfter(stack, name, all));
   }
 
-  /** The names by which engines know the images of the caller's services. */
+  /** Returns the names that engines use for the images of the caller's services. */
   imageNames(): ReadonlySet<string> {
     const rows = this.#rows();
     if (rows === undefined) return new Set();
@@ -97,12 +97,12 @@ export class VisibleObjects {
   }
 }
 
-/** All names that an engine's image has. */
+/** Returns all tags and digests of an engine image. */
 export function namesIn(image: unknown): readonly string[] {
   return [...listOf(memberOf(image, "RepoTags")), ...listOf(memberOf(image, "RepoDigests"))].map(textOf);
 }
 
-/** "nginx:1" and "nginx@sha256:…" for "docker.io/library/nginx:1@sha256:…". */
+/** Returns "nginx:1" and "nginx@sha256:…" for "docker.io/library/nginx:1@sha256:…". */
 function namesOfImage(reference: string): readonly string[] {
   const [tagged = "", digest] = reference.replace(/^(?:index\.)?docker\.io\/(?:library\/)?/, "").split("@");
   const name = tagged.replace(/:[^:/]*$/, "");

@@ -12,7 +12,7 @@ export interface VersionedPath {
   readonly isVersioned: boolean;
 }
 
-/** Splits "/v1.41/services" into version and path; without a prefix it is the newest version. */
+/** Splits "/v1.41/services" into version and path. A path without a prefix gets the newest version. */
 export function splitVersion(path: string): VersionedPath {
   const match = /^\/v(\d+)\.(\d+)(?=\/|$)/.exec(path);
   if (match === null) return { major: 1, minor: minorMax, path, isVersioned: false };
@@ -20,7 +20,7 @@ export function splitVersion(path: string): VersionedPath {
   return { major: Number(match[1]), minor: Number(match[2]), path: rest === "" ? "/" : rest, isVersioned: true };
 }
 
-/** Throws BAD_REQUEST, in Docker's words, for a version that Skein does not speak. */
+/** Throws BAD_REQUEST with Docker's message for an unsupported API version. */
 export function checkVersion({ major, minor }: VersionedPath): void {
   const asked = `${major}.${minor}`;
   if (major < 1 || (major === 1 && minor < minorMin)) {

@@ -2,7 +2,7 @@ import { getErrorMessage, SkeinError } from "../../../base/error.ts";
 import { limits } from "../../../base/limit.ts";
 import type { Call } from "../call.ts";
 
-/** The call's JSON body by Docker's rules; an empty body is an empty object. Throws BAD_REQUEST. */
+/** Parses the JSON body by Docker's rules, treating an empty body as an empty object. Throws BAD_REQUEST. */
 export function readJson(call: Call): unknown {
   const type = call.headers["content-type"];
   const text = Buffer.from(call.body).toString("utf8");
@@ -11,8 +11,9 @@ export function readJson(call: Call): unknown {
     throw refuse(`unsupported Content-Type header (${type ?? ""}): must be 'application/json'`);
   }
   if (text.trim() === "") return {};
-  // Code that reads or writes the value recurses into each level.
-  if (isTooDeep(text)) throw refuse(`invalid JSON: more than ${limits.jsonDepthMax} lists and objects are nested`);
+  // Limits the depth, because the code that processes the value is recursive.
+  if (isTooDeep(text))
+    throw refuse(`invalid JSON: arrays and objects are nested more than ${limits.jsonDepthMax} levels deep`);
   try {
     return JSON.parse(text);
   } catch (error) {

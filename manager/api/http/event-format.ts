@@ -3,7 +3,9 @@ import type { Answer, Call } from "../call.ts";
 const jsonSequence = "application/json-seq";
 const mediaTypes: readonly string[] = ["application/jsonl", "application/x-ndjson", jsonSequence];
 
-/** Gives a response of whole JSON lines the media type that the client accepts, as Docker Engine 29 does for events. */
+/**
+ * Sets the media type of a JSON lines response from the client's Accept header, as Docker Engine 29 does for events.
+ */
 export function withNegotiatedFormat(response: Answer, { headers, minor }: Call): Answer {
   if (response.status !== 200) return response;
   const type = findAcceptedType(headers["accept"] ?? "") ?? (minor >= 52 ? "application/jsonl" : "application/json");
@@ -11,7 +13,7 @@ export function withNegotiatedFormat(response: Answer, { headers, minor }: Call)
   return { status: 200, headers: { "content-type": type }, body };
 }
 
-/** Wildcards select no type. */
+/** Returns the client's preferred supported media type. Wildcards are ignored. */
 function findAcceptedType(accept: string): string | undefined {
   const offers = accept.split(",").map((offer) => ({
     type: (offer.split(";", 1)[0] ?? "").trim().toLowerCase(),

@@ -1,6 +1,6 @@
 interface Pattern {
   readonly method: string;
-  /** "/services/:id/logs"; a last "*" takes the rest. */
+  /** A pattern such as "/services/:id/logs". A trailing "*" matches the rest of the path. */
   readonly path: string;
 }
 
@@ -10,12 +10,12 @@ interface RouteMatch<Route> {
 }
 
 /**
- * Finds the first route for a method and path, with its parameters. Routes with fixed words must come before those with
+ * Finds the first route that matches a method and path. List routes with literal segments before routes with
  * parameters.
  */
 export type RouteMatcher<Route> = (method: string, path: string) => RouteMatch<Route> | undefined;
 
-/** Creates the matcher once, because it runs for every request. */
+/** Precompiles the routes, because the matcher runs for every request. */
 export function createMatcher<Route extends Pattern>(routes: readonly Route[]): RouteMatcher<Route> {
   const byMethod = new Map<string, { readonly route: Route; readonly words: readonly string[] }[]>();
   for (const route of routes) {
@@ -54,6 +54,6 @@ function decoded(segment: string): string {
   try {
     return decodeURIComponent(segment);
   } catch {
-    return segment; // Not valid percent-encoding: the lookup will find nothing.
+    return segment; // Invalid percent-encoding is kept as is, so the lookup will find nothing.
   }
 }

@@ -1,7 +1,7 @@
 import type { Instant } from "../../../base/clock.ts";
 import { SkeinError } from "../../../base/error.ts";
 
-/** A boolean as Go's strconv.ParseBool reads it; absent or "" is false. Throws BAD_REQUEST. */
+/** Parses a boolean like Go's strconv.ParseBool. A missing or empty value is false. Throws BAD_REQUEST. */
 export function strictFlag(query: URLSearchParams, name: string): boolean {
   const value = query.get(name) ?? "";
   if (["1", "t", "T", "TRUE", "true", "True"].includes(value)) return true;
@@ -9,19 +9,19 @@ export function strictFlag(query: URLSearchParams, name: string): boolean {
   throw new SkeinError("BAD_REQUEST", { reason: `invalid value for ${name}: "${value}"` });
 }
 
-/** A boolean: true for every value except "", 0, false, no and none. */
+/** Parses a boolean leniently: every value except "", 0, false, no and none is true. */
 export function laxFlag(query: URLSearchParams, name: string): boolean {
   return !["", "0", "false", "no", "none"].includes((query.get(name) ?? "").trim().toLowerCase());
 }
 
-/** The `version` of the object that an update is based on. Throws BAD_REQUEST. */
+/** Parses the object `version` that an update is based on. Throws BAD_REQUEST. */
 export function versionOf(query: URLSearchParams, kind: string): number {
   const value = query.get("version") ?? "";
   if (/^\d{1,15}$/.test(value)) return Number(value);
   throw new SkeinError("BAD_REQUEST", { reason: `invalid ${kind} version '${value}'` });
 }
 
-/** A time in Unix seconds with up to nine decimals; absent or "" is undefined. Throws BAD_REQUEST. */
+/** Parses Unix seconds with up to nine decimals. Returns undefined for a missing or empty value. Throws BAD_REQUEST. */
 export function instantOf(query: URLSearchParams, name: string): Instant | undefined {
   const value = query.get(name) ?? "";
   if (value === "") return undefined;

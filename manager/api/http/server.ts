@@ -37,25 +37,28 @@ interface RoutePattern {
 }
 
 /**
- * Where to listen: the path at which to create a Unix socket, a socket that is open already, as from systemd, or a TCP
- * address, with TLS or without.
+ * The listen address: a Unix socket path, an inherited socket (for example from systemd), or a TCP address with
+ * optional TLS.
  */
 export type ApiSocket =
   | string
   | { readonly fd: number }
   | { readonly host: string; readonly port: number; readonly certificate?: CertificateSource };
 
-/** Whom a request is from. Throws SkeinError if they may not call the API. */
+/** Identifies the caller of a request. Throws SkeinError if the caller has no API access. */
 export type CallerOf = (request: IncomingMessage) => Caller | Promise<Caller>;
 
 export interface Edge {
   readonly app: FastifyInstance;
-  /** Can be called several times, for sockets with callers of different kinds. */
+  /** Can be called several times, for sockets with different authentication. */
   listen(socket: ApiSocket, callerOf: CallerOf): Promise<Server>;
   close(): Promise<void>;
 }
 
-/** The HTTP servers. Fastify serves Skein's routes, and the engine all others; this is decided before a body is read. */
+/**
+ * Creates the HTTP servers. Fastify serves Skein's routes and the engine serves the rest. Requests are routed before
+ * their body is read.
+ */
 export function createEdge(options: EdgeOptions): Edge {
   const { routes, engines, refused, log } = options;
   const callers = new WeakMap<IncomingMessage, Caller>();
@@ -71,7 +74,7 @@ export function createEdge(options: EdgeOptions): Edge {
     return isOwnNoun(path) || matchRoute(request.method ?? "GET", path) !== undefined;
   };
   const servers = new Map<Server, Door>();
-  // Fastify gets a server that never listens: the ones that do pass their requests on to it.
+  // Fastify gets a server that never listens. The listening servers pass their requests to it.
   const inner = createServer();
   const app = fastify({
     serverFactory: (handler) => inner.on("request", handler),
@@ -87,7 +90,7 @@ export function createEdge(options: EdgeOptions): Edge {
     const { method = "GET", url = "/" } = request;
     if (!isOurs(request)) requireEngineRole(caller, { method, path: splitVersion(splitUrl(url).path).path });
   };
-  /** Calls `go` if whoever sends the request may do so. */
+  /** Authenticates and authorizes the request, and calls `proceed` on success. */
   const enter = (request: IncomingMessage, { callerOf, strangers }: Door, refuse: Refuse, go: () => void): void => {
     const known = (caller: Caller): void => {
       strangers?.forget(request.socket);
@@ -110,7 +113,7 @@ export function createEdge(options: EdgeOptions): Edge {
     servers.set(server, door);
     server.on("clientError", (error, socket) => {
       const plain = isWithoutTls(error) ? door.strangers?.connectionOf(socket) : undefined;
-      // Its bytes go to TLS, so that nobody would notice when the client closes its side.
+      // Incoming bytes go to the TLS layer, so a close by the client would otherwise go unnoticed.
       plain?.once("finish", () => plain.destroy());
       if (plain === undefined) inner.emit("clientError", error, socket);
       else refuseRaw(plain, needsTls);
@@ -123,7 +126,8 @@ export function createEdge(options: EdgeOptions): Edge {
       });
     });
     server.on("upgrade", (request, socket, head) => {
-      // Node removes its own listener, and the client may leave any time, even before it is known who it is.
+      // Node removes its own error listener on upgrade, and the client can disconnect at any time, even before
+      // authentication.
       socket.on("error", () => socket.destroy());
       const refuse: Refuse = (answer) => refuseRaw(socket, answer);
       enter(request, door, refuse, () => passThrough.upgrade(request, socket, head));
@@ -143,7 +147,7 @@ export function createEdge(options: EdgeOptions): Edge {
     async close() {
       passThrough.close();
       refused.close();
-      // Fastify does not close them, because it did not make them listen.
+      // Fastify does not close these servers, because it did not start them.
       const closed = [...servers.keys()].map((server) => new Promise((resolve) => server.close(resolve)));
       for (const [server, { strangers }] of servers) {
         server.closeAllConnections();
@@ -157,14 +161,14 @@ export function createEdge(options: EdgeOptions): Edge {
 
 type Refuse = (answer: Answer) => void;
 
-/** How callers come in by one socket. */
+/** The authentication settings of a listening socket. */
 interface Door {
   readonly callerOf: CallerOf;
-  /** On TCP. */
+  /** Set only for TCP sockets. */
   readonly strangers?: Strangers;
 }
 
-/** Like `then`, but at once if the value is there already, so that local requests need not wait for a promise. */
+/** Like `then`, but synchronous if the value is not a promise, so that local requests are not delayed. */
 function settle<Value>(
   ask: () => Value | Promise<Value>,
   then: (value: Value) => void,
@@ -186,10 +190,13 @@ function isWithoutTls(error: Error): boolean {
 }
 
 const needsTls = json(400, {
-  message: "the API speaks TLS at this address: set DOCKER_TLS_VERIFY=1 and DOCKER_CERT_PATH, or write https://",
+  message: "the API requires TLS at this address: set DOCKER_TLS_VERIFY=1 and DOCKER_CERT_PATH, or use https://",
 });
 
-/** The refusal of a caller who is not known. The connection is closed, because nobody else will use it either. */
+/**
+ * Adapts an error response for an unauthenticated caller. The connection is closed, because further requests on it
+ * would fail too.
+ */
 function toStranger(answer: Answer): Answer {
   const challenge = answer.status === 401 ? { "www-authenticate": "Bearer" } : {};
   return { ...answer, headers: { ...answer.headers, ...challenge, connection: "close" } };
@@ -197,10 +204,10 @@ function toStranger(answer: Answer): Answer {
 
 function serverFor(socket: ApiSocket, shouldUpgradeCallback: (request: IncomingMessage) => boolean): Server {
   const options = {
-    // Uploads of images may take any time.
+    // Image uploads can take arbitrarily long.
     requestTimeout: 0,
     keepAliveTimeout: 75_000,
-    // As much as Docker accepts: clients such as dockerode also write a request's options into the URL.
+    // Matches Docker's limit, because clients such as dockerode also put a request's options into the URL.
     maxHeaderSize: 1024 * 1024,
     requireHostHeader: false,
     shouldUpgradeCallback,
@@ -211,11 +218,11 @@ function serverFor(socket: ApiSocket, shouldUpgradeCallback: (request: IncomingM
   return certificate === undefined ? createServer(careful) : createTlsServer(careful, certificate);
 }
 
-/** What a server needs that others than this machine's users reach. */
+/** Stricter settings for servers that remote clients can reach. */
 const forStrangers = {
   maxHeaderSize: limits.remoteHeaderBytesMax,
   headersTimeout: 30_000,
-  // Finds out about clients that have vanished while a stream is silent.
+  // Detects clients that disappear while a stream is idle.
   keepAlive: true,
   keepAliveInitialDelay: 15_000,
 } as const;
@@ -226,8 +233,8 @@ function registerRoutes(
   callerOf: (request: IncomingMessage) => Caller,
 ): void {
   app.removeAllContentTypeParsers();
-  // Nearly every body is JSON. That type is listed by name, because for "*" fastify parses the type of each request
-  // again.
+  // Nearly every body is JSON. That type is listed explicitly, because with only "*" Fastify parses the Content-Type of
+  // every request again.
   app.addContentTypeParser(["application/json", "*"], { parseAs: "buffer" }, (_request, body, done) =>
     done(null, body),
   );
@@ -241,7 +248,7 @@ function registerRoutes(
       refused.note(asked.caller, request, error);
       return failureAnswer(error, log, { isRepeatable: isRepeatable(request) });
     });
-    // The answer is complete, so nothing is left to abort when the client leaves.
+    // The response is complete, so there is nothing to abort when the client disconnects.
     if (answer.body instanceof Uint8Array) reply.raw.removeListener("close", abort);
     write(request, reply, answer);
   };
@@ -253,7 +260,7 @@ function registerRoutes(
   );
 }
 
-/** One error for all requests: it is needed often, and each new one would cost a stack trace. */
+/** Shared by all requests, because disconnects are frequent and each new error would capture a stack trace. */
 const clientGone = new DOMException("This operation was aborted", "AbortError");
 
 interface Asked {
@@ -270,7 +277,7 @@ async function answerOf({ request, caller, signal }: Asked, serve: EdgeOptions["
   checkVersion(version);
   const { method, originalUrl: url } = request;
   const body = Buffer.isBuffer(request.body) ? request.body : Buffer.alloc(0);
-  const { [callerHeader]: _, ...headers } = endToEnd(request.headers); // Only managers may send it, to each other.
+  const { [callerHeader]: _, ...headers } = endToEnd(request.headers); // Strips the caller header, which only managers may send.
   const opensConnection = !usedConnections.has(request.raw.socket);
   usedConnections.add(request.raw.socket);
   return serve({
@@ -307,8 +314,8 @@ function inDockersWords(error: unknown, request: FastifyRequest): unknown {
 }
 
 /**
- * Whether the path belongs to swarm mode. Skein answers such a path even if it is wrong, because the engine's own swarm
- * mode must never be reached.
+ * Whether the path belongs to swarm mode. Skein handles even invalid paths of this kind, because requests must never
+ * reach the engine's built-in swarm mode.
  */
 function isOwnNoun(path: string): boolean {
   return /^\/(?:swarm|nodes|services|tasks|secrets|configs|skein)(?:\/|$)/.test(path);
@@ -322,7 +329,7 @@ function rewritten(url: string): string {
 async function listenAt(server: Server, path: string): Promise<void> {
   await mkdir(dirname(path), { recursive: true });
   await removeStaleSocket(path);
-  const before = process.umask(0o117); // Bound with its final mode, so that not everybody may connect at first.
+  const before = process.umask(0o117); // The umask gives the socket its final mode from the start, so that it is never world-accessible.
   const bound = listening(server, path);
   process.umask(before);
   await bound;

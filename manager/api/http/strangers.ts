@@ -4,28 +4,34 @@ import type { Duplex } from "node:stream";
 import { limits } from "../../../base/limit.ts";
 
 /**
- * A server's connections whose callers are not known yet. When there are too many, the oldest is closed, so that nobody can keep others out
- * by connections on which they say nothing.
+ * Tracks a server's unauthenticated connections. When there are too many, the oldest is closed, so that idle
+ * connections cannot lock out other clients.
  */
 export class Strangers {
-  /** By the client's address and port. With TLS, a request's socket is another object than the connection's. */
+  /**
+   * Keyed by the client's address and port, because with TLS the request's socket is a different object from the TCP
+   * socket.
+   */
   readonly #sockets = new Map<string, Socket>();
 
   constructor(server: Server) {
     server.prependListener("connection", (socket: Socket) => this.#add(socket));
   }
 
-  /** The connection's caller is known from now on. */
+  /** Stops tracking a connection after its caller is authenticated. */
   forget(socket: Socket): void {
     this.#sockets.delete(nameOf(socket));
   }
 
-  /** The connection that carries a TLS socket. */
+  /** Returns the TCP socket underneath a TLS socket. */
   connectionOf(socket: Duplex): Socket | undefined {
     return socket instanceof Socket ? this.#sockets.get(nameOf(socket)) : undefined;
   }
 
-  /** Closes all of them. The server itself does not know those that have not finished TLS. */
+  /**
+   * Closes all tracked connections. The HTTP server does not track connections that have not finished the TLS
+   * handshake.
+   */
   close(): void {
     for (const socket of this.#sockets.values()) socket.destroy();
   }

@@ -3,20 +3,20 @@ import { createServer, type Server } from "node:https";
 import type { Socket } from "node:net";
 import { Duplex, pipeline } from "node:stream";
 
-/** PEM. The certificate is followed by those that lead to a root which clients trust. */
+/** A certificate and key in PEM. `cert` includes the chain up to a root CA that clients trust. */
 export interface ServerCertificate {
   readonly cert: string;
   readonly key: string;
 }
 
-/** The certificate for a connection that begins now, or a stream to another server that completes the handshake instead. */
+/** Returns the certificate for a new connection, or a stream to another server that completes the handshake instead. */
 export type CertificateSource = () => Promise<ServerCertificate | Duplex>;
 
 const handshakeMs = 30_000;
 
 /**
- * An HTTPS server whose certificate may change while connections are open. Clients may show a certificate, which nobody has checked yet: with
- * a list of CAs the server would name them, and Go's clients then keep certificates of others to themselves.
+ * Creates an HTTPS server whose certificate can change at run time. Client certificates are requested but not verified
+ * here. Given a CA list, the server would advertise it, and Go clients would then withhold certificates from other CAs.
  */
 export function createTlsServer(options: ServerOptions, certificate: CertificateSource): Server {
   const server = createServer({
@@ -31,7 +31,7 @@ export function createTlsServer(options: ServerOptions, certificate: Certificate
   server.removeAllListeners("connection");
   let current: ServerCertificate | undefined;
   server.on("connection", (socket: Socket) => {
-    const ignore = (): void => undefined; // The client has left, and the socket closes by itself.
+    const ignore = (): void => undefined; // The client disconnected, and the socket closes automatically.
     socket.on("error", ignore);
     certificate().then(
       (newest) => {

@@ -4,7 +4,8 @@ import type { Answer } from "../call.ts";
 import { apiVersion } from "./api-version.ts";
 
 /**
- * Headers of every answer. Old clients read the operating system from `Server`, so its value must begin like Docker's.
+ * The headers sent with every response. Old clients read the operating system from `Server`, so its value must use
+ * Docker's format.
  */
 export const commonHeaders: Readonly<Record<string, string>> = {
   "Api-Version": apiVersion,
@@ -20,7 +21,7 @@ export function isCommon(header: string): boolean {
   return commonNames.has(header.toLowerCase());
 }
 
-/** Writes an answer. The headers of a stream are sent at once, and if the stream breaks, the connection is cut. */
+/** Writes a response. A stream's headers are flushed immediately, and the connection is closed if the stream fails. */
 export function writeAnswer(response: ServerResponse, answer: Answer, method: string): void {
   const own = Object.fromEntries(Object.entries(answer.headers).filter(([name]) => !isCommon(name)));
   const { "content-length": length, ...headers } = { ...commonHeaders, ...own };
@@ -32,6 +33,6 @@ export function writeAnswer(response: ServerResponse, answer: Answer, method: st
   }
   response.writeHead(answer.status, { ...headers, ...(length !== undefined && { "Content-Length": length }) });
   response.flushHeaders();
-  // If either end breaks, the pipeline ends the other: nothing is left to do.
+  // If either side fails, `pipeline` destroys the other side, so the callback has nothing to do.
   pipeline(Readable.from(answer.body), response, () => undefined);
 }

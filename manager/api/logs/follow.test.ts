@@ -15,7 +15,7 @@ function response(status: number, text: string, headers: Record<string, string> 
   return { status, headers, body: Readable.from([Buffer.from(text)]) };
 }
 
-/** A leader whose stream ends after one line. */
+/** Returns a leader response whose stream ends after one line. */
 function leaderWithLine(text: string): HandedResponse {
   const line = { kind: "line", taskId: "t1", stream: "stdout", timestamp: "", text: btoa(text) };
   const info = { id: "fullid", isTerminal: true, startedAt: 1 };

@@ -19,7 +19,7 @@ const permanentErrors: readonly ErrorCode[] = ["NOT_MANAGER", "WORKER_ONLY", "NO
 
 type Collection = "services" | "tasks";
 
-/** The manager that the client is connected to serves a followed log, so that the stream outlives the leader. */
+/** Serves followed logs on the manager that the client is connected to, so that the stream survives a leader change. */
 export function localLogRoutes(clock: Clock): readonly LocalRoute[] {
   return (["services", "tasks"] as const).map((collection) => ({
     method: "GET",
@@ -29,7 +29,7 @@ export function localLogRoutes(clock: Clock): readonly LocalRoute[] {
       const connection = await connect(here, recordRequest(call));
       const header = connection.answer.headers[recordsHeader];
       if (header === undefined) return connection.answer;
-      const info = JSON.parse(header) as RecordStreamInfo; // Another manager has written it.
+      const info = JSON.parse(header) as RecordStreamInfo; // The cast is safe because another manager wrote the header.
       const format = logFormatOf(call, info.isTerminal);
       const stream = new FollowedLog({ here, call, clock, collection, info, format });
       return { status: 200, headers: logHeaders(call, format), body: stream.read(connection) };
@@ -136,7 +136,7 @@ class FollowedLog {
 
   #warn(message: string, { isResumed = false } = {}): Generator<Uint8Array> {
     const { clock, format } = this.#options;
-    // A client that asks for details rejects a line without a valid origin.
+    // A client that requests details rejects a line without a valid origin.
     if (this.#origin === undefined && format.details) return this.#render([]);
     return this.#render([{ kind: "warning", ...(this.#origin ?? noOrigin), at: clock.now(), message, isResumed }]);
   }

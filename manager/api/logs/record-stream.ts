@@ -41,7 +41,7 @@ const resumeBody = objectSchema<ResumeBody>(
   { defaults: { startedAt: 0, isReconnect: false, finished: [], positions: [] } },
 );
 
-/** The call as a request for records. `resume` is absent in the first request. */
+/** Converts the call to a request for log records. `resume` is undefined for the first request. */
 export function recordRequest(call: Call, resume?: LogResume): Call {
   const headers = { ...call.headers, [recordsHeader]: "1", "content-type": "application/json" };
   const positions = [...(resume?.positions ?? [])].map(([taskId, known]) => ({ taskId, ...known }));
@@ -72,7 +72,7 @@ export function decodeRecords(lines: Uint8Array): readonly LogRecord[] {
     .split("\n")
     .slice(0, -1)
     .map((line) => {
-      const record = JSON.parse(line) as LogRecord; // Another manager has written it.
+      const record = JSON.parse(line) as LogRecord; // The cast is safe because another manager wrote the line.
       return record.kind === "line" ? { ...record, text: Buffer.from(String(record.text), "base64") } : record;
     });
 }

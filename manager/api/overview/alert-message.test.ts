@@ -7,7 +7,7 @@ const problem: Problem = {
   id: "tasks/x",
   level: "error",
   about: { kind: "service", id: "x", name: "web" },
-  title: "web does not run",
+  title: "web is not running",
   cause: "<!everyone> & @everyone",
   since: 0,
   command: "skein service logs web",
@@ -17,25 +17,25 @@ test.each([
   [
     "https://hooks.slack.com/services/a",
     "slack",
-    '{"text":"web does not run\\n&lt;!everyone&gt; &amp; @everyone\\nskein service logs web"}',
+    '{"text":"web is not running\\n&lt;!everyone&gt; &amp; @everyone\\nskein service logs web"}',
   ],
   [
     "https://discord.com/api/webhooks/1/a",
     "discord",
-    '{"content":"web does not run\\n<!everyone> & @everyone\\nskein service logs web","allowed_mentions":{"parse":[]}}',
+    '{"content":"web is not running\\n<!everyone> & @everyone\\nskein service logs web","allowed_mentions":{"parse":[]}}',
   ],
-  ["https://ntfy.sh/cluster", "ntfy", "web does not run\n<!everyone> & @everyone\nskein service logs web"],
-])("%s is spoken to as %s, and names mention nobody", (url, format, body) => {
+  ["https://ntfy.sh/cluster", "ntfy", "web is not running\n<!everyone> & @everyone\nskein service logs web"],
+])("formats messages for %s as %s without triggering mentions", (url, format, body) => {
   expect(detectAlertFormat(url)).toBe(format);
   expect(requestFor({ url, format: detectAlertFormat(url) }, { kind: "begins", problem }).body).toBe(body);
 });
 
-test("other webhooks get the whole problem as JSON", () => {
+test("sends the full problem as JSON to other webhooks", () => {
   const url = "https://example.com/hook";
   const { body } = requestFor({ url, format: detectAlertFormat(url) }, { kind: "begins", problem });
   expect(JSON.parse(body)).toMatchObject({
     kind: "begins",
     problem,
-    text: expect.stringContaining("web does not run"),
+    text: expect.stringContaining("web is not running"),
   });
 });

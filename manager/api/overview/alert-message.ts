@@ -12,7 +12,9 @@ export interface WebhookRequest {
   readonly body: string;
 }
 
-/** The message as the webhook's service expects it. Names and errors stay text there: they mention nobody. */
+/**
+ * Builds the request in the webhook's format. Names and errors are escaped so that they cannot trigger chat mentions.
+ */
 export function requestFor({ url, format }: Pick<Alert, "url" | "format">, message: AlertMessage): WebhookRequest {
   const [title, ...more] = linesOf(message);
   const text = [title, ...more].join("\n");
@@ -36,11 +38,11 @@ export function requestFor({ url, format }: Pick<Alert, "url" | "format">, messa
 function linesOf(message: AlertMessage): readonly string[] {
   switch (message.kind) {
     case "greeting":
-      return ["Skein tells here what goes wrong in the cluster, and when it is over."];
+      return ["Skein will post here when a problem occurs in the cluster and when it is resolved."];
     case "begins":
       return [message.problem.title, message.problem.cause, message.problem.command];
     case "ends":
-      return [`Over after ${minutes(message.now - message.problem.since)}: ${message.problem.title}`];
+      return [`Resolved after ${minutes(message.now - message.problem.since)}: ${message.problem.title}`];
   }
 }
 

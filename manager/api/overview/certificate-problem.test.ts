@@ -6,7 +6,7 @@ import { VisibleView } from "../../rights/visible-view.ts";
 import { FakeManager, sample } from "../test/fake-manager.ts";
 import { problemsOf } from "./problem.ts";
 
-test("the root certificate is a problem in its last month", () => {
+test("reports the root certificate during the last month before it expires", () => {
   const manager = new FakeManager();
   manager.put("cluster", { ...sample.cluster(), rootCa: createRoot(sample.at, realRandom) });
   const levels = (days) =>
@@ -14,7 +14,7 @@ test("the root certificate is a problem in its last month", () => {
   expect([-31, -29, 1].map(levels)).toEqual([[], ["warning"], ["error"]]);
 });
 
-test("admins hear in its last week that a long access ends", () => {
+test("warns admins one week before a long-lived grant expires", () => {
   const manager = new FakeManager();
   const { meta } = sample.cluster();
   for (const [name, days] of [

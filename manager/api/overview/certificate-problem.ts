@@ -8,7 +8,7 @@ const dayMs = 24 * 3_600_000;
 const rootNoticeMs = 30 * dayMs;
 const grantNoticeMs = 7 * dayMs;
 
-/** What people have to renew soon. Nodes renew their own certificates. */
+/** Reports credentials that an operator must renew soon. Node certificates are renewed automatically. */
 export function problemsOfCertificates(view: View, now: Instant): readonly Problem[] {
   return [
     ...ofRoot(view.cluster()?.rootCa.certificate ?? "", now),
@@ -25,14 +25,14 @@ function ofRoot(certificate: string, now: Instant): readonly Problem[] {
       level: now < end ? "warning" : "error",
       about: { kind: "swarm", id: "", name: "root certificate" },
       title: `The root certificate ${now < end ? "expires" : "expired"} on ${dayOf(end)}`,
-      cause: "nodes cannot connect to each other without a valid one",
+      cause: "nodes cannot connect to each other without a valid root certificate",
       since: end - rootNoticeMs,
       command: "skein swarm ca --rotate",
     },
   ];
 }
 
-/** An access for less than a month is meant to end. */
+/** Grants that last less than a month are expected to expire, so they are not reported. */
 function ofGrant(
   { id, name, meta, role, stacks = [], privileged, credential, expiresAt }: Grant,
   now: Instant,
@@ -51,8 +51,8 @@ function ofGrant(
       id: `access/${id}`,
       level: "warning",
       about: { kind: "swarm", id: "", name: "access" },
-      title: `The access of ${name} expires on ${dayOf(expiresAt)}`,
-      cause: `its ${isToken ? "token" : "certificate"} was granted for ${days} days`,
+      title: `Access for ${name} expires on ${dayOf(expiresAt)}`,
+      cause: `the ${isToken ? "token" : "certificate"} was granted for ${days} days`,
       since: expiresAt - grantNoticeMs,
       command: `skein access grant ${name} ${rights.join(" ")} --expires ${days}d${isToken ? " --token" : ""}`,
     },
@@ -61,13 +61,13 @@ function ofGrant(
 
 let parsed = { certificate: "", end: Number.POSITIVE_INFINITY };
 
-/** The root is looked at with every change of a node, and changes once in years. */
+/** Caches the parsed expiry, because it is checked on every node change but the root CA changes only once in years. */
 function endOf(certificate: string): Instant {
   if (certificate === parsed.certificate) return parsed.end;
   try {
     parsed = { certificate, end: new X509Certificate(certificate).validToDate.getTime() };
   } catch {
-    parsed = { certificate, end: Number.POSITIVE_INFINITY }; // All other problems are still to be told.
+    parsed = { certificate, end: Number.POSITIVE_INFINITY }; // An unreadable certificate must not prevent other problems from being reported.
   }
   return parsed.end;
 }

@@ -3,7 +3,7 @@ import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { getDisabledControllers } from "../../../model/service/unsupported-limits.ts";
 
-/** One problem for each cgroup controller that the node lacks. */
+/** Returns a problem for each cgroup controller that the node lacks. */
 export function controllerProblemsOf(node: Node): readonly Problem[] {
   const name = getHostname(node);
   return getDisabledControllers(node).map((controller) => ({

@@ -10,7 +10,7 @@ const service = (id, replicas = 1) =>
 const row = (table, of) => ({ table, id: of.id, row: of });
 const pending = { state: "pending", timestamp: sample.at, message: "", error: "no suitable node" };
 
-/** A hundred services that run, followed by a reader; `looked` has the services whose tasks were read. */
+/** Creates a tracker over 100 running services. `looked` records the services whose tasks were read. */
 function followed() {
   const rows = createState();
   const problems = new FollowedProblems();
@@ -36,24 +36,24 @@ function followed() {
   return { rows, write, read, looked };
 }
 
-test("after a change only its services are looked at again, and the answer is that for all rows", () => {
+test("re-evaluates only the changed services and matches a full evaluation", () => {
   const { rows, write, read, looked } = followed();
   write(row("task", sample.task("s7t", service("s7"), { status: pending })));
-  expect(read()).toMatchObject([{ title: "s7 does not run" }]);
+  expect(read()).toMatchObject([{ title: "s7 is not running" }]);
   write(row("service", service("s8", 2)), row("task", sample.task("s8u", service("s8"), { slot: 2, status: pending })));
   expect(read()).toEqual(problemsOf(rows, sample.at));
   write(row("node", { ...rows.node(asId("n1")), status: { state: "down", message: "", address: "" } }));
-  expect(read().map(({ title }) => title)).toEqual(["Node w1 is down", "s7 does not run", "s8: 1 of 2 tasks run"]);
+  expect(read().map(({ title }) => title)).toEqual(["Node w1 is down", "s7 is not running", "s8: 1 of 2 tasks run"]);
   write({ table: "task", id: "s8u" }, row("service", service("s8")), { table: "service", id: "s7" });
   expect(read()).toMatchObject([{ title: "Node w1 is down" }]);
   expect(new Set(looked)).toEqual(new Set(["s7", "s8"]));
 });
 
-test("a task that does nothing for a minute becomes a problem without any change", () => {
+test("reports a task that is stuck for a minute even when no row changes", () => {
   const { write, read } = followed();
   write(
     row("task", sample.task("s7t", service("s7"), { status: { ...pending, state: "preparing", error: undefined } })),
   );
   expect(read()).toEqual([]);
-  expect(read(sample.at + 70_000)).toMatchObject([{ title: "s7 does not run" }]);
+  expect(read(sample.at + 70_000)).toMatchObject([{ title: "s7 is not running" }]);
 });

@@ -5,27 +5,30 @@ import type { View } from "../../../model/cluster/view.ts";
 import type { CommittedChange } from "../port.ts";
 import { problemsOfNodes, problemsOfService, worstFirst } from "./problem.ts";
 
-/** Some problems begin because nothing happens. So all rows are looked at again after this time. */
+/** All rows are re-evaluated at this interval, because some problems arise from the passage of time alone. */
 const everythingMs = 10_000;
 
-/** What is wrong, for a reader who asks after every change: only what was written since is looked at again. */
+/**
+ * Tracks cluster problems incrementally for a client that polls after every change. Only the changed rows are
+ * re-evaluated.
+ */
 export class FollowedProblems {
   readonly #services = new Set<ServiceId>();
   #hasNodes = false;
   #ofNodes: readonly Problem[] = [];
-  /** Only services with problems. */
+  /** Contains only services that have problems. */
   #ofServices = new Map<ServiceId, readonly Problem[]>();
   #view: View | undefined;
   #everythingAt = 0;
 
   add({ change, before }: CommittedChange): void {
     if (change.table === "node") this.#hasNodes = true;
-    if (change.table === "service") this.#services.add(change.row?.id ?? (change.id as ServiceId)); // It is the row's id.
+    if (change.table === "service") this.#services.add(change.row?.id ?? (change.id as ServiceId)); // The cast is safe because this is a service change.
     const row = change.row ?? before;
     if (change.table === "task" && row !== undefined && "serviceId" in row) this.#services.add(row.serviceId);
   }
 
-  /** `rows` are those that were written to, and `view` is what the reader sees of them. */
+  /** Returns the current problems. `rows` is the full cluster state, and `view` is the part visible to the client. */
   read(rows: View, view: View, now: Instant): readonly Problem[] {
     const isEverything = rows !== this.#view || now - this.#everythingAt >= everythingMs;
     if (isEverything) {

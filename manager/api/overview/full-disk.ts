@@ -3,7 +3,7 @@ import { getHostname } from "../../../model/node/description.ts";
 import { formatFullDiskMessage } from "../../../model/node/full-disk.ts";
 import type { Node } from "../../../model/node/node.ts";
 
-/** The problems of a node whose disk is full or nearly full. They are separate, so that each sends its own alert. */
+/** Reports a full or nearly full disk. These are separate problems, so that each sends its own alert. */
 export function fullDiskOf(node: Node): readonly Problem[] {
   const message = formatFullDiskMessage(node);
   const nearlyFull = node.description?.fullDisks ?? [];
@@ -12,12 +12,12 @@ export function fullDiskOf(node: Node): readonly Problem[] {
     id: `${kind}/${node.id}`,
     level: "error",
     about: { kind: "node", id: node.id, name },
-    title: `The disk of ${name} is ${state}`,
+    title: `The disk on ${name} is ${state}`,
     cause: `${cause}. On ${name}, run:`,
     since: node.meta.updatedAt,
     command: "docker system df",
   });
-  const high = `Space or inodes have reached 90 % on the disk with ${nearlyFull.join(" and ")}`;
+  const high = `Space or inode usage has reached 90% on the disk that holds ${nearlyFull.join(" and ")}`;
   return [
     ...(message === undefined ? [] : [problem("disk-full", "full", message)]),
     ...(nearlyFull.length === 0 ? [] : [problem("disk", "nearly full", high)]),

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { Script } from "../../plan/scenario/script.ts";
 import { problemsOf } from "./problem.ts";
 
-test("a job is a problem while it finds no node, and from a failure until another try completes", () => {
+test("reports a job while it is unschedulable, and after a failure until a retry completes", () => {
   const script = new Script();
   const after = (...lines) => {
     for (const line of lines) script.run(line);
@@ -14,7 +14,7 @@ test("a job is a problem while it finds no node, and from a failure until anothe
   expect(after("wait 60000", "report copy.w1b=complete")).toEqual([]);
 });
 
-test("a run that fails is a problem although the next one was skipped meanwhile, until the job is stopped", () => {
+test("keeps reporting a failed run after the next run is skipped, until the job is stopped", () => {
   const script = new Script();
   const after = (...lines) => {
     for (const line of lines) script.run(line);

@@ -2,7 +2,7 @@ import type { Problem } from "../../../model/api/live.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { Task } from "../../../model/task/task.ts";
 
-/** A task of the job's current run that finds no node, or that has failed and was not made up for. */
+/** Reports a task of the job's current run that is unschedulable, or that failed without a successful retry. */
 export function problemsOfJob({ id, spec, jobIteration, runs }: Service, tasks: readonly Task[]): readonly Problem[] {
   const current = tasks.filter((task) => task.jobIteration === jobIteration);
   const slots = Map.groupBy(current, ({ slot, nodeId }) => (spec.Mode.GlobalJob === undefined ? slot : nodeId));
@@ -11,7 +11,7 @@ export function problemsOfJob({ id, spec, jobIteration, runs }: Service, tasks: 
     ({ status, desiredState }) =>
       status.state === "pending" && status.error !== undefined && desiredState === "complete",
   );
-  // A job with a schedule is judged by its runs, once they have ended.
+  // Failures of a scheduled job are reported from its finished runs instead.
   const failed =
     runs === undefined
       ? open.findLast(({ status }) => status.state === "failed" || status.state === "rejected")
@@ -24,8 +24,8 @@ export function problemsOfJob({ id, spec, jobIteration, runs }: Service, tasks: 
       id: `run/${id}`,
       level: "error",
       about: { kind: "service", id, name },
-      title: blamed === waiting ? `The job ${name} cannot start` : `The job ${name} failed`,
-      cause: blamed.status.error ?? "its task failed",
+      title: blamed === waiting ? `Job ${name} cannot start` : `Job ${name} failed`,
+      cause: blamed.status.error ?? "a task failed",
       since: blamed.status.timestamp,
       command: `skein service ${blamed === waiting ? "explain" : "logs"} ${name}`,
     },

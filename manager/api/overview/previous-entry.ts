@@ -2,7 +2,7 @@ import type { Problem } from "../../../model/api/live.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
 
-/** Replaces the error "node is down" for an entry whose hostname refers to another entry. */
+/** Reports a stale node entry whose hostname now belongs to another node. This replaces the "node is down" error. */
 export function problemsOfPreviousEntry(node: Node): readonly Problem[] {
   const { id, status, spec, meta } = node;
   if (status.state !== "down") return [];

@@ -13,7 +13,7 @@ const web = sample.service("web", sample.spec("web"));
 const task = (id, state, more = {}) =>
   sample.task(id, web, { slot: Number(id), status: { state, timestamp: sample.at, message: "" }, ...more });
 
-test("a cluster that does what it should has no problems", () => {
+test("reports no problems for a healthy cluster", () => {
   const problems = found((manager) => {
     manager.put("node", sample.node("n1", "w1"));
     manager.put("service", web);
@@ -22,8 +22,8 @@ test("a cluster that does what it should has no problems", () => {
   expect(problems).toEqual([]);
 });
 
-describe("a service", () => {
-  test("whose tasks find no node says why, and who explains it", () => {
+describe("service problems", () => {
+  test("include the cause and the explain command when tasks are unschedulable", () => {
     const status = { state: "pending", timestamp: sample.at, message: "", error: "no suitable node" };
     const problems = found((manager) => {
       manager.put("service", web);
@@ -36,7 +36,7 @@ describe("a service", () => {
     ]);
   });
 
-  test("whose tasks all run, and whose next one has found no node for a minute", () => {
+  test("include a new task that has been unschedulable for a minute while all others run", () => {
     const status = { state: "pending", timestamp: sample.at, message: "", error: "no suitable node" };
     const fill = (manager) => {
       manager.put("service", web);
@@ -44,19 +44,19 @@ describe("a service", () => {
         manager.put("task", row);
     };
     expect(found(fill, sample.at)).toEqual([]);
-    expect(found(fill)).toMatchObject([{ title: "A new task of web finds no node" }]);
+    expect(found(fill)).toMatchObject([{ title: "A new task of web cannot be scheduled" }]);
   });
 
-  test("that has just been made is no problem yet, and is one after a minute", () => {
+  test("are not reported for a new service until a minute has passed", () => {
     const fill = (manager) => {
       manager.put("service", web);
       for (const id of ["1", "2"]) manager.put("task", task(id, "preparing"));
     };
     expect(found(fill, sample.at + 1_000)).toEqual([]);
-    expect(found(fill)).toMatchObject([{ level: "error", title: "web does not run", cause: /preparing/ }]);
+    expect(found(fill)).toMatchObject([{ level: "error", title: "web is not running", cause: /preparing/ }]);
   });
 
-  test("fails since its first failure, not since the latest", () => {
+  test("date from the first failure rather than the latest", () => {
     const manager = new FakeManager();
     manager.put("service", web);
     const ended = (id, state, minutes) =>
@@ -74,14 +74,14 @@ describe("a service", () => {
   test.each([
     ["paused", "The update of web is paused", "skein service rollback web"],
     ["rollback_paused", "The rollback of web is paused", "skein service ps --no-trunc web"],
-  ])("with the update state %s", (state, title, command) => {
+  ])("reflect the update state %s", (state, title, command) => {
     const updateStatus = { state, startedAt: sample.at, message: "task failed" };
     const problems = found((manager) => manager.put("service", { ...web, updateStatus } as never));
     expect(problems).toEqual([{ level: "error", title, cause: "task failed", command }]);
   });
 });
 
-test("nodes that are down come first, and a majority that hangs on one manager is said", () => {
+test("lists down nodes first and warns when one more manager failure would lose quorum", () => {
   const manager = (id, state) =>
     sample.node(id, id, {
       manager: { raftId: 1, address: "" },
@@ -97,11 +97,11 @@ test("nodes that are down come first, and a majority that hangs on one manager i
   });
   expect(problems.map(({ title }) => title).sort()).toEqual([
     "Node m3 is down",
-    "One more lost manager stops all changes",
+    "One more manager failure will cause loss of quorum",
   ]);
 });
 
-test("nodes of an older version are named", () => {
+test("names the nodes that run an older version", () => {
   const node = (id, version) => {
     const row = sample.node(id, id);
     return { ...row, description: { ...row.description, engineLabels: { "skein.version": version } } };
@@ -116,7 +116,7 @@ test("nodes of an older version are named", () => {
   expect(problems).toMatchObject([{ level: "warning", title: "1 of 2 nodes do not run Skein 0.10.0 yet", cause: "b" }]);
 });
 
-test("a node's own name adds nothing to a command that people paste", () => {
+test("does not let a node's hostname inject text into the suggested command", () => {
   const status = { state: "down", message: "", address: "" };
   const problems = found((manager) => manager.put("node", sample.node("n1", "w1; echo hello", { status })));
   expect(problems).toMatchObject([{ command: "skein node ps n1" }]);

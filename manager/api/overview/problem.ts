@@ -15,13 +15,13 @@ import { problemsOfJob } from "./job-problem.ts";
 import { problemsOfPreviousEntry } from "./previous-entry.ts";
 import { problemsOfTasks } from "./task-problem.ts";
 
-/** What is wrong in the rows that the reader sees, the worst first. */
+/** Returns the problems in the given view, most severe first. */
 export function problemsOf(view: View, now: Instant): readonly Problem[] {
   const ofServices = [...view.services()].flatMap((service) => problemsOfService(view, service, now));
   return worstFirst([...problemsOfNodes(view, now), ...ofServices]);
 }
 
-/** What is wrong with nodes comes before the services, which mostly suffer from it. */
+/** Sorts by severity. Node problems come before service problems, because they are usually the cause. */
 export function worstFirst(problems: readonly Problem[]): readonly Problem[] {
   const rank = ({ level, about }: Problem): number => (level === "error" ? 0 : 2) + Number(about.kind === "service");
   return problems.toSorted((left, right) => rank(left) - rank(right) || right.since - left.since);
@@ -54,7 +54,7 @@ function ofNode(node: Node): readonly Problem[] {
     return [...fullDiskOf(node), ...controllerProblemsOf(node)];
   const name = getHostname(node);
   const about = { kind: "node", id: node.id, name } as const;
-  const cause = status.message === "" ? "it gives no sign of life" : status.message;
+  const cause = status.message === "" ? "the node is not sending heartbeats" : status.message;
   const since = status.downSince ?? meta.updatedAt;
   return [
     {
@@ -64,7 +64,7 @@ function ofNode(node: Node): readonly Problem[] {
       title: `Node ${name} is ${status.state === "disconnected" ? "locked" : "down"}`,
       cause,
       since,
-      // Nodes choose their names, and the command is pasted into a shell.
+      // Hostnames are untrusted, and users paste this command into a shell.
       command: `skein node ps ${/^\w[\w.-]*$/.test(name) ? name : node.id}`,
     },
   ];
@@ -83,8 +83,8 @@ function ofManagers(nodes: readonly Node[], now: Instant): readonly Problem[] {
       id: "quorum",
       level: "error",
       about: { kind: "swarm", id: "", name: "managers" },
-      title: "One more lost manager stops all changes",
-      cause: `${ready.length} of ${managers.length} managers are there, and ${majority} are needed`,
+      title: "One more manager failure will cause loss of quorum",
+      cause: `${ready.length} of ${managers.length} managers are available, and quorum requires ${majority}`,
       since,
       command: "skein node promote NODE",
     },
@@ -112,7 +112,7 @@ function ofVersions(nodes: readonly Node[]): readonly Problem[] {
   ];
 }
 
-/** Nothing for services that clients do not see, or that somebody has stopped. */
+/** Returns no problems for hidden or stopped services. */
 export function problemsOfService(view: View, service: Service, now: Instant): readonly Problem[] {
   const { id, spec, updateStatus, runs, removedAt, attachedTo } = service;
   if (removedAt !== undefined || attachedTo !== undefined || isStopped(spec)) return [];
@@ -129,7 +129,7 @@ export function problemsOfService(view: View, service: Service, now: Instant): r
   const last = runs && findLastRun(runs);
   if (last?.outcome === "failed") {
     const since = last.endedAt ?? last.due;
-    const cause = last.error ?? "its tasks failed";
+    const cause = last.error ?? "tasks failed";
     return [
       {
         id: `run/${id}`,
@@ -146,7 +146,7 @@ export function problemsOfService(view: View, service: Service, now: Instant): r
   return problemsOfTasks(view, service, now);
 }
 
-/** The stack's label, or "" for what was made by hand. */
+/** Returns the stack name, or "" for an object that is not part of a stack. */
 export function stackOf(labels: Readonly<Record<string, string>>): string {
   return labels[stackLabel] ?? "";
 }

@@ -30,12 +30,13 @@ import { isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.
 import { stackOf } from "./problem.ts";
 
 /*
- * Rows in the few words that lists and maps of the whole cluster need. A dashboard holds all of them, so they are small.
+ * Converts a table's rows to summaries for cluster-wide lists and maps. They are small, because the dashboard holds all
+ * of them in memory.
  */
 
 interface Summaries {
   all(view: View): Generator<LiveRow>;
-  /** Undefined if there is nothing to show under that id any more. */
+  /** Returns undefined if the row no longer exists or is hidden. */
   one(view: View, id: string): LiveRow | undefined;
 }
 
@@ -58,7 +59,7 @@ function table<Row, Kind extends string>(
   };
 }
 
-/** The tables that a dashboard follows, in the order in which it is sent them. */
+/** The tables that the dashboard subscribes to, in the order in which they are sent. */
 export const summaries = {
   node: table(
     (view) => view.nodes(),
@@ -131,7 +132,7 @@ function summarizePayload({ id, meta, spec }: Secret | Config): LiveSecretOrConf
   return { id, name: spec.Name, stack: stackOf(spec.Labels), createdAt: meta.createdAt };
 }
 
-/** Undefined for services that clients do not see. */
+/** Returns undefined for services that are hidden from clients. */
 function summarizeService(service: Service): LiveService | undefined {
   const { id, meta, spec, endpoint, updateStatus, removedAt, attachedTo, runs } = service;
   if (removedAt !== undefined || attachedTo !== undefined) return undefined;
@@ -161,7 +162,7 @@ function summarizeService(service: Service): LiveService | undefined {
   };
 }
 
-/** Undefined for tasks that have ended and been replaced: a service's page asks for them itself. */
+/** Returns undefined for tasks that have exited and been replaced. The service page requests those separately. */
 function summarizeTask(task: Task): LiveTask | undefined {
   if (!isDesiredAlive(task) && isTerminal(task)) return undefined;
   const { id, serviceId, slot, nodeId, status, desiredState, away, restart } = task;

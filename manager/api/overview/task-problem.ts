@@ -7,12 +7,15 @@ import { isSame } from "../../../model/service/spec-equality.ts";
 import { isAvailable, isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
 import { countTasks } from "../convert-service.ts";
 
-/** How long a task may take to run before that is a problem, unless it says itself what is wrong. */
+/** How long a task may take to start before it is reported, unless it has an error. */
 const startMs = 60_000;
 
 type Finding = Omit<Problem, "id" | "about">;
 
-/** Of a service that is meant to run. It has one id whatever is wrong, so that a webhook hears of it once. */
+/**
+ * Reports the task problems of a service that should be running. The problem ID is the same for every cause, so that
+ * webhooks get a single alert.
+ */
 export function problemsOfTasks(view: View, service: Service, now: Instant): readonly Problem[] {
   const { id, spec } = service;
   const tasks = [...view.tasksOfService(id)];
@@ -22,8 +25,8 @@ export function problemsOfTasks(view: View, service: Service, now: Instant): rea
 }
 
 /**
- * How many tasks run, and how many should. Docker's count for a global service leaves out each node whose task has failed,
- * so that "0/0" would be all that it wants.
+ * Counts running and desired tasks. Docker's count for a global service omits nodes whose task has failed, so a broken
+ * service would show a healthy "0/0".
  */
 export function countRunning(
   view: View,
@@ -48,7 +51,7 @@ function ofMissing(view: View, service: Service, tasks: readonly Task[], now: In
   const name = service.spec.Name;
   return {
     level: running === 0 ? "error" : "warning",
-    title: running === 0 ? `${name} does not run` : `${name}: ${running} of ${desired} tasks run`,
+    title: running === 0 ? `${name} is not running` : `${name}: ${running} of ${desired} tasks are running`,
     cause,
     since: task.away ?? (isDesiredAlive(task) ? failingSince(task, tasks) : task.status.timestamp),
     command: `skein service ${commandFor(task)} ${name}`,
@@ -63,21 +66,24 @@ function blameOf(
 ): { readonly task: Task; readonly cause: string } | undefined {
   const wanted = tasks.filter(isDesiredAlive);
   const here = wanted.filter(({ away }) => away === undefined);
-  // A task that has failed before its time to start stays wanted until the next try.
+  // A task that fails before its start time keeps its desired state until the next retry.
   const waiting = here.filter((task) =>
     isTerminal(task) ? task.desiredState === "ready" && hasFailed(task) : task.status.state !== "running",
   );
   const failing = waiting.find((task) => errorOf(task) !== "");
   if (failing !== undefined) return { task: failing, cause: errorOf(failing) };
   const slow = waiting.find(({ meta }) => now - meta.createdAt > startMs);
-  if (slow !== undefined) return { task: slow, cause: `a task is ${slow.status.state} for more than a minute` };
+  if (slow !== undefined) return { task: slow, cause: `a task has been ${slow.status.state} for more than a minute` };
   const [ended] = givenUp(view, service, tasks);
   if (ended !== undefined) {
-    return { task: ended, cause: `${ended.status.error ?? "a task has ended"}; the restart policy starts no other` };
+    return {
+      task: ended,
+      cause: `${ended.status.error ?? "a task exited"}; the restart policy does not allow another restart`,
+    };
   }
   const filled = new Set(here.map(placeOf));
   const lost = wanted.find((task) => !filled.has(placeOf(task)));
-  return lost && { task: lost, cause: "a task's node is down, and the service waits for it" };
+  return lost && { task: lost, cause: "the service is waiting for a node that is down" };
 }
 
 function errorOf({ status, restart }: Task): string {
@@ -90,7 +96,9 @@ function commandFor({ status, away }: Task): string {
   return status.state === "rejected" || away !== undefined ? "ps --no-trunc" : "logs";
 }
 
-/** The last tasks of slots that the restart policy leaves empty. Those that ended with 0 have done their work. */
+/**
+ * Returns the last task of each slot that the restart policy leaves empty. Tasks that exited with code 0 are excluded.
+ */
 function givenUp(view: View, { spec }: Service, tasks: readonly Task[]): readonly Task[] {
   const { Condition = "any", MaxAttempts = 0 } = spec.TaskTemplate.RestartPolicy ?? {};
   if (Condition !== "none" && MaxAttempts === 0) return [];
@@ -106,7 +114,10 @@ function givenUp(view: View, { spec }: Service, tasks: readonly Task[]): readonl
     .filter((task) => task.desiredState !== "remove" && isMeant(task));
 }
 
-/** All tasks run, but an update or a move does not go on, because the next task finds no node. */
+/**
+ * Reports an update or rebalance that is stuck because its next task is unschedulable, although all current tasks are
+ * running.
+ */
 function ofSuccessors(name: string, tasks: readonly Task[], now: Instant): Finding | undefined {
   const stuck = tasks.find(
     (task) => task.status.state === "pending" && isDesiredAlive(task) && now - task.meta.createdAt > startMs,
@@ -114,14 +125,17 @@ function ofSuccessors(name: string, tasks: readonly Task[], now: Instant): Findi
   if (stuck?.status.error === undefined) return undefined;
   return {
     level: "warning",
-    title: `A new task of ${name} finds no node`,
+    title: `A new task of ${name} cannot be scheduled`,
     cause: stuck.status.error,
     since: stuck.meta.createdAt,
     command: `skein service explain ${name}`,
   };
 }
 
-/** After two crashes in a row, a task that runs proves nothing until it has outlived the one before by a minute. */
+/**
+ * Reports a crash loop. After two consecutive crashes, a running task counts as stable only once it has run a minute
+ * longer than its predecessor.
+ */
 function ofCrashes(name: string, tasks: readonly Task[], now: Instant): Finding | undefined {
   const doubted = tasks.find((task) => {
     if (!isAvailable(task) || (task.restart?.attempt ?? 0) < 2) return false;
@@ -132,7 +146,7 @@ function ofCrashes(name: string, tasks: readonly Task[], now: Instant): Finding 
   return (
     doubted && {
       level: "warning",
-      title: `Tasks of ${name} fail again and again`,
+      title: `Tasks of ${name} are failing repeatedly`,
       cause: errorOf(doubted),
       since: failingSince(doubted, tasks),
       command: `skein service logs ${name}`,
@@ -140,7 +154,7 @@ function ofCrashes(name: string, tasks: readonly Task[], now: Instant): Finding 
   );
 }
 
-/** When the task's slot began to fail: its former tasks failed, too, one after the other. */
+/** Returns the time of the first failure in the slot's current series of consecutive failures. */
 function failingSince(task: Task, tasks: readonly Task[]): Instant {
   const former = formerOf(task, tasks);
   const first = former.findIndex((one) => !hasFailed(one));
@@ -148,7 +162,7 @@ function failingSince(task: Task, tasks: readonly Task[]): Instant {
   return failed.at(-1)?.status.timestamp ?? task.meta.createdAt;
 }
 
-/** The tasks that the slot had before this one, the latest first. */
+/** Returns the slot's earlier tasks, newest first. */
 function formerOf(task: Task, tasks: readonly Task[]): readonly Task[] {
   return tasks
     .filter((other) => placeOf(other) === placeOf(task) && other.meta.createdAt < task.meta.createdAt)

@@ -4,9 +4,9 @@ import { listOf, memberOf, objectOf } from "../json.ts";
 import { parseLabel } from "./port-bindings.ts";
 
 /**
- * Shows the aliases and static addresses that the user requested for a standalone container. The engine has no aliases,
- * because its resolver would answer with local containers only. Tools such as Watchtower recreate containers from these
- * fields.
+ * Shows the aliases and static addresses that the user requested for a standalone container. Aliases are not passed to
+ * the engine, because its resolver would return only local containers. Tools such as Watchtower recreate containers
+ * from these fields.
  */
 export function withRequestedEndpoints(container: Document): Document {
   const settings = objectOf(container["NetworkSettings"]);

@@ -36,7 +36,7 @@ async function tryBind(protocol: "tcp" | "udp", address: string, port: number): 
     await once(socket, "listening");
     return undefined;
   } catch (error) {
-    return (error as NodeJS.ErrnoException).code; // Sockets emit system errors.
+    return (error as NodeJS.ErrnoException).code; // The cast is safe because sockets emit system errors.
   } finally {
     socket.close();
   }

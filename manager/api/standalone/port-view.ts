@@ -3,11 +3,14 @@ import type { Document } from "../engine/container-legs.ts";
 import { listOf, memberOf, objectOf, textOf } from "../json.ts";
 import { parsePortsLabel } from "./port-bindings.ts";
 
-/* The engine does not know the ports that Skein publishes. These functions add them for `docker ps`, `port` and `inspect`. */
+/*
+ * The ports that Skein publishes, by container ID. The engine is unaware of them, so this module adds them for `docker
+ * ps`, `port` and `inspect`.
+ */
 
 export type HostPorts = ReadonlyMap<string, readonly PortConfig[]>;
 
-/** For the response to `GET /containers/ID/json`. */
+/** Adds the published ports to a `GET /containers/ID/json` response. */
 export function withInspectedPorts(container: Document, hostPorts: HostPorts): Document {
   const [host, network] = [objectOf(container["HostConfig"]), objectOf(container["NetworkSettings"])];
   const published = Map.groupBy(
@@ -18,7 +21,7 @@ export function withInspectedPorts(container: Document, hostPorts: HostPorts): D
     key,
     ports.map(({ IP, PublicPort }) => ({ HostIp: IP, HostPort: `${PublicPort}` })),
   ]);
-  // A container that a tool has copied to a network of the engine still has the label.
+  // A container that a tool recreated on an engine network still has the label.
   const isEnginePublishing = Object.keys(objectOf(host["PortBindings"])).length > 0;
   const requested = isEnginePublishing
     ? undefined
@@ -42,7 +45,7 @@ function bindingsOfTask(published: ReadonlyMap<string, readonly ListedPort[]>): 
   return { PortBindings: Object.fromEntries(bindings) };
 }
 
-/** For an item of the response to `GET /containers/json`. */
+/** Adds the published ports to an entry of a `GET /containers/json` response. */
 export function withListedPorts(container: Document, hostPorts: HostPorts): Document {
   const published = listPublished(container, hostPorts);
   if (published.length === 0) return container;

@@ -17,7 +17,7 @@ beforeEach(async () => {
 });
 afterEach(() => endpoint.stop());
 
-test("a container keeps its networks when the client of docker start exits while it is attached again", async () => {
+test("keeps a container's networks when the docker start client exits during reattachment", async () => {
   const client = request({ socketPath: endpoint.socketPath, method: "POST", path: "/containers/box/start" });
   let Networks: object = { blue: { DriverOpts: { "skein.request": "{}" } } };
   endpoint.engine.replyTo = (path, body) => {
@@ -35,7 +35,7 @@ test("a container keeps its networks when the client of docker start exits while
   expect(endpoint.node.detached).toEqual([]);
 });
 
-test("a container without -p does not inherit published ports from an image that docker commit made", async () => {
+test("does not inherit published ports from an image created by docker commit", async () => {
   endpoint.engine.replyTo = () => ({ status: 201, value: { Id: "box" } });
   await endpoint.post("/containers/create", { Image: "committed", HostConfig: { NetworkMode: "blue" } });
   const imageLabels = { "skein.ports": '{"PortBindings":{"80/tcp":[{"HostPort":"8080"}]}}' };

@@ -14,12 +14,13 @@ import { inspect, match } from "../route-connect.ts";
 import { checkHostPorts } from "./host-port-check.ts";
 import { parseBindings, parsePortsLabel } from "./port-bindings.ts";
 
-/** How long a start waits for the leader if the container still has its addresses and can start without one. */
+/** How long a start waits for the leader if the container still has its addresses and could start without a leader. */
 const optionalReservationMs = 5_000;
 
 /**
- * Requests that change the state of a container. For a standalone container on a swarm network, the response waits until the managers know the
- * new state, so that the next command, such as `docker network rm`, finds the ports and the network free.
+ * Routes that change a container's state. For a standalone container on a swarm network, the response is delayed until
+ * the managers have the new state, so that a following command such as `docker network rm` finds the ports and the
+ * network free.
  */
 export function lifeCycleRoutes(): readonly LocalRoute[] {
   const starting = ["start", "restart"].map((verb) => route("POST", `/containers/:id/${verb}`, reserve));
@@ -27,7 +28,7 @@ export function lifeCycleRoutes(): readonly LocalRoute[] {
   return [...starting, ...others, route("DELETE", "/containers/:id")];
 }
 
-/** Runs before the engine gets the request. Returns the engine's response if the engine refused a step. */
+/** Runs before the request is sent to the engine. Returns the engine's response if a step failed. */
 type Prepare = (here: Here, call: Call, container: Container) => Promise<Answer | undefined>;
 
 function route(method: "POST" | "DELETE", path: string, prepare?: Prepare): LocalRoute {
@@ -81,7 +82,7 @@ async function reserve(here: Here, call: Call, container: Container): Promise<An
   return await reattach({ here, call, container }, { held, bindings: Bindings ?? [], ask });
 }
 
-/** The leader's own responses, as opposed to the errors that mean that no leader has answered. */
+/** Error codes that come from the leader itself, as opposed to codes that mean that no leader responded. */
 const refusals: ReadonlySet<string> = new Set(["NOT_FOUND", "UNKNOWN", "BAD_REQUEST", "INVALID", "CONFLICT"]);
 
 /** True for a container that was created while another container had its static address. */
@@ -103,19 +104,19 @@ async function reattach(
   { held, bindings, ask }: Reattachment,
 ): Promise<Answer | undefined> {
   const { here, container } = context;
-  // The engine no longer has a network that none of its containers was attached to, so that network is requested by name.
+  // Requests networks by name, because the engine removes a swarm network when none of its containers is attached.
   const Networks = container.connections
     .filter(({ isSkeins, network }) => isSkeins && !network.startsWith("skein_gateway_"))
     .map((leg): NetworkAttachmentConfig => ({ Target: leg.network, ...originalRequestOf(leg, container.name) }));
   if (held !== undefined) await here.node.detach(held.task.serviceId);
   const { id } = await ask({ Container: container.id, Networks }, times.requestMs);
   try {
-    // Ports are reserved for a task, which exists only now.
+    // Ports are reserved in a second request, because they need the task that the first request creates.
     const { networking } = await ask({ Id: id, Networks }, times.requestMs);
     // A client that disconnects must not leave the container without its networks.
     const call = { ...context.call, signal: AbortSignal.timeout(4 * times.requestMs) };
     const change = { here, call, container, body: {}, held: undefined };
-    // The connections may refer to a removed network whose name now belongs to another one.
+    // Disconnects first, because the old connections may refer to a removed network whose name has been reused.
     const removal = await match(change, { attachments: [], dns: [] });
     const answer = removal.status === 200 ? await match(change, networking, bindings.length > 0) : removal;
     return answer.status === 200 ? undefined : answer;

@@ -1,4 +1,4 @@
-/** Every method and path of the Docker Engine API 1.55, as its description (api/swagger.yaml of moby) names them. */
+/** Every method and path of Docker Engine API 1.55, as listed in moby's api/swagger.yaml. */
 export const dockerRoutes: readonly string[] = [
   "GET /containers/json",
   "POST /containers/create",

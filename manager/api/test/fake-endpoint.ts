@@ -26,7 +26,7 @@ export class FakeEndpoint {
   readonly socketPath: string;
   readonly engineSocket: string;
   readonly api: Api;
-  /** Who sends the requests. */
+  /** The identity that requests are attributed to. */
   caller: Caller = { name: "root", role: "admin" };
 
   static async start(): Promise<FakeEndpoint> {
@@ -65,7 +65,7 @@ export class FakeEndpoint {
     return this.send("GET", path, undefined, headers);
   }
 
-  /** Sends a string body as it is, and anything else as JSON. */
+  /** Sends a string body unchanged and any other body as JSON. */
   post(path: string, body: unknown, headers: Record<string, string> = {}): Promise<Reply> {
     return this.send("POST", path, body, { "content-type": "application/json", ...headers });
   }
@@ -73,7 +73,7 @@ export class FakeEndpoint {
   async send(method: string, path: string, body: unknown, headers: Record<string, string>): Promise<Reply> {
     const reply = await this.open(method, path, { body, headers });
     const parts: Buffer[] = [];
-    for await (const part of reply) parts.push(Buffer.from(part as Uint8Array)); // No encoding is set: bytes.
+    for await (const part of reply) parts.push(Buffer.from(part as Uint8Array)); // The chunks are bytes because no encoding is set.
     const text = Buffer.concat(parts).toString();
     const isJson = reply.headers["content-type"]?.includes("json") === true && text !== "";
     return {
@@ -84,7 +84,7 @@ export class FakeEndpoint {
     };
   }
 
-  /** Resolves as soon as the answer's headers are there. */
+  /** Resolves as soon as the response headers arrive. */
   open(
     method: string,
     path: string,

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
 
-/** A fake Docker Engine 20.10 on a real unix socket, with what the API's tests need. */
+/** A minimal fake Docker Engine 20.10 on a real Unix socket. */
 export class FakeEngine {
   /** "METHOD /path?query" of each request. */
   readonly requests: string[] = [];
@@ -10,15 +10,15 @@ export class FakeEngine {
     { Name: "bridge", Id: "b".repeat(64), Scope: "local", Driver: "bridge", Labels: {}, Containers: {} },
     { Name: "host", Id: "d".repeat(64), Scope: "local", Driver: "host", Labels: {}, Containers: {} },
   ];
-  /** Called with each open `/events` answer. */
+  /** Called with each open `/events` response. */
   onEvents: (response: ServerResponse) => void = () => undefined;
-  /** Called when a client of `/slow` has gone. */
+  /** Called when a client of `/slow` disconnects. */
   onAborted: () => void = () => undefined;
-  /** Called when `/silent` is asked, which never answers. */
+  /** Called on a request to `/silent`, which never responds. */
   onAsked: () => void = () => undefined;
   uploadedBytes = 0;
   readonly bodies: string[] = [];
-  /** Returns the answer to a path and a body; if it is undefined, the request is echoed. */
+  /** Returns the response for a path and body. If it returns undefined, the request is echoed. */
   replyTo: (path: string, body: string) => { readonly status: number; readonly value: unknown } | undefined = () =>
     undefined;
   readonly #server: Server;
@@ -33,7 +33,7 @@ export class FakeEngine {
     this.#server.on("upgrade", (request, socket, head) => this.#upgrade(request, socket, head));
   }
 
-  /** Connections that are open. */
+  /** The number of open connections. */
   get connections(): number {
     return this.#sockets.size;
   }
@@ -104,7 +104,7 @@ export class FakeEngine {
     else json(200, found);
   }
 
-  /** Reads one chunk per turn of the event loop, which is slower than any client. */
+  /** Reads one chunk per event loop iteration, which is slower than any client. */
   #upload(request: IncomingMessage, json: Json): void {
     const hash = createHash("sha256");
     request.on("data", (part: Buffer) => {
@@ -139,7 +139,7 @@ export class FakeEngine {
     const length = Number(request.headers["content-length"] ?? 0);
     socket.write("HTTP/1.1 101 UPGRADED\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n");
     if (request.url?.includes("burst")) {
-      socket.end("x".repeat(burstBytes)); // The client may still send.
+      socket.end("x".repeat(burstBytes)); // Half-closes, because the client may still be sending.
       return;
     }
     let received = head;
@@ -150,13 +150,13 @@ export class FakeEngine {
       if (received.length > length) socket.unshift(received.subarray(length));
       echoUntilEnd(socket, `body:${received.subarray(0, length)};`);
     };
-    // Node 24 gives the body in `head` and on the socket, node 26 on the request.
+    // Node 24 delivers the body in `head` and on the socket, and Node 26 on the request.
     for (const source of [request, socket]) source.on("data", begin);
     begin(Buffer.alloc(0));
   }
 }
 
-/** The size of the output of a command that ends at once. */
+/** The output size of a command that exits immediately. */
 export const burstBytes = 1_000_000;
 
 type Json = (status: number, value: unknown) => void;
@@ -179,7 +179,7 @@ const documents: Readonly<Record<string, unknown>> = {
   "/info": { ID: "engine-id", Name: "one", NCPU: 2, Swarm: { LocalNodeState: "inactive" } },
 };
 
-/** As dockerd does it: a plain 200, then raw bytes both ways until both sides have ended. */
+/** Hijacks the connection like dockerd: a plain 200, then raw bytes in both directions until both sides close. */
 function oldHijack(request: IncomingMessage): void {
   const { socket } = request;
   const parts: Buffer[] = [];
@@ -192,7 +192,10 @@ function oldHijack(request: IncomingMessage): void {
   });
 }
 
-/** Echoes, and sends once more after the other side has ended. This only arrives if the half-close was kept. */
+/**
+ * Echoes input and sends a final message after the peer closes its side. That message arrives only if half-close is
+ * preserved.
+ */
 function echoUntilEnd(socket: Duplex, greeting: string): void {
   socket.write(greeting);
   socket.on("data", (part: Buffer) => socket.write(part));

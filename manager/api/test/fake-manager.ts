@@ -17,7 +17,7 @@ import type { Task } from "../../../model/task/task.ts";
 import type { CommittedChange, LogRecord, LogsRequest, ManagerPort, NodeQuestions, SwarmEvent } from "../port.ts";
 import { fakeUsage } from "./fake-usage.ts";
 
-/** A ManagerPort in memory: its rows are in Maps, it records commands, and the test feeds its streams. */
+/** An in-memory leader. It stores rows in Maps, records commands, and streams whatever the test feeds it. */
 export class FakeManager implements ManagerPort {
   readonly usage = fakeUsage(this);
   readonly tables: { readonly [Table in TableName]: Map<string, Rows[Table]> } = {
@@ -36,7 +36,7 @@ export class FakeManager implements ManagerPort {
     keyedChange: new Map(),
   };
   readonly commands: Command[] = [];
-  /** Who has sent each of the commands. */
+  /** The author of each command. */
   readonly authors: string[] = [];
   readonly logRequests: LogsRequest[] = [];
   readonly states = new Map<NodeId, { readonly leader: boolean; readonly reachable: boolean }>();
@@ -52,7 +52,7 @@ export class FakeManager implements ManagerPort {
     this.tables[table].set(row.id, row);
   }
 
-  /** Resolves when a client that followed logs has gone. */
+  /** Resolves when a client that follows logs disconnects. */
   followersGone(): Promise<void> {
     return new Promise((resolve) => {
       this.#gone = resolve;
@@ -213,7 +213,7 @@ function aborted(signal: AbortSignal): Promise<void> {
 const at = Date.UTC(2026, 0, 2, 3, 4, 5, 120);
 const meta = { version: 7, createdAt: at, updatedAt: at };
 
-/** Rows of a small cluster. Each test passes only the fields that matter to it. */
+/** Factories for sample rows. Each test passes only the fields that matter to it. */
 export const sample = {
   at,
   cluster: (): Cluster => ({

@@ -15,13 +15,13 @@ import type {
   SwarmState,
 } from "../port.ts";
 
-/** This node's part in a swarm, in memory. With `route`, a test says where cluster calls go. */
+/** An in-memory node backend. Tests set `route` to control where cluster calls go. */
 export class FakeNode implements NodePort {
   readonly inits: InitRequest[] = [];
   readonly joins: JoinRequest[] = [];
   readonly leaves: boolean[] = [];
   readonly unlocks: string[] = [];
-  /** The unlock keys that clients were told. */
+  /** The unlock keys that were revealed to clients. */
   readonly told: string[] = [];
   swarm: SwarmState = {
     local: "active",

@@ -7,7 +7,7 @@ import { UsageCollector } from "../../io/usage-collector.ts";
 
 const mib = 2 ** 20;
 
-/** The real collector, with nodes whose machines and running tasks have used the same for the last half hour. */
+/** Returns the real collector with fake nodes whose hosts and tasks have had constant usage for half an hour. */
 export function fakeUsage(rows: { view(): View; now(): Instant }): UsageCollector {
   const usage: Usage = { cpu: 0.25, memory: 64 * mib, disk: 0, read: 0, written: mib, received: 2_048, sent: 512 };
   const machine = {
@@ -20,7 +20,7 @@ export function fakeUsage(rows: { view(): View; now(): Instant }): UsageCollecto
     if (topic === "usage")
       return { machine, tasks: tasks.map(({ id }) => ({ id, usage, counters: usage, oomKills: 0 })) };
     const history = new UsageHistory();
-    // Tests with thousands of tasks look at no charts.
+    // Limits the history, because tests with thousands of tasks do not read charts.
     const used = tasks.slice(0, 10).map(({ id, serviceId }) => ({ task: id, service: serviceId, usage }));
     for (let ago = 30; ago >= 0; ago -= 1) {
       history.record(rows.now() - ago * minuteMs, [{ task: "", service: "", usage: machine.usage }, ...used]);

@@ -40,8 +40,8 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-describe("the root", () => {
-  test("openssl accepts it as an authority, P-256, twenty years", () => {
+describe("the root certificate", () => {
+  test("is accepted by openssl as a P-256 CA valid for 20 years", () => {
     const path = file("root.pem", root.certificate);
     expect(openssl("verify", "-x509_strict", "-CAfile", path, path)).toContain("OK");
     const text = openssl("x509", "-in", path, "-noout", "-text");
@@ -53,7 +53,7 @@ describe("the root", () => {
     expect((notAfter - now) / (365 * 24 * 3_600_000)).toBe(20);
   });
 
-  test("tells what clients show of it", () => {
+  test("provides the TLS info that clients display", () => {
     const { trustRoot, issuerSubject, issuerPublicKey } = tlsOf(root.certificate);
     expect(trustRoot).toBe(root.certificate);
     expect(Buffer.from(issuerSubject, "base64").toString("latin1")).toContain("swarm-ca");
@@ -63,7 +63,7 @@ describe("the root", () => {
 });
 
 describe("a node certificate", () => {
-  test("openssl verifies it for both ends of a connection and each of its names", () => {
+  test("is verified by openssl for client and server use and for each of its names", () => {
     const [rootPath, leafPath] = [file("root.pem", root.certificate), file("leaf.pem", leaf)];
     for (const purpose of ["sslserver", "sslclient"]) {
       for (const name of ["skein", node.nodeId, "swarm-manager"]) {
@@ -83,7 +83,7 @@ describe("a node certificate", () => {
     }
   });
 
-  test("openssl reads in it what was asked for", () => {
+  test("contains the requested fields according to openssl", () => {
     const path = file("leaf.pem", leaf);
     const text = openssl("x509", "-in", path, "-noout", "-subject", "-issuer", "-nameopt", "RFC2253");
     expect(text).toContain(`CN=${node.nodeId},OU=swarm-manager,O=${node.clusterId}`);
@@ -93,7 +93,7 @@ describe("a node certificate", () => {
     expect(validityOf(leaf)).toEqual({ notBefore: now - 3_600_000, notAfter: now + 90 * 24 * 3_600_000 });
   });
 
-  test("holds for the key that asked, and not under another root", () => {
+  test("matches the requesting key and does not verify under another root CA", () => {
     const parsed = new X509Certificate(leaf);
     expect(parsed.publicKey.export({ type: "spki", format: "pem" })).toBe(
       createPublicKey(key).export({ type: "spki", format: "pem" }),
@@ -104,13 +104,13 @@ describe("a node certificate", () => {
   });
 });
 
-describe("a signing request", () => {
-  test("of ours satisfies openssl", () => {
+describe("a certificate signing request", () => {
+  test("created by Skein is accepted by openssl", () => {
     const request = createRequest(key);
     expect(openssl("req", "-in", file("ours.csr", request), "-verify", "-noout", "-text")).toContain("prime256v1");
   });
 
-  test("of openssl is read, extensions and all", () => {
+  test("created by openssl is parsed, including extensions", () => {
     const keyPath = file("key.pem", key);
     const request = openssl("req", "-new", "-key", keyPath, "-subj", "/CN=x", "-addext", "subjectAltName=DNS:evil");
     expect(publicKeyOf(request).equals(publicHalf(key))).toBe(true);
@@ -136,8 +136,8 @@ describe("a signing request", () => {
         ),
       "P-256",
     ],
-    ["another's signature", () => forged(), "its signature is wrong"],
-  ])("with %s is refused", (_, request, reason) => {
+    ["another's signature", () => forged(), "its signature is invalid"],
+  ])("with %s is rejected", (_, request, reason) => {
     expect(() => publicKeyOf(request())).toThrow(reason);
   });
 });

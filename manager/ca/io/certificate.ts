@@ -27,26 +27,29 @@ export function createRoot(now: Instant, random: Random): Root {
 
 export function rootExtensions(publicKey: Buffer): readonly Asn1[] {
   return [
-    extension(oids.keyUsage, bits(Buffer.of(0b0000_0110), 1), true), // For signing certificates and revocation lists.
+    extension(oids.keyUsage, bits(Buffer.of(0b0000_0110), 1), true), // Key usage: certificate signing and CRL signing.
     extension(oids.basicConstraints, sequence(boolean(true)), true),
     extension(oids.subjectKeyIdentifier, octets(keyIdOf(publicKey)), false),
   ];
 }
 
 /** The content of a node's certificate: identity, public key and validity. */
-export type NodeSubject = WorkerIdentity & { /** DER. */ readonly publicKey: Buffer; readonly validity: Validity };
+export type NodeSubject = WorkerIdentity & {
+  /** The DER-encoded public key. */ readonly publicKey: Buffer;
+  readonly validity: Validity;
+};
 
-/** The content of a certificate for a server whose clients are no nodes. */
+/** The content of a server certificate for API clients rather than nodes. */
 export interface ServerSubject {
-  /** DNS names and IP addresses, at least one. */
+  /** At least one DNS name or IP address is required. */
   readonly names: readonly string[];
   readonly addresses: readonly string[];
-  /** DER. */
+  /** The DER-encoded public key. */
   readonly publicKey: Buffer;
   readonly validity: Validity;
 }
 
-/** Signs certificates with one root. The parts that all of them share are computed once. */
+/** Signs certificates with a root CA. The parts common to all certificates are computed once. */
 export class Issuer {
   readonly root: Root;
   readonly #key: KeyObject;
@@ -60,7 +63,10 @@ export class Issuer {
     this.#authority = [authorityKeyOf(root.certificate) ?? []].flat();
   }
 
-  /** Returns a certificate (PEM). Its subject contains the node's id, role and cluster, and its DNS names are those that clients expect. */
+  /**
+   * Signs a node certificate (PEM). Its subject contains the node's ID, role and cluster, and it has the DNS names that
+   * peers verify.
+   */
   sign({ role, nodeId, clusterId, publicKey, validity }: NodeSubject, random: Random): string {
     const unit = unitOf(role);
     const subject = nameOf([
@@ -72,16 +78,16 @@ export class Issuer {
     return this.#issue({ subject, publicKey, validity }, [nodeUsage, alternativeNames(names)], random);
   }
 
-  /** Returns a certificate (PEM) with these names and addresses, which no node accepts as another node's. */
+  /** Signs a server certificate (PEM) for these names and addresses. It is not valid as a node certificate. */
   signServer({ publicKey, validity, ...names }: ServerSubject, random: Random): string {
     const subject = nameOf([[oids.commonName, serverCommonName]]);
     return this.#issue({ subject, publicKey, validity }, [serverUsage, alternativeNames(names)], random);
   }
 
-  /** Returns another root's certificate (PEM), signed with this root, so that whoever trusts this root trusts the other as well. */
+  /** Cross-signs another root certificate (PEM), so that clients that trust this root also trust the other root. */
   signRoot(certificate: string, random: Random): string {
     const [parsed, own] = [certificate, this.root.certificate].map((pem) => new X509Certificate(pem));
-    if (parsed === undefined || own === undefined) throw new Error("two certificates are given");
+    if (parsed === undefined || own === undefined) throw new Error("expected two certificates");
     const validity = {
       notBefore: parsed.validFromDate.getTime(),
       notAfter: Math.min(parsed.validToDate.getTime(), own.validToDate.getTime()),
@@ -103,11 +109,11 @@ export class Issuer {
   }
 }
 
-/** The common name of servers that are no nodes. Clients look at the other names only. */
+/** The common name of API server certificates. Clients verify only the subject alternative names. */
 export const serverCommonName = "skein-api";
 
 const leafExtensions = [
-  extension(oids.keyUsage, bits(Buffer.of(0b1000_0000), 7), true), // For digital signatures, which are all that TLS 1.3 needs.
+  extension(oids.keyUsage, bits(Buffer.of(0b1000_0000), 7), true), // Key usage: digital signature, which is all that TLS 1.3 needs.
   extension(oids.basicConstraints, sequence(), true),
 ];
 const nodeUsage = extension(oids.extendedKeyUsage, sequence(oid(oids.serverAuth), oid(oids.clientAuth)), false);
@@ -149,7 +155,10 @@ export function signNode(root: Root, node: NodeSubject, random: Random): string 
   return new Issuer(root).sign(node, random);
 }
 
-/** What Docker's clients show of a node that trusts these roots (PEM) and has a certificate of the first one. */
+/**
+ * Returns the TLS info that Docker clients show for a node that trusts these roots (PEM) and has a certificate from the
+ * first root.
+ */
 export function tlsOf(roots: string): TlsDescription {
   const publicKey = new X509Certificate(roots).publicKey.export({ type: "spki", format: "der" });
   const issuerSubject = encode(subjectOf(roots)).toString("base64");

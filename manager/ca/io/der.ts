@@ -1,5 +1,6 @@
 import type forge from "node-forge";
-// Imports only this module of node-forge. All of it would keep its ciphers and its own TLS in every node's memory.
+// Imports only this node-forge module. The full package would load its ciphers and TLS implementation into every node's
+// memory.
 import asn1 from "node-forge/lib/asn1.js";
 
 /*
@@ -47,7 +48,7 @@ export function utf8(text: string): Asn1 {
   return primitive(Type.UTF8, Buffer.from(text, "utf8").toString("latin1"));
 }
 
-/** A text of letters, digits and few signs. Go writes names so if it can, and compares them byte for byte. */
+/** Encodes a PrintableString. Go uses this type for names whenever it can, and compares names byte for byte. */
 export function printable(text: string): Asn1 {
   return primitive(Type.PRINTABLESTRING, text);
 }
@@ -87,7 +88,8 @@ export function time(instant: number): Asn1 {
 
 /** An item with a context-specific tag, which either wraps items or replaces the tag of other bytes. */
 export function tagged(tag: number, content: readonly Asn1[] | string): Asn1 {
-  // The cast: node-forge's type lists only universal tags, but a context-specific tag can be any number.
+  // The cast is needed because node-forge's type lists only universal tags, but a context-specific tag can be any
+  // number.
   const type = tag as forge.asn1.Type;
   const constructed = typeof content !== "string";
   return asn1.create(Class.CONTEXT_SPECIFIC, type, constructed, constructed ? [...content] : content);
@@ -99,8 +101,8 @@ export function encode(item: Asn1): Buffer {
 
 /** Parses exactly one DER item. Throws if the encoding is not canonical, so that encoding the result gives the same bytes again. */
 export function decode(der: Buffer): Asn1 {
-  // The cast: the types know only an older form of this argument. decodeBitStrings is off, because the reader would guess whether a bit
-  // string contains DER.
+  // The cast is needed because the type definitions have only an older form of this argument. decodeBitStrings is off,
+  // because the parser would guess whether a bit string contains DER.
   const options = { strict: true, parseAllBytes: true, decodeBitStrings: false } as unknown as boolean;
   const item = asn1.fromDer(der.toString("latin1"), options);
   if (!encode(item).equals(der)) throw new Error("the encoding is not canonical");
@@ -109,19 +111,20 @@ export function decode(der: Buffer): Asn1 {
 
 /** The items in a sequence, a set or a wrapper. */
 export function itemsOf(item: Asn1 | undefined): readonly Asn1[] {
-  if (item === undefined || typeof item.value === "string") throw new Error("a list was expected");
+  if (item === undefined || typeof item.value === "string") throw new Error("expected an ASN.1 sequence or set");
   return item.value;
 }
 
 /** The bytes of a bit string whose length is a multiple of eight. */
 export function bitsOf(item: Asn1 | undefined): Buffer {
-  if (item?.type !== Type.BITSTRING || typeof item.value !== "string") throw new Error("a bit string was expected");
+  if (item?.type !== Type.BITSTRING || typeof item.value !== "string") throw new Error("expected an ASN.1 bit string");
   return Buffer.from(item.value, "latin1").subarray(1);
 }
 
 /** The bytes of an octet string. */
 export function bytesOf(item: Asn1 | undefined): Buffer {
-  if (item?.type !== Type.OCTETSTRING || typeof item.value !== "string") throw new Error("bytes were expected");
+  if (item?.type !== Type.OCTETSTRING || typeof item.value !== "string")
+    throw new Error("expected an ASN.1 octet string");
   return Buffer.from(item.value, "latin1");
 }
 

@@ -9,7 +9,7 @@ import { publicKeyOf } from "./request.ts";
 import type { NodeRequest, ServerRequest, Signer, SignerOptions } from "./signer.ts";
 import { subjectOf } from "./x509.ts";
 
-/** The part of cfssl's request to sign a certificate that is used here. */
+/** The subset of cfssl's sign request that Skein uses. */
 interface SignQuestion {
   readonly certificate_request: string;
   readonly hosts: readonly string[];
@@ -20,10 +20,10 @@ interface SignQuestion {
 
 const answerMs = 10_000;
 
-/** Nodes are both ends of TLS connections. The names are cfssl's. */
+/** Nodes act as both TLS clients and servers. The keys are cfssl's usage names. */
 const nodeUsages = Object.entries({ "server auth": "1.3.6.1.5.5.7.3.1", "client auth": "1.3.6.1.5.5.7.3.2" });
 
-/** Has certificates signed by a service that speaks cfssl's protocol. The first that signs is enough. */
+/** Signs certificates through external CAs that implement cfssl's protocol. Tries each CA until one succeeds. */
 export class ExternalSigner implements Signer {
   readonly #services: readonly ExternalCa[];
   readonly #root: X509Certificate;
@@ -35,14 +35,14 @@ export class ExternalSigner implements Signer {
     this.#options = options;
   }
 
-  /** The root certificate (PEM) of a service, as it tells itself. */
+  /** Fetches an external CA's root certificate (PEM). */
   static async rootOf(service: ExternalCa, options: SignerOptions): Promise<string> {
     try {
       const answer = await postJson(service.URL.replace(/[^/]*$/, "info"), { label: "" }, postOptions(options));
       return certificateIn(answer);
     } catch (error) {
-      const why = `external CA: ${service.URL} does not tell its root certificate: ${getErrorMessage(error)}`;
-      throw new SkeinError("UNAVAILABLE", { reason: `${why}. Give it with cacert=FILE` }, error);
+      const why = `external CA: failed to fetch the root certificate from ${service.URL}: ${getErrorMessage(error)}`;
+      throw new SkeinError("UNAVAILABLE", { reason: `${why}. Specify it with cacert=FILE` }, error);
     }
   }
 
@@ -51,7 +51,7 @@ export class ExternalSigner implements Signer {
     const subject = { CN: nodeId, names: [{ O: clusterId, OU }] };
     const question = { certificate_request: request, hosts: [commonServerName, nodeId, OU], subject };
     return await this.#signed(question, (leaf) => {
-      // A certificate that names no usages is good for all.
+      // A certificate without listed usages is valid for all usages.
       const [lacking] = nodeUsages.find(([, id]) => leaf.keyUsage?.includes(id) === false) ?? [];
       if (lacking !== undefined) return `add "${lacking}" to the usages of the CA's signing profile`;
       const found = workerIdentityOf(leaf.toLegacyObject().subject);
@@ -66,11 +66,14 @@ export class ExternalSigner implements Signer {
     return await this.#signed(question, (leaf) => {
       const isFor = (host: string): boolean => (leaf.checkHost(host) ?? leaf.checkIP(host)) !== undefined;
       const missing = hosts.find((host) => !isFor(host));
-      return missing === undefined ? undefined : `it does not hold for ${missing}`;
+      return missing === undefined ? undefined : `it is not valid for ${missing}`;
     });
   }
 
-  /** Has another root's certificate signed. cfssl needs a profile "CA" for this. `request` is signed with that root's key. */
+  /**
+   * Cross-signs another root certificate, which requires a cfssl profile named "CA". `request` is signed with that
+   * root's key.
+   */
   async signRoot(certificate: string, request: string): Promise<string> {
     const { CN } = new X509Certificate(certificate).toLegacyObject().subject;
     const question = {
@@ -78,15 +81,16 @@ export class ExternalSigner implements Signer {
       hosts: [],
       subject: { CN: String(CN) },
       profile: "CA",
-      // cfssl ignores most of what a request says of extensions.
+      // cfssl ignores most extensions in the signing request itself.
       extensions: [
         { id: oids.basicConstraints, critical: true, value: encode(sequence(boolean(true))).toString("hex") },
       ],
     };
     return await this.#signed(question, (signed) => {
-      if (!signed.ca) return "it is no certificate authority's: the external CA needs a profile CA that allows it";
+      if (!signed.ca)
+        return "it is not a CA certificate: the external CA needs a profile named CA that can issue CA certificates";
       const isNamed = encode(subjectOf(signed.toString())).equals(encode(subjectOf(certificate)));
-      return isNamed ? undefined : "its subject is another";
+      return isNamed ? undefined : "its subject does not match the request";
     });
   }
 
@@ -98,9 +102,9 @@ export class ExternalSigner implements Signer {
         const leaf = new X509Certificate(await this.#ask(service, question));
         const wrong = this.#faultOf(leaf, key) ?? fault(leaf);
         if (wrong === undefined) return leaf.toString();
-        why = `${service.URL} sent a certificate that cannot be used: ${wrong}`;
+        why = `${service.URL} returned an unusable certificate: ${wrong}`;
       } catch (error) {
-        why = `${service.URL} did not sign: ${getErrorMessage(error)}`;
+        why = `${service.URL} failed to sign the certificate: ${getErrorMessage(error)}`;
       }
     }
     throw new SkeinError("UNAVAILABLE", { reason: `external CA: ${why}` });
@@ -108,12 +112,13 @@ export class ExternalSigner implements Signer {
 
   #faultOf(leaf: X509Certificate, key: Buffer): string | undefined {
     if (!leaf.checkIssued(this.#root) || !leaf.verify(this.#root.publicKey)) {
-      return "it is not signed by the root certificate that was named for this CA";
+      return "it is not signed by the root certificate configured for this CA";
     }
-    if (!leaf.publicKey.export({ type: "spki", format: "der" }).equals(key)) return "it is for another key";
+    if (!leaf.publicKey.export({ type: "spki", format: "der" }).equals(key))
+      return "its public key does not match the request";
     const now = this.#options.clock.now();
     const isCurrent = leaf.validFromDate.getTime() <= now && now <= leaf.validToDate.getTime();
-    return isCurrent ? undefined : `it is valid from ${leaf.validFrom} to ${leaf.validTo}, which is not now`;
+    return isCurrent ? undefined : `it is valid only from ${leaf.validFrom} to ${leaf.validTo}`;
   }
 
   async #ask({ URL: url, Options }: ExternalCa, question: SignQuestion): Promise<string> {
@@ -126,11 +131,11 @@ function postOptions({ credentials }: SignerOptions, root?: string): Parameters<
   return { ...credentials(), ...(root !== undefined && { root }), timeoutMs: answerMs };
 }
 
-/** The certificate in cfssl's answer. Throws the error that it tells instead. */
+/** Extracts the certificate from a cfssl response. Throws if the response is an error. */
 function certificateIn(answer: unknown): string {
-  // Every field is checked before it is used.
+  // The cast is safe because every field is checked before use.
   const { result, errors } = (answer ?? {}) as { result?: { certificate?: unknown } | null; errors?: unknown };
   if (typeof result?.certificate === "string") return result.certificate;
   const [first] = Array.isArray(errors) ? (errors as { message?: unknown }[]) : [];
-  throw new Error(typeof first?.message === "string" ? first.message : "the answer has no certificate");
+  throw new Error(typeof first?.message === "string" ? first.message : "the response contains no certificate");
 }

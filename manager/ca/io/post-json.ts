@@ -1,17 +1,17 @@
 import { postOutbound } from "../../../base/io/outbound-request.ts";
 
 interface PostOptions {
-  /** The client's certificate and key (PEM), if it has one. */
+  /** The optional client certificate and key (PEM). */
   readonly certificate?: string;
   readonly key?: string;
-  /** A root certificate that the server's certificate may be signed by, besides the usual ones. */
+  /** An additional root certificate to trust, besides the default CAs. */
   readonly root?: string;
   readonly timeoutMs: number;
 }
 
 const answerBytesMax = 1024 * 1024;
 
-/** Posts a JSON document and returns the JSON answer, whatever its status. Follows no redirects. */
+/** Posts a JSON document and returns the JSON response regardless of its status. Does not follow redirects. */
 export async function postJson(url: string, body: unknown, options: PostOptions): Promise<unknown> {
   const { root, ...connection } = options;
   const headers = { "content-type": "application/json" };
@@ -20,13 +20,13 @@ export async function postJson(url: string, body: unknown, options: PostOptions)
   let bytes = 0;
   for await (const part of response as AsyncIterable<Buffer>) {
     bytes += part.length;
-    if (bytes > answerBytesMax) throw new Error("the answer is too long");
+    if (bytes > answerBytesMax) throw new Error("the response is too large");
     parts.push(part);
   }
   const text = Buffer.concat(parts).toString("utf8");
   try {
     return JSON.parse(text);
   } catch (error) {
-    throw new Error(`the answer is not JSON: ${text.slice(0, 100)}`, { cause: error });
+    throw new Error(`the response is not JSON: ${text.slice(0, 100)}`, { cause: error });
   }
 }

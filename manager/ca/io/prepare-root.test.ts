@@ -25,7 +25,7 @@ const hangsUp = createServer((socket) => socket.destroy());
 beforeAll(async () => {
   hangsUp.listen(0, "127.0.0.1");
   await once(hangsUp, "listening");
-  const { port } = hangsUp.address() as AddressInfo; // It listens on a port, not on a path.
+  const { port } = hangsUp.address() as AddressInfo; // The server listens on a TCP port, not on a Unix socket.
   mute = `http://127.0.0.1:${port}/sign`;
   folder = mkdtempSync(join(tmpdir(), "skein-root-"));
   external = await serveCa(wanted);
@@ -57,29 +57,29 @@ test.each<[string, () => Partial<CaConfig>, string]>([
   [
     "two certificates",
     () => ({ SigningCACert: wanted.certificate + current.certificate, SigningCAKey: wanted.key }),
-    "must be a single one",
+    "must be a single certificate",
   ],
   ["a server's certificate", () => ({ SigningCACert: leaf(), SigningCAKey: wanted.key }), "(CA:TRUE)"],
-  ["a certificate that ends soon", () => ({ SigningCACert: fromOpenssl("-days", "30") }), "expires too soon"],
+  ["a certificate that expires soon", () => ({ SigningCACert: fromOpenssl("-days", "30") }), "expires too soon"],
   [
     "an intermediate certificate",
     () => ({ SigningCACert: new Issuer(current).signRoot(wanted.certificate, realRandom) }),
-    "so it is no root",
+    "is not self-signed",
   ],
-  ["another's key", () => ({ SigningCACert: wanted.certificate, SigningCAKey: current.key }), "do not belong together"],
-  ["a key that is none", () => ({ SigningCACert: wanted.certificate, SigningCAKey: "x" }), "key cannot be read"],
-  ["no key at all", () => ({ SigningCACert: wanted.certificate }), "nobody can sign with this root certificate"],
-  ["an external CA that hangs up", () => ({ ExternalCAs: [{ Protocol: "cfssl", URL: mute }] }), "/sign did not sign"],
+  ["another's key", () => ({ SigningCACert: wanted.certificate, SigningCAKey: current.key }), "does not match the key"],
+  ["an invalid key", () => ({ SigningCACert: wanted.certificate, SigningCAKey: "x" }), "has an unreadable key"],
+  ["no key at all", () => ({ SigningCACert: wanted.certificate }), "no signer is available for this root certificate"],
+  ["an external CA that hangs up", () => ({ ExternalCAs: [{ Protocol: "cfssl", URL: mute }] }), "/sign failed to sign"],
   [
     "an external CA with another root",
     () => ({ ExternalCAs: [{ Protocol: "cfssl", URL: external.url }] }),
-    "not signed by the root certificate that was named for this CA",
+    "not signed by the root certificate configured for this CA",
   ],
-])("%s is refused with the reason", async (_, config, why) => {
+])("rejects %s and reports the reason", async (_, config, why) => {
   await expect(prepare(config())).rejects.toMatchObject({ http: 400, message: expect.stringContaining(why) });
 });
 
-test("settings are stored without keys, and with the root of each external CA", async () => {
+test("stores the settings without private keys and with each external CA's root certificate", async () => {
   const ExternalCAs = [{ Protocol: "cfssl", URL: external.url }] as const;
   const stays = await prepare({ ExternalCAs }, wanted);
   expect(stays).toEqual({ config: { ...CAConfig, ExternalCAs: [{ ...ExternalCAs[0], CACert: wanted.certificate }] } });
@@ -88,13 +88,13 @@ test("settings are stored without keys, and with the root of each external CA", 
   expect(root).toMatchObject({ kind: "next", root: wanted, from: current.certificate });
 });
 
-test("the same root again is no change, and only its key counts", async () => {
+test("updates only the key when given the current root certificate again", async () => {
   const again = await prepare({ SigningCACert: current.certificate, SigningCAKey: current.key });
   expect(again.root).toEqual({ kind: "stay", root: current });
   expect((await prepare({})).root).toBeUndefined();
 });
 
-test("an external CA cannot follow another directly", async () => {
+test("rejects rotating directly from one external CA to another", async () => {
   const other = await serveCa(createRoot(now, realRandom));
   const ExternalCAs = [{ Protocol: "cfssl", URL: external.url, CACert: wanted.certificate }] as const;
   const asked = prepare({ SigningCACert: wanted.certificate, ExternalCAs }, { ...current, key: "" });

@@ -10,12 +10,12 @@ import { newKey, publicHalf } from "./key.ts";
 import { createRequest, toPem } from "./request.ts";
 import type { SignerOptions } from "./signer.ts";
 
-/** A root must last for this long, because changing it again is work for every node. */
+/** The minimum remaining validity of a new root CA, because each rotation involves every node. */
 const rootDaysMin = 365;
 
 /**
- * Makes the root certificate that a user's change of the CA's settings asks for, and has it signed by the current one. Every external CA
- * that is needed then must sign a certificate as a proof. Throws SkeinError INVALID with what is wrong.
+ * Prepares the root certificate that new CA settings require, and cross-signs it with the current root. Each required
+ * external CA must prove that it works by signing a test certificate. Throws SkeinError INVALID.
  */
 export async function prepareCa(
   cluster: Pick<Cluster, "rootCa" | "nextRoot" | "spec">,
@@ -43,7 +43,10 @@ export async function prepareCa(
   return { config, root: { kind: "next", root: next, from: rootCa.certificate } };
 }
 
-/** The first root of a new swarm: one that the user brings, an external CA's, or one of its own. Throws SkeinError INVALID. */
+/**
+ * Returns the first root CA of a new swarm: supplied by the user, fetched from an external CA, or generated. Throws
+ * SkeinError INVALID.
+ */
 export async function firstRoot(
   wanted: CaConfig,
   options: SignerOptions,
@@ -61,27 +64,27 @@ export async function firstRoot(
   return { config, root };
 }
 
-/** An external CA for which the user names no root signs for the current one. */
+/** An external CA without a configured root certificate defaults to the current root. */
 function withRoots(config: CaConfig, current: string): CaConfig {
   const { ExternalCAs } = config;
   if (ExternalCAs === undefined) return config;
   return { ...config, ExternalCAs: ExternalCAs.map((one) => ({ ...one, CACert: one.CACert ?? current })) };
 }
 
-/** Reads a root that a user brings. Throws INVALID with what is wrong with it. */
+/** Parses and validates a user-supplied root CA. Throws INVALID. */
 function readRoot(certificate: string, key: string, { clock }: SignerOptions): RootCa {
   const wrong = (why: string, cause?: unknown): SkeinError =>
     new SkeinError("INVALID", { reason: `the root certificate ${why}` }, cause);
   const blocks = certificate.match(/-----BEGIN CERTIFICATE-----/g) ?? [];
-  if (blocks.length > 1) throw wrong("must be a single one: the text has several");
+  if (blocks.length > 1) throw wrong("must be a single certificate, but the input contains several");
   const parsed = read(
     () => new X509Certificate(certificate),
     (why) => wrong(`cannot be read: ${why}`),
   );
-  if (!parsed.ca) throw wrong("is not one of a certificate authority (CA:TRUE)");
-  if (!parsed.verify(parsed.publicKey)) throw wrong("is not signed with its own key, so it is no root");
+  if (!parsed.ca) throw wrong("is not a CA certificate (CA:TRUE)");
+  if (!parsed.verify(parsed.publicKey)) throw wrong("is not self-signed");
   const now = clock.now();
-  if (parsed.validFromDate.getTime() > now) throw wrong(`is valid from ${parsed.validFrom} only`);
+  if (parsed.validFromDate.getTime() > now) throw wrong(`is not valid until ${parsed.validFrom}`);
   if (parsed.validToDate.getTime() < now + rootDaysMin * dayMs) {
     throw wrong(`expires too soon, at ${parsed.validTo}: it must be valid for another year`);
   }
@@ -89,11 +92,11 @@ function readRoot(certificate: string, key: string, { clock }: SignerOptions): R
   if (key === "") return root;
   const secret = read(
     () => createPrivateKey(key),
-    (why) => wrong(`'s key cannot be read: ${why}`),
+    (why) => wrong(`has an unreadable key: ${why}`),
   );
-  if (!parsed.checkPrivateKey(secret)) throw wrong("and the key do not belong together");
+  if (!parsed.checkPrivateKey(secret)) throw wrong("does not match the key");
   const made = { ...root, key: secret.export({ type: "pkcs8", format: "pem" }).toString() };
-  // What cannot sign now could sign nothing later.
+  // Signs a test certificate, so that an unusable key is rejected now rather than later.
   const validity = nodeValidity(now, 0);
   const trial = { names: ["skein"], addresses: [], publicKey: publicHalf(newKey()), validity };
   read(() => new Issuer(made).signServer(trial, { bytes: (count) => new Uint8Array(count), fraction: () => 0 }), wrong);
@@ -108,38 +111,45 @@ function read<Result>(attempt: () => Result, failure: (why: string, cause: unkno
   }
 }
 
-/** Throws INVALID unless somebody can sign with this root. */
+/** Throws INVALID unless the managers or an external CA can sign with this root. */
 async function requireSigner(root: RootCa, { ExternalCAs }: CaConfig, options: SignerOptions): Promise<void> {
   const services = findExternalCas(ExternalCAs, root.certificate);
   if (services.length === 0 && root.key !== "") return;
   if (services.length === 0) {
-    const remedy = "give its key with --ca-key, or an external CA that signs for it with --external-ca";
-    throw invalid(`nobody can sign with this root certificate: ${remedy}`);
+    const remedy = "specify its key with --ca-key, or an external CA with --external-ca";
+    throw invalid(`no signer is available for this root certificate: ${remedy}`);
   }
   const nobody = { nodeId: asId<"node">("trial"), clusterId: asId<"cluster">("trial"), role: "worker" } as const;
   const trial = { ...nobody, request: createRequest(newKey()), validity: nodeValidity(0, 0) };
-  // Each of them, because later only one may be left.
+  // Tests every external CA, because any of them may later be the only one available.
   for (const service of services) {
     await new ExternalSigner([service], root.certificate, options).sign(trial).catch(refuse);
   }
 }
 
-/** Signs the next root with the current one, so that whoever trusts only this accepts certificates of the next. */
+/**
+ * Cross-signs the next root with the current root, so that peers that trust only the current root accept new
+ * certificates.
+ */
 async function crossSign(current: RootCa, next: RootCa, config: CaConfig, options: SignerOptions): Promise<string> {
   if (current.key !== "") return new Issuer(current).signRoot(next.certificate, options.random);
   if (next.key === "") {
-    const remedy = "change to a root of the managers first, with `docker swarm ca --rotate`, and then to the other CA";
-    throw invalid(`one external CA cannot follow another directly, because neither shows its key: ${remedy}`);
+    const remedy = "first rotate to a Skein-managed root with `docker swarm ca --rotate`, then rotate to the new CA";
+    throw invalid(
+      `cannot rotate directly from one external CA to another, because neither key is available: ${remedy}`,
+    );
   }
   const services = findExternalCas(config.ExternalCAs, current.certificate);
   if (services.length === 0) {
-    throw invalid("the current root certificate must sign the next one: name its external CA along with --external-ca");
+    throw invalid(
+      "the current root certificate must sign the new root: also specify its external CA with --external-ca",
+    );
   }
   const signer = new ExternalSigner(services, current.certificate, options);
   return await signer.signRoot(next.certificate, createRequest(next.key)).catch(refuse);
 }
 
-/** What an external CA cannot do is the fault of the settings, as long as a user is there to change them. */
+/** Reports an external CA failure as invalid settings, because the user is changing them and can correct them. */
 function refuse(error: unknown): never {
   if (error instanceof SkeinError && error.code === "UNAVAILABLE") throw invalid(error.message);
   throw error;

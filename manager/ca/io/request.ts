@@ -16,8 +16,8 @@ export function createRequest(keyPem: string): string {
 }
 
 /**
- * The public key (DER) in a certificate signing request (PEM). Throws SkeinError INVALID unless it is a P-256 key and has signed the
- * request.
+ * Returns the public key (DER) of a certificate signing request (PEM). Throws SkeinError INVALID unless it is a P-256
+ * key that signed the request.
  */
 export function publicKeyOf(requestPem: string): Buffer {
   try {
@@ -29,11 +29,11 @@ export function publicKeyOf(requestPem: string): Buffer {
     if (algorithm === undefined || !encode(algorithm).equals(p256)) throw new Error("its key is not ECDSA P-256");
     const key = encode(publicItem);
     const isSigned = verify("sha256", encode(info), { key, type: "spki", format: "der" }, bitsOf(signature));
-    if (!isSigned) throw new Error("its signature is wrong");
+    if (!isSigned) throw new Error("its signature is invalid");
     return key;
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
-    throw new SkeinError("INVALID", { reason: `certificate request: ${why}` }, error);
+    throw new SkeinError("INVALID", { reason: `invalid certificate request: ${why}` }, error);
   }
 }
 

@@ -9,7 +9,10 @@ import {
 } from "node:crypto";
 import { parseUnlockKey } from "../unlock-key.ts";
 
-/** What a text is encrypted for. One that was sealed for one purpose cannot be passed off as another. */
+/**
+ * The purpose is mixed into the key derivation, so data sealed for one purpose cannot be used for another. These
+ * strings must never change.
+ */
 type Purpose = "a manager's disk" | "a former unlock key";
 
 const cipherName = "aes-256-gcm";
@@ -17,7 +20,7 @@ const saltBytes = 16;
 const ivBytes = 12;
 const tagBytes = 16;
 
-/** Encrypts a text with an unlock key. */
+/** Encrypts a string with an unlock key. */
 export function seal(text: string, unlockKey: string, purpose: Purpose): string {
   const [salt, iv] = [randomBytes(saltBytes), randomBytes(ivBytes)];
   const cipher = createCipheriv(cipherName, derived(unlockKey, salt, purpose), iv);
@@ -25,7 +28,7 @@ export function seal(text: string, unlockKey: string, purpose: Purpose): string 
   return Buffer.concat([salt, iv, cipher.getAuthTag(), encrypted]).toString("base64");
 }
 
-/** The text that was sealed with this key; undefined if it was another key, or if the text was changed. */
+/** Decrypts a sealed string. Returns undefined if the key is wrong or the data was tampered with. */
 export function unseal(sealed: string, unlockKey: string, purpose: Purpose): string | undefined {
   const bytes = Buffer.from(sealed, "base64");
   const [ivAt, tagAt, textAt] = [saltBytes, saltBytes + ivBytes, saltBytes + ivBytes + tagBytes];
@@ -36,24 +39,24 @@ export function unseal(sealed: string, unlockKey: string, purpose: Purpose): str
   try {
     return Buffer.concat([decipher.update(bytes.subarray(textAt)), decipher.final()]).toString("utf8");
   } catch {
-    return undefined; // Only the check of the tag can fail here.
+    return undefined; // Only the authentication tag check can fail here.
   }
 }
 
-/** A name for an unlock key, from which the key cannot be derived. */
+/** Returns a fingerprint of an unlock key, from which the key cannot be recovered. */
 export function nameOfUnlockKey(unlockKey: string): string {
   return createHash("sha256").update("skein unlock key").update(parseUnlockKey(unlockKey)).digest("hex").slice(0, 16);
 }
 
-/** What a node that asks for a former unlock key proves. */
+/** The fields that a node authenticates when it requests a previous unlock key. */
 export interface Asked {
   readonly nodeId: string;
-  /** The name of the key that it asks for. */
+  /** The fingerprint of the requested key. */
   readonly lockedBy: string;
   readonly nonce: Uint8Array;
 }
 
-/** Shows that whoever asks knows the unlock key, without telling it. */
+/** Computes a proof that the requester has the unlock key, without revealing the key. */
 export function proofOf(unlockKey: string, { nodeId, lockedBy, nonce }: Asked): Buffer {
   const key = Buffer.from(hkdfSync("sha256", parseUnlockKey(unlockKey), nonce, "skein knows the unlock key", 32));
   return createHmac("sha256", key)
@@ -66,7 +69,7 @@ export function isProof(proof: Uint8Array, unlockKey: string, asked: Asked): boo
   return proof.length === right.length && timingSafeEqual(proof, right);
 }
 
-/** An unlock key is 32 random bytes, so that no slow derivation is needed. */
+/** An unlock key is 32 random bytes, so no slow key derivation is needed. */
 function derived(unlockKey: string, salt: Uint8Array, purpose: Purpose): Buffer {
   return Buffer.from(hkdfSync("sha256", parseUnlockKey(unlockKey), salt, `skein seals ${purpose}`, 32));
 }

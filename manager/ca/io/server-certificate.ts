@@ -10,14 +10,17 @@ import { validityOf } from "./validity.ts";
 export type ServerNames = Pick<ServerSubject, "names" | "addresses">;
 
 export interface SignedServerCertificate {
-  /** PEM, followed by the chain to the older root CAs. */
+  /** The certificate (PEM), followed by the chain to the previous root CAs. */
   readonly cert: string;
   readonly key: string;
   readonly renewAt: number;
   readonly notAfter: number;
 }
 
-/** Creates a key and a certificate of the swarm's CA for the API over TCP. Throws UNAVAILABLE if the CA does not sign. */
+/**
+ * Creates a key and a certificate signed by the swarm's CA, for the API over TCP. Throws UNAVAILABLE if the CA fails to
+ * sign.
+ */
 export async function signServerCertificate(
   cluster: Cluster,
   subject: ServerNames,

@@ -5,24 +5,24 @@ import type { CertificateRecord } from "../../../model/node/node.ts";
 import { type Identity, identityOf } from "../identity.ts";
 import { signedAt, type Validity } from "../renewal.ts";
 
-/** A certificate was signed by a root that is known, or by one that was given up for another before all nodes had moved to it. */
+/** Allows for a certificate signed by a known root CA, or by a root CA whose rotation was abandoned partway. */
 const chainLengthMax = 3;
 
-/** A certificate that TLS does not accept: it has expired, or a former root has signed it. */
+/** A certificate that TLS rejects because it has expired or was signed by a previous root CA. */
 export interface ShownCertificate {
   readonly identity: Identity;
   /** See `keyDigest`. */
   readonly key: string;
   readonly validity: Validity;
-  /** Whether a root has signed it that nodes do not trust any more. */
+  /** Whether it was signed by a root CA that nodes no longer trust. */
   readonly isFormer: boolean;
-  /** Throws UNAUTHENTICATED unless this is the certificate that managers have issued last to the node, or the one before it. */
+  /** Throws UNAUTHENTICATED unless this is one of the two certificates most recently issued to the node. */
   requireLatest(record: CertificateRecord | undefined): void;
 }
 
 /**
- * Reads a certificate (PEM, with its chain) whose owner has signed a request with its key: `publicKey` is the request's. Throws
- * UNAUTHENTICATED unless a root of this swarm has signed it. Its dates do not matter.
+ * Verifies a certificate (PEM, with its chain) presented with a signing request. `publicKey` is the request's key and
+ * must match. Throws UNAUTHENTICATED unless one of this swarm's root CAs signed it. Validity dates are ignored.
  */
 export function shownCertificate(
   pem: string,
@@ -32,13 +32,13 @@ export function shownCertificate(
   const chain = readChain(pem);
   const [leaf] = chain;
   const identity = leaf === undefined ? undefined : identityOf(leaf.toLegacyObject().subject);
-  if (leaf === undefined || identity === undefined) throw refusal("it is not a node's");
+  if (leaf === undefined || identity === undefined) throw refusal("it is not a node certificate");
   if (!spkiOf(leaf).equals(publicKey)) throw refusal("the request is signed with another key");
   const { rootCa, nextRoot, formerRoots = [] } = cluster;
   const current = [rootCa, ...(nextRoot === undefined ? [] : [nextRoot])].map(({ certificate }) => certificate);
   const isOf = (roots: readonly string[]): boolean => isIssuedBy(chain, roots);
   const former = formerRoots.map(({ certificate }) => certificate);
-  if (!isOf([...current, ...former])) throw refusal("no root certificate of this swarm has signed it");
+  if (!isOf([...current, ...former])) throw refusal("it is not signed by any root CA of this swarm");
   const key = keyDigest(publicKey);
   return {
     identity,
@@ -47,19 +47,19 @@ export function shownCertificate(
     isFormer: !isOf(current),
     requireLatest(record) {
       if (record === undefined || record.keys.includes(key)) return;
-      // A leader of a former version issues certificates without noting them.
+      // An older leader issues certificates without recording them.
       const isNewer = signedAt(leaf.validFromDate.getTime()) > record.issuedAt;
-      if (!isNewer || !isOf(current)) throw refusal("the node has had a newer one since");
+      if (!isNewer || !isOf(current)) throw refusal("a newer certificate has been issued to this node");
     },
   };
 }
 
-/** Identifies a public key (DER). */
+/** Returns the SHA-256 digest of a public key (DER). */
 export function keyDigest(publicKey: Buffer): string {
   return createHash("sha256").update(publicKey).digest("base64url");
 }
 
-/** The digest of a certificate's (DER) key. */
+/** Returns the digest of a DER certificate's public key. */
 export function keyDigestOf(certificate: Buffer): string {
   return keyDigest(spkiOf(new X509Certificate(certificate)));
 }
@@ -77,7 +77,7 @@ function readChain(pem: string): readonly X509Certificate[] {
   }
 }
 
-/** Whether one of the roots (PEM) has signed the first certificate, or the one that signed it, and so on. */
+/** Whether the chain leads from its first certificate to one of the roots (PEM). */
 function isIssuedBy(chain: readonly X509Certificate[], roots: readonly string[]): boolean {
   const trusted = roots.map((root) => new X509Certificate(root));
   for (const [position, one] of chain.entries()) {
@@ -93,6 +93,6 @@ function isSigned(one: X509Certificate, by: X509Certificate): boolean {
 }
 
 function refusal(why: string, cause?: unknown): SkeinError {
-  const reason = `this node's certificate is not accepted any more: ${why}. Leave the swarm and join again`;
+  const reason = `this node's certificate is no longer accepted: ${why}. Leave the swarm and join again`;
   return new SkeinError("UNAUTHENTICATED", { reason }, cause);
 }

@@ -43,7 +43,7 @@ function file(name: string, text: string): string {
   return path;
 }
 
-/** What openssl says of a certificate when the client trusts `root` and the server sends `chain`. */
+/** Returns openssl's verification result when the client trusts `root` and the server sends `chain`. */
 function verify(leaf: string, chain: string, root: RootCa, ...more: string[]): string {
   const sent = chain === "" ? [] : ["-untrusted", file("chain.pem", chain)];
   const words = ["verify", "-x509_strict", "-CAfile", file("root.pem", root.certificate), ...sent, ...more];
@@ -53,7 +53,7 @@ function verify(leaf: string, chain: string, root: RootCa, ...more: string[]): s
 const successor = (root: RootCa, next: RootCa): string => new Issuer(root).signRoot(next.certificate, realRandom);
 const clusterOf = (row: Partial<Cluster>) => ({ rootCa: first, spec: defaultSwarmSpec, ...row });
 
-test("a server's certificate holds for its names and addresses, and is no node's", async () => {
+test("a server certificate is valid for its names and addresses but not as a node certificate", async () => {
   const leaf = await signerOf(clusterOf({}), options).signServer(server);
   expect(apiChain({})).toBe("");
   expect(verify(leaf, "", first, "-purpose", "sslserver", "-verify_hostname", "manager-1")).toContain("OK");
@@ -63,7 +63,7 @@ test("a server's certificate holds for its names and addresses, and is no node's
   expect(() => verify(leaf, "", first, "-purpose", "sslclient")).toThrow("unsuitable certificate purpose");
 });
 
-test("clients that trust a former root accept what the current one signs, by the chain", async () => {
+test("clients that trust a previous root CA accept current certificates through the chain", async () => {
   const formerRoots = [
     { certificate: first.certificate, successor: successor(first, second) },
     { certificate: second.certificate, successor: successor(second, third) },
@@ -73,7 +73,7 @@ test("clients that trust a former root accept what the current one signs, by the
   expect(() => verify(leaf, "", first)).toThrow("unable to get local issuer");
 });
 
-test("while the root changes, the next one signs, and clients of the current one accept it", async () => {
+test("signs with the next root CA during a rotation, and clients of the current root accept the result", async () => {
   const cluster = clusterOf({ nextRoot: { ...second, crossSigned: successor(first, second) } });
   const leaf = await signerOf(cluster, options).sign({ ...node, request, validity });
   expect(new X509Certificate(leaf).verify(new X509Certificate(second.certificate).publicKey)).toBe(true);
@@ -81,7 +81,7 @@ test("while the root changes, the next one signs, and clients of the current one
 });
 
 test.each(["rsa:2048", "ec -pkeyopt ec_paramgen_curve:P-384", "ec -pkeyopt ec_paramgen_curve:P-521"])(
-  "a root with a key of its own kind signs: %s",
+  "signs with a root CA that uses another key type: %s",
   (kind) => {
     const [keyPath, path] = [join(folder, "own.key"), join(folder, "own.pem")];
     const words = `req -x509 -nodes -days 900 -subj /O=Example/CN=root -addext keyUsage=keyCertSign -keyout ${keyPath} -out ${path} -newkey ${kind}`;
@@ -99,7 +99,7 @@ function externalSigner(): Signer {
   return signerOf(clusterOf({ rootCa: { certificate: third.certificate, key: "" }, spec }), options);
 }
 
-test("an external CA signs instead of the managers, who do not have the key then", async () => {
+test("signs through an external CA when the managers do not have the key", async () => {
   const leaf = await externalSigner().sign({ ...node, request, validity });
   expect(verify(leaf, "", third, "-verify_hostname", "skein")).toContain("OK");
   expect(external.asked.at(-1)).toMatchObject({
@@ -110,17 +110,17 @@ test("an external CA signs instead of the managers, who do not have the key then
   expect(verify(await externalSigner().signServer(server), "", third, "-verify_ip", "2001:db8::7")).toContain("OK");
 });
 
-test("what an external CA refuses, or signs wrongly, is told", async () => {
+test("reports an error when an external CA rejects the request or returns a wrong certificate", async () => {
   external.refusal = "Policy violation request";
-  await expect(externalSigner().signServer(server)).rejects.toThrow(/did not sign: Policy violation request/);
+  await expect(externalSigner().signServer(server)).rejects.toThrow(/failed to sign the certificate: Policy violation request/);
   external.refusal = undefined;
   const ExternalCAs = [{ Protocol: "cfssl", URL: external.url, CACert: first.certificate }] as const;
   const spec = { ...defaultSwarmSpec, CAConfig: { ...defaultSwarmSpec.CAConfig, ExternalCAs } };
   const wrong = signerOf(clusterOf({ spec }), options).signServer(server);
-  await expect(wrong).rejects.toThrow("not signed by the root certificate that was named for this CA");
+  await expect(wrong).rejects.toThrow("not signed by the root certificate configured for this CA");
 });
 
-test("without the key and without an external CA, nothing is signed", () => {
+test("fails when there is neither a root key nor an external CA", () => {
   const cluster = clusterOf({ rootCa: { certificate: third.certificate, key: "" } });
   expect(() => signerOf(cluster, options)).toThrow("--external-ca");
 });

@@ -8,16 +8,16 @@ import { Issuer, type ServerSubject } from "./certificate.ts";
 import { ExternalSigner } from "./external-signer.ts";
 import { publicKeyOf } from "./request.ts";
 
-/** A certificate that a node asks for. `request` is the PEM of its signing request. */
+/** A request for a node certificate. `request` is the signing request in PEM. */
 export type NodeRequest = WorkerIdentity & { readonly request: string; readonly validity: Validity };
 
-/** A certificate for a server whose clients are no nodes. `request` is the PEM of its signing request. */
+/** A request for an API server certificate. `request` is the signing request in PEM. */
 export type ServerRequest = Omit<ServerSubject, "publicKey"> & { readonly request: string };
 
 /**
- * Signs certificates for a cluster, with its root's key or by an external CA, which may choose another validity. Returns one certificate
- * (PEM): `apiChain` has those that must follow it. Throws SkeinError INVALID for a bad request, and UNAVAILABLE with the external CA's
- * reason.
+ * Signs a cluster's certificates with its root key or through an external CA, which may choose a different validity.
+ * Returns a single certificate (PEM); `getApiChain` provides its chain. Throws SkeinError INVALID for a bad request,
+ * and UNAVAILABLE if the external CA fails.
  */
 export interface Signer {
   sign(node: NodeRequest): Promise<string>;
@@ -27,20 +27,23 @@ export interface Signer {
 export interface SignerOptions {
   readonly random: Random;
   readonly clock: Clock;
-  /** This manager's own certificate and key (PEM), which an external CA may want to see. A new swarm has none yet. */
+  /**
+   * Returns this manager's certificate and key (PEM), for client authentication to an external CA. A new swarm has none
+   * yet.
+   */
   readonly credentials: () => { readonly certificate?: string; readonly key?: string };
 }
 
-/** The signer for the root that signs now. Throws UNAVAILABLE if nobody has its key. */
+/** Returns the signer for the active root CA. Throws UNAVAILABLE if there is neither a key nor an external CA. */
 export function signerOf(cluster: Pick<Cluster, "rootCa" | "nextRoot" | "spec">, options: SignerOptions): Signer {
   const root = getSigningRoot(cluster);
   const services = findExternalCas(cluster.spec.CAConfig.ExternalCAs, root.certificate);
   if (services.length > 0) return new ExternalSigner(services, root.certificate, options);
   if (root.key !== "") return new LocalSigner(new Issuer(root), options.random);
   const remedy =
-    "name one with `docker swarm update --external-ca`, or replace the root with `docker swarm ca --rotate`";
+    "add an external CA with `docker swarm update --external-ca`, or replace the root with `docker swarm ca --rotate`";
   throw new SkeinError("UNAVAILABLE", {
-    reason: `no external CA is known that signs for this swarm's root: ${remedy}`,
+    reason: `no external CA is configured for this swarm's root certificate: ${remedy}`,
   });
 }
 

@@ -23,12 +23,12 @@ import {
 } from "./der.ts";
 import { toPem } from "./request.ts";
 
-/* The parts of which certificates are made, and those that are read from others' certificates. */
+/* The to-be-signed fields of an X.509 certificate. */
 
 export interface Body {
   readonly issuer: Asn1;
   readonly subject: Asn1;
-  /** DER. */
+  /** The DER-encoded public key. */
   readonly publicKey: Buffer;
   readonly validity: Validity;
   readonly extensions: readonly Asn1[];
@@ -37,7 +37,7 @@ export interface Body {
 /** Signs a certificate (PEM). */
 export function issue(body: Body, signer: KeyObject, random: Random): string {
   const { hash, algorithm } = algorithmOf(signer);
-  // 127 random bits: unique without a counter, and a positive number.
+  // 127 random bits make the serial number positive and unique without a counter.
   const serial = Buffer.from(random.bytes(16));
   serial[0] = (serial[0] ?? 0) & 0x7f;
   const content = sequence(
@@ -70,7 +70,7 @@ export function subjectOf(certificate: string): Asn1 {
   return subject;
 }
 
-/** The extension with this identifier, as it is in the certificate. */
+/** Returns the certificate's raw extension with this OID. */
 export function extensionOf(certificate: string, identifier: string): Asn1 | undefined {
   const [content] = itemsOf(decode(new X509Certificate(certificate).raw));
   const all = itemsOf(content).slice(7).at(-1);
@@ -83,8 +83,8 @@ export function extensionOf(certificate: string, identifier: string): Asn1 | und
 }
 
 /**
- * Names the issuer's key as the issuer's own certificate does; undefined if that gives its key no name. Another name for it would make
- * clients reject the certificate.
+ * Builds the authority key identifier from the issuer's subject key identifier, or returns undefined if the issuer has
+ * none. A mismatch would make clients reject the certificate.
  */
 export function authorityKeyOf(issuer: string): Asn1 | undefined {
   const named = extensionOf(issuer, oids.subjectKeyIdentifier);
@@ -99,7 +99,7 @@ export function keyIdOf(publicKey: Buffer): Buffer {
   return createHash("sha1").update(key).digest();
 }
 
-/** How a key signs. TLS 1.3 knows each curve with one hash only. */
+/** Returns the signature algorithm for a key. TLS 1.3 pairs each curve with a single hash. */
 function algorithmOf(signer: KeyObject): { readonly hash: string; readonly algorithm: Asn1 } {
   if (signer.asymmetricKeyType === "rsa") {
     return { hash: "sha256", algorithm: sequence(oid(oids.sha256WithRsa), nothing()) };
@@ -107,7 +107,7 @@ function algorithmOf(signer: KeyObject): { readonly hash: string; readonly algor
   const curve = signer.asymmetricKeyDetails?.namedCurve ?? "";
   const [hash, identifier] = ecdsa[curve] ?? [];
   if (hash === undefined || identifier === undefined) {
-    throw new Error("a key that signs certificates must be RSA, or ECDSA on the curve P-256, P-384 or P-521");
+    throw new Error("a CA key must be RSA, or ECDSA with curve P-256, P-384 or P-521");
   }
   return { hash, algorithm: sequence(oid(identifier)) };
 }

@@ -3,8 +3,8 @@ import { type FakeManager, sample } from "../../../../manager/api/test/fake-mana
 import type { Labels } from "../../../../model/cluster/meta.ts";
 
 /**
- * Puts a manager and a service for each of these labels into the rows. Each service has a task that runs and one that has
- * ended, on the network `monitoring` and on another one. Something is wrong with all that can be wrong.
+ * Adds a manager and one service per label set. Each service has a running task and a stopped task, attached to
+ * `monitoring` and to a second network. Every object is in a failure state where it has one.
  */
 export function fillCluster(manager: FakeManager, services: Readonly<Record<string, Labels>>): void {
   const nodeId = asId<"node">("n1");

@@ -9,12 +9,15 @@ interface Target {
   readonly health: string;
 }
 
-/** The machine's Prometheus, on a port of the loopback interface. */
+/** Runs the host's Prometheus binary on a loopback port. */
 export class Prometheus {
   readonly #port: number;
   readonly #stop: () => Promise<unknown>;
 
-  /** Starts it in a new folder with this configuration and these rules. Rejects with its log if it does not start. */
+  /**
+   * Starts Prometheus in a new directory with the given configuration and rules. If it fails to start, the error
+   * contains its log.
+   */
   static async start(folder: string, { config, rules }: { readonly config: string; readonly rules: string }) {
     mkdirSync(folder);
     writeFileSync(`${folder}/prometheus.yml`, config);
@@ -35,7 +38,7 @@ export class Prometheus {
       await ended;
     });
     await until({ what: "Prometheus", timeoutMs: 20_000 }, async () => {
-      if (program.exitCode !== null) throw new Error(`Prometheus has ended: ${log}`);
+      if (program.exitCode !== null) throw new Error(`Prometheus exited: ${log}`);
       return await prometheus.ask("status/config").catch(() => false);
     });
     return prometheus;
@@ -50,26 +53,26 @@ export class Prometheus {
     await this.#stop();
   }
 
-  /** The data of an answer of its API. Rejects with its error. */
+  /** Returns the `data` field of a Prometheus API response. Rejects if the response is an error. */
   async ask(path: string): Promise<unknown> {
     const url = `http://127.0.0.1:${this.#port}/api/v1/${path}`;
     const response = await fetch(url, { headers: { connection: "close" } });
-    const { error, data } = (await response.json()) as { readonly error?: string; readonly data: unknown }; // Its API's form.
+    const { error, data } = (await response.json()) as { readonly error?: string; readonly data: unknown }; // The cast follows the Prometheus API schema.
     if (error !== undefined) throw new Error(`${path}: ${error}`);
     return data;
   }
 
-  /** How many series the query finds. */
+  /** Returns the number of series that match the query. */
   async count(query: string): Promise<number> {
     const answer = await this.ask(`query?query=${encodeURIComponent(query)}`);
-    return (answer as { readonly result: readonly unknown[] }).result.length; // The form of an instant query's answer.
+    return (answer as { readonly result: readonly unknown[] }).result.length; // The cast follows the response schema of an instant query.
   }
 
-  /** The labels of all targets, by job, once there are this many and each has answered. */
+  /** Waits until at least `count` targets exist and all are up, then returns their labels sorted by job. */
   async targets(count: number): Promise<readonly Target["labels"][]> {
-    const found = await until({ what: `${count} targets that answer`, timeoutMs: 20_000 }, async () => {
+    const found = await until({ what: `${count} healthy targets`, timeoutMs: 20_000 }, async () => {
       const answer = await this.ask("targets?state=active");
-      const { activeTargets } = answer as { readonly activeTargets: readonly Target[] }; // As above.
+      const { activeTargets } = answer as { readonly activeTargets: readonly Target[] }; // The cast follows the Prometheus API schema.
       return activeTargets.length >= count && activeTargets.every(({ health }) => health === "up") && activeTargets;
     });
     return found.map(({ labels }) => labels).sort((one, other) => `${one["job"]}`.localeCompare(`${other["job"]}`));

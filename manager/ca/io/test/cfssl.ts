@@ -22,21 +22,21 @@ interface Question {
 export interface ExternalCaServer {
   readonly url: string;
   readonly asked: readonly Question[];
-  /** What it answers instead of certificates. */
+  /** If set, the server returns this error instead of a certificate. */
   refusal: string | undefined;
-  /** What it waits for before it answers. */
+  /** If set, the server waits for this promise before it responds. */
   pause: Promise<void> | undefined;
   close(): Promise<void>;
 }
 
-/** A certificate authority on loopback that speaks as much of cfssl's protocol as managers use. */
+/** Starts a loopback CA that implements the part of cfssl's protocol that managers use. */
 export async function serveCa(root: Root): Promise<ExternalCaServer> {
   const issuer = new Issuer(root);
   const asked: Question[] = [];
   const server = createServer((request, response) => {
     const answer = async (): Promise<unknown> => {
       if (request.url?.endsWith("/info") === true) return { certificate: root.certificate };
-      const question = (await json(request)) as Question; // Managers send it.
+      const question = (await json(request)) as Question; // The cast is safe because only managers send this request.
       asked.push(question);
       await state.pause;
       if (state.refusal !== undefined) throw new Error(state.refusal);
@@ -54,7 +54,7 @@ export async function serveCa(root: Root): Promise<ExternalCaServer> {
   });
   server.listen(0, "127.0.0.1");
   await once(server, "listening");
-  const { port } = server.address() as AddressInfo; // It listens on a port, not on a path.
+  const { port } = server.address() as AddressInfo; // The server listens on a TCP port, not on a Unix socket.
   const state: ExternalCaServer = {
     url: `http://127.0.0.1:${port}/api/v1/cfssl/sign`,
     asked,
@@ -83,10 +83,10 @@ function signed(issuer: Issuer, { certificate_request, hosts, subject, profile }
   return issuer.sign({ nodeId: asId(subject.CN), clusterId: asId(unit.O), role, publicKey, validity }, realRandom);
 }
 
-/** cfssl makes the certificate anew from the request: only key and name are the given root's. */
+/** Builds a new certificate from the request, as cfssl does. Only the key and name match the original root. */
 function madeRoot(name: string, publicKey: Buffer): string {
   const subject = nameOf([[oids.commonName, name]], printable);
   const extensions = rootExtensions(publicKey);
   const body = { issuer: subject, subject, publicKey, validity: rootValidity(realClock.now()), extensions };
-  return issue(body, createPrivateKey(newKey()), realRandom); // The signature is replaced.
+  return issue(body, createPrivateKey(newKey()), realRandom); // The signing key is irrelevant, because the signature is replaced.
 }
