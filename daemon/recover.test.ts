@@ -100,7 +100,7 @@ test("records joins with their token, and the forced new cluster, in the audit l
     {
       By: "an admin of that node",
       Asked: `swarm init --force-new-cluster ${hostname()}`,
-      Details: "managers given up: 1",
+      Details: "failed managers demoted: 1",
     },
     { By: "the worker token", From: "127.0.0.1", Asked: `swarm join ${hostname()}` },
     { By: "the manager token", From: "127.0.0.1", Asked: `swarm join ${hostname()}` },

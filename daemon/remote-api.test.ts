@@ -133,7 +133,7 @@ describe("over TLS", () => {
 
   test("tells a plain HTTP client that TLS is required", async () => {
     const reply = await requestWithoutTls(await endpoint.listen({}), "/_ping");
-    expect(reply).toMatchObject({ status: 400, text: expect.stringContaining("speaks TLS at this address") });
+    expect(reply).toMatchObject({ status: 400, text: expect.stringContaining("requires TLS at this address") });
   });
 
   test("checks grants on a follower only after it has caught up with the leader", async () => {

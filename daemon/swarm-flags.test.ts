@@ -55,7 +55,7 @@ function swarmField(value: string | undefined, path: readonly string[], expected
 }
 
 const cannotChange = (flag: string) => ({ recoveryError: `--${flag} cannot change with --force-new-cluster` });
-const keepsEncryption = { recoveryError: "keeps the swarm's encryption" };
+const keepsEncryption = { recoveryError: "cannot change the swarm's encryption" };
 
 const flags: Readonly<Record<string, FlagCase>> = {
   "advertise-addr": {

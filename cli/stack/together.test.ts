@@ -99,9 +99,7 @@ describe("two deploys of different files", () => {
       const outcomes = await cluster.together(folders.map((folder) => bySkein(folder)));
       expect(outcomes).toMatchObject([{ exitCode: 0 }, { exitCode: 0 }]);
       const said = outcomes.map(({ stderr }) => stderr).join("");
-      expect(said).toContain(
-        "service shop_web was changed by somebody else meanwhile: it is now as this deploy has it",
-      );
+      expect(said).toContain("service shop_web was modified concurrently; this deploy overwrote that change");
     }
   });
 });

@@ -93,7 +93,7 @@ test("does not exchange a locked manager's session certificate for a node certif
   const renewal = { request: createRequest(newKey()) };
   await expect(callOnce(authority.issue, renewal, call)).rejects.toThrow("a join token or a valid certificate");
   const reissue = { request: createRequest(session.key), expiredCertificate: session.certificate };
-  await expect(callOnce(authority.issue, reissue, call)).rejects.toThrow("it is not a node's");
+  await expect(callOnce(authority.issue, reissue, call)).rejects.toThrow("it is not a node certificate");
 });
 
 test("removes the containers and the keys in memory when a locked manager leaves", async () => {

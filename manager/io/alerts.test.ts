@@ -49,7 +49,7 @@ const lost = () => sample.node("n1", "w1", { status: { state: "down", message: "
 test("sends one alert when a problem starts and one when it is resolved, even across a leader change", async () => {
   const first = new Alerts(port);
   await watch(first, 10);
-  expect(texts()).toEqual([expect.stringContaining("Skein tells here")]);
+  expect(texts()).toEqual([expect.stringContaining("Skein will post here")]);
   manager.put("node", lost());
   await watch(first, 20);
   expect(texts()).toEqual([]);

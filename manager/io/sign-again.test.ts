@@ -74,5 +74,7 @@ test.each([
 
 test("rejects a node that was removed or has since been issued newer certificates", async () => {
   await expect(answerTo({ removed: true })).rejects.toThrow("node m3 was removed from this swarm");
-  await expect(answerTo({ keys: ["later", "newest"] })).rejects.toThrow("the node has had a newer one since");
+  await expect(answerTo({ keys: ["later", "newest"] })).rejects.toThrow(
+    "a newer certificate has been issued to this node",
+  );
 });

@@ -114,7 +114,7 @@ test("a worker that was a manager then is none now, whatever its certificate say
     const words = [process.execPath, `${root}/test/e2e/call-as.ts`, file, `${lab.host("m1").address}:2377`];
     return lab.exec("client", words);
   };
-  expect((await said(identity)).stdout).toContain("is no manager any more");
+  expect((await said(identity)).stdout).toContain("is no longer a manager");
   expect((await said(`${stateOf("m2")}/identity.json`)).stdout).toContain("admitted");
 });
 

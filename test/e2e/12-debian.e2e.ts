@@ -96,7 +96,7 @@ test("a manager without which the others are too few is not removed", async () =
   await eventually("the second", async () => (await machine.try(`${second} info`)).code === 0);
   await machine.sh(`${second} swarm join --token ${token} 10.98.0.11:2377`);
   const { code, stdout } = await machine.try("apt-get remove --yes skein");
-  expect([code, stdout]).toEqual([100, expect.stringContaining("one of 2 managers, of which 2 can be reached")]);
+  expect([code, stdout]).toEqual([100, expect.stringContaining("one of 2 managers (2 reachable)")]);
   expect(await unitStates()).toEqual(["enabled", "enabled", "active", "active"]);
   const id = await machine.sh(`${second} info --format '{{.Swarm.NodeID}}'`);
   await machine.sh(`skein node demote ${id} && systemctl stop second && skein node rm --force ${id}`);

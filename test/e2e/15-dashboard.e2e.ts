@@ -65,7 +65,7 @@ test("the overview has nodes and services, and follows them", async () => {
   await page.getByText("All is well.").waitFor();
   await page.getByRole("link", { name: "w2" }).waitFor();
   await docker("m1", "service", "create", "-d", "--name", "late", "--constraint", "node.labels.none==1", "busybox");
-  await page.getByRole("link", { name: "late does not run" }).waitFor();
+  await page.getByRole("link", { name: "late is not running" }).waitFor();
   await page.getByText("scheduling constraints not satisfied").first().waitFor();
   await docker("m1", "service", "rm", "late");
   await page.getByText("All is well.").waitFor();
@@ -74,8 +74,8 @@ test("the overview has nodes and services, and follows them", async () => {
 test("a service that fails is a problem, also if it is global and nothing starts it again", async () => {
   const flags = ["--name", "broken", "--mode", "global", "--restart-condition", "none"];
   await docker("m1", "service", "create", "-d", ...flags, "busybox", "false");
-  await user.sees("broken does not run");
-  await user.sees(/non-zero exit.*the restart policy starts no other/);
+  await user.sees("broken is not running");
+  await user.sees(/non-zero exit.*the restart policy does not allow another restart/);
   await docker("m1", "service", "rm", "broken");
   await user.sees("All is well.");
 });

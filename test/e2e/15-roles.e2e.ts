@@ -30,13 +30,13 @@ afterAll(async () => {
 
 const all = ["blog_web", "shop_web"];
 const roles = [
-  { role: "view", rights: [], services: all, scaled: "needs the role deploy", labelled: "needs the role admin" },
+  { role: "view", rights: [], services: all, scaled: "requires the deploy role", labelled: "requires the admin role" },
   {
     role: "deploy",
     rights: ["--stack", "shop"],
     services: ["shop_web"],
     scaled: "done",
-    labelled: "needs the role admin",
+    labelled: "requires the admin role",
   },
   { role: "admin", rights: [], services: all, scaled: "done", labelled: "done" },
 ];

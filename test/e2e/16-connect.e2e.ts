@@ -72,7 +72,7 @@ test("what cannot be connected is refused, and holds no address", async () => {
   expect(await refusal("w2", `network connect closed ${web.id}`)).toContain("--network-add");
   await Promise.all([on("w1", "network connect --ip 10.61.0.78 front other"), on("w1", "network connect back other")]);
   await on("w1", "network connect back plain");
-  expect(await refusal("m2", "network connect back born")).toContain("no address left on network back");
+  expect(await refusal("m2", "network connect back born")).toContain("no free address on network back");
   await answers(web, "wget -qO- other.front other.back | xargs", "other other");
   await on("w1", "rm -f other");
   await unknown("other");

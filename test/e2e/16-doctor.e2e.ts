@@ -78,7 +78,7 @@ test("closed ports are named with their direction, and with the firewall that cl
   await expectFindings([
     `control-port w1 → m2: no TCP connection to ${addressOf("m2")}:2377 (no answer)`,
     "data-port m1 → w1: UDP 4789 arrives, but w1 drops it",
-    "data-port m2 → m1: UDP 4789 cannot be sent (EPERM)",
+    "data-port m2 → m1: failed to send to UDP 4789 (EPERM)",
     "data-port w1 → m2: UDP 4789 does not arrive from the sender's address",
   ]);
 });
@@ -90,12 +90,9 @@ test("firewalls that stop the mesh, the way outside and names", async () => {
   await drop("w1", "INPUT -p udp --dport 53");
   // w1 also drops the replies to its own clients.
   const mesh = [/^mesh m1 → w1/, /^mesh m2 → w1/, /^mesh w1 → m1: .*forwarded/, /^mesh w1 → m2: .*forwarded/];
-  const names = [/^names m2: names outside/, /^names w1: .* the resolver/];
-  await expectFindings([...mesh, /^egress m1: .* but its tasks do not/, ...names]);
-  const egress = [
-    /^egress m1: the node reaches client:80, but/,
-    /^egress m2: the node itself does not reach client:80/,
-  ];
+  const names = [/^names m2: failed to resolve external DNS/, /^names w1: .* the DNS resolver/];
+  await expectFindings([...mesh, /^egress m1: .* but its tasks cannot/, ...names]);
+  const egress = [/^egress m1: the node can reach client:80, but/, /^egress m2: the node cannot reach client:80/];
   await expectFindings([...mesh, ...egress, ...names], "--egress", "client:80");
 });
 
@@ -116,7 +113,7 @@ test("a container that has lost its names and virtual IPs, on a network whose MT
   await expectFindings([mtu]);
   const inside = "nsenter -n -t $(docker inspect -f {{.State.Pid}} $(docker ps -q))";
   await sh("w1", `${inside} sh -c 'nft flush ruleset; iptables -t nat -F'`);
-  await expectFindings([/^names w1: in web\.1.* cannot be resolved/, /^virtual-ip w1: from web\.1.* not reached/, mtu]);
+  await expectFindings([/^names w1: failed to resolve in web\.1/, /^virtual-ip w1: from web\.1.* not reached/, mtu]);
   await sh("m1", "docker service rm web");
   await settled();
 });
@@ -133,5 +130,5 @@ test("a wrong clock, and a node without power", async () => {
   await eventually("its return", async () => (await passed("mesh")) === 6);
   await expectFindings([/^clock w1: its clock is 10m\d+s ahead of m\d's/]);
   await lab.kill("w1");
-  await expectFindings([/^node w1: (does not answer the leader|is down|is not connected|could not be tested)/]);
+  await expectFindings([/^node w1: (does not respond to the leader|is down|is not connected|could not be tested)/]);
 });

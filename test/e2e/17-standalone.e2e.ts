@@ -147,5 +147,5 @@ test("stopped containers do not exhaust a subnet", async () => {
   );
   await converged("needy", 1);
   await on("w1", "start first");
-  expect(await refusal("w1", "start second")).toContain("no address left on network tiny");
+  expect(await refusal("w1", "start second")).toContain("no free address on network tiny");
 });

@@ -60,7 +60,7 @@ const wordings: Readonly<Record<ProbeKind, Wording>> = {
     isWarning: true,
   }),
   serviceName: (subject, failure) => ({
-    cause: `failed to resolve ${subject} (${failure})`,
+    cause: `${subject} cannot be resolved (${failure})`,
     remedy:
       "check that the container's own firewall rules allow DNS queries, or recreate the container with `docker service update --force`",
   }),

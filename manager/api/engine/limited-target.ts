@@ -46,7 +46,7 @@ function requireUse(container: unknown, objects: VisibleObjects): void {
   const [privilege] = [...privilegesOfTask(caller, { spec: task.spec, networks }), ...privilegesOfNetworks(rows)];
   if (privilege === undefined) return;
   const reason =
-    `${caller.name} (role ${caller.role}) is not allowed to use ${privilege}, which this container has ` +
+    `${caller.name} (role ${caller.role}) lacks permission to use ${privilege}, which this container has ` +
     "(`skein access grant --privileged`)";
   throw new MissingRight(reason);
 }

@@ -41,8 +41,8 @@ const full = { kind: "networkFull", networkId: network.id } as const;
 test.each<[string, Pick<TaskStatus, "error" | "blocked">, boolean]>([
   ["in words of another version", { error: "full", blocked: { ...full, error: "full" } }, true],
   ["of another network", { error: "full", blocked: { ...full, networkId: asId("n2"), error: "full" } }, false],
-  ["in a former version's row", { error: "no address left on network net" }, true],
-  ["of another network in a former version's row", { error: "no address left on network net2" }, false],
+  ["in a former version's row", { error: "no free address on network net" }, true],
+  ["of another network in a former version's row", { error: "no free address on network net2" }, false],
 ])("detects a full network: %s", (_, status, want) => {
   expect(lacksAddressOn(network, waiting(status))).toBe(want);
 });

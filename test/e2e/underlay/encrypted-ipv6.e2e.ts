@@ -31,7 +31,7 @@ test("doctor finds no error, and reaches a target over IPv6", async () => {
 
 test("a macvlan network is said to be in clear, and goes when its node leaves", async () => {
   const create = "network create -d macvlan --scope swarm --attachable -o parent=eth0 --subnet 10.98.0.0/24 lan";
-  expect((await skeinTry("m1", ...create.split(" "))).stderr).toContain("lan carries its packets in clear");
+  expect((await skeinTry("m1", ...create.split(" "))).stderr).toContain("network lan is unencrypted");
   await on("w1", "run -d --name box --network lan busybox httpd -f");
   const macvlans = () => engine("w1", "network", "ls", "--format", "{{.Name}}", "--filter", "driver=macvlan");
   expect(await macvlans()).toBe("lan");

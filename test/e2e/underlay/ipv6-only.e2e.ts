@@ -67,7 +67,7 @@ test("a node leaves no rules behind, is refused with an IPv4 address, and joins 
   expect(await onHost("w2", "nft list tables")).not.toContain("skein");
   const join = ["swarm", "join", "--token", await docker("m1", "swarm", "join-token", "-q", "worker")];
   const refused = await dockerTry("w2", ...join, "--advertise-addr", "10.99.0.102", "[fd99::11]:2377");
-  expect(refused.stderr).toContain("over IPv6, and so cannot use 10.99.0.102");
+  expect(refused.stderr).toContain("cannot use 10.99.0.102, because the nodes of this swarm communicate over IPv6");
   await docker("w2", ...join, "--advertise-addr", "eth0", "m2");
   await expectReady(5);
   await expectPublished("w2", 8_080);
