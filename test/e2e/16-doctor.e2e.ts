@@ -113,7 +113,11 @@ test("a container that has lost its names and virtual IPs, on a network whose MT
   await expectFindings([mtu]);
   const inside = "nsenter -n -t $(docker inspect -f {{.State.Pid}} $(docker ps -q))";
   await sh("w1", `${inside} sh -c 'nft flush ruleset; iptables -t nat -F'`);
-  await expectFindings([/^names w1: failed to resolve in web\.1/, /^virtual-ip w1: from web\.1.* not reached/, mtu]);
+  await expectFindings([
+    /^names w1: in web\.1.* cannot be resolved/,
+    /^virtual-ip w1: from web\.1.* is unreachable/,
+    mtu,
+  ]);
   await sh("m1", "docker service rm web");
   await settled();
 });
