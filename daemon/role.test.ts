@@ -141,7 +141,7 @@ test("lets a worker find the new manager when the only manager is replaced quick
     "it to be dispensable",
     async () => (await requestRole(first, first.node.state().nodeId, "worker")) === 200,
   );
-  const session = `"session with the leader","manager":"${heir.address}"`;
+  const session = `"established session with the leader","manager":"${heir.address}"`;
   await until("its session", async () =>
     cluster.logs.split("\n").some((line) => line.startsWith("w1 ") && line.includes(session)),
   );

@@ -42,7 +42,7 @@ test("a worker at 1 Mbit/s keeps its session, and starts other tasks while large
   expect(sessionsOf(cluster, worker)).toBe(sessions);
   expect((await manager.request("GET", "/tasks")).body).toHaveLength(2);
   // A task that tried to start without its configs would be rejected after 20 seconds.
-  expect(cluster.logs).not.toContain("create: trying again");
+  expect(cluster.logs).not.toContain("create operation failed; retrying");
   expect(link.outward.peakBytes).toBeLessThan(200_000);
 });
 

@@ -4,7 +4,7 @@ import { type AssignmentItem, getItemKey } from "../model/task/assignment.ts";
 import { publishedWithoutNetwork } from "./late-ports.ts";
 import { taskWith } from "./sample.ts";
 
-test("only tasks without a network whose service publishes a port need the gateway network later", () => {
+test("selects only tasks without a network whose service publishes a port", () => {
   const [alone, silent, connected] = ["alone", "silent", "connected"].map((id) => ({
     ...taskWith(id, {}),
     attachments: [],

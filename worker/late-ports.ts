@@ -1,8 +1,8 @@
 import type { Assignments, TaskItem } from "../model/task/assignment.ts";
 
 /**
- * This node's tasks without an overlay whose service publishes a port. Those that began before it did so are
- * only on the engine's networks.
+ * Returns this node's tasks that have no overlay network and whose service publishes a port. A task that started before
+ * the port was published is only on the engine's networks.
  */
 export function publishedWithoutNetwork(assignments: Assignments): readonly TaskItem[] {
   const items = [...assignments.values()];

@@ -5,12 +5,12 @@ import { formatTaskName } from "../model/service/service.ts";
 import type { TaskItem } from "../model/task/assignment.ts";
 
 /**
- * Labels on a task's container. Other tools read the ones of Docker Swarm; `managed` distinguishes Skein's containers
+ * The labels on a task's container. Other tools read Docker Swarm's labels. `managed` distinguishes Skein's containers
  * from those of a real Swarm.
  */
 export const label = {
   managed: managedLabel,
-  /** On a container that was started by hand, beside `managed` and instead of the other labels. */
+  /** Set on standalone containers, together with `managed` and instead of the other labels. */
   attachment: attachmentLabel,
   task: "com.docker.swarm.task",
   taskId: "com.docker.swarm.task.id",
@@ -20,12 +20,15 @@ export const label = {
   serviceName: "com.docker.swarm.service.name",
 } as const;
 
-/** The value of `managed` on a task's container. Former versions leave it empty, as it is on those started by hand. */
+/**
+ * The value of `managed` on a task's container. It is empty on standalone containers, and on containers created by
+ * older versions.
+ */
 const ofTask = "task";
 
 /**
- * The task that stands for a container that was started by hand; undefined for a task's own container, which may have
- * that label from its service or its image.
+ * Returns the ID of the task that represents a standalone container. Returns undefined for a task's own container,
+ * which may inherit that label from its service or image.
  */
 export function attachmentIn(labels: Labels): string | undefined {
   return labels[label.managed] === ofTask ? undefined : labels[label.attachment];
@@ -35,7 +38,10 @@ export function containerName(task: TaskItem, nodeId: NodeId): string {
   return formatTaskName(task.serviceName, task.slot, nodeId, task.id);
 }
 
-/** The service's labels and Skein's. Skein's win, because the worker finds the container by them. */
+/**
+ * Merges the service's container labels with Skein's. Skein's labels take precedence, because the worker uses them to
+ * find the container.
+ */
 export function containerLabels(task: TaskItem, nodeId: NodeId): Labels {
   return {
     ...task.spec.ContainerSpec.Labels,

@@ -15,7 +15,7 @@ const told = (message: ReturnType<Outbox["next"]>): string | undefined =>
 
 const all = (): boolean => true;
 
-test("only the newest report of a task goes out, once", () => {
+test("sends only a task's latest report, and only once", () => {
   const outbox = new Outbox();
   outbox.add(report("a", "accepted"));
   outbox.add(report("b", "accepted"));
@@ -24,7 +24,7 @@ test("only the newest report of a task goes out, once", () => {
   expect(outbox.next(9, all)).toBe(undefined);
 });
 
-test("messages are bounded", () => {
+test("limits the number of reports per message", () => {
   const outbox = new Outbox();
   for (const task of ["a", "b", "c"]) outbox.add(report(task, "ready"));
   expect([told(outbox.next(2, all)), told(outbox.next(2, all)), told(outbox.next(2, all))]).toEqual([
@@ -34,7 +34,7 @@ test("messages are bounded", () => {
   ]);
 });
 
-test("what is not due yet stays, and goes unsaid when something newer takes its place", () => {
+test("holds back a report that is not due, and drops it when a newer report replaces it", () => {
   const outbox = new Outbox();
   for (const task of ["a", "b"]) outbox.add(report(task, "starting"));
   outbox.add(report("c", "running"));
@@ -44,7 +44,7 @@ test("what is not due yet stays, and goes unsaid when something newer takes its 
   expect(told(outbox.next(9, all))).toBe("2: a running, b starting");
 });
 
-test("a report is kept until it is committed, and a newer one outlives the answer to an older one", () => {
+test("keeps a report until it is committed, even when an older report is acknowledged", () => {
   const outbox = new Outbox();
   outbox.add(report("a", "ready"));
   outbox.next(9, all);
@@ -56,7 +56,7 @@ test("a report is kept until it is committed, and a newer one outlives the answe
   expect(outbox.size).toBe(0);
 });
 
-test("a new session says everything again", () => {
+test("resends all current reports in a new session", () => {
   const outbox = new Outbox();
   outbox.add(report("a", "ready"));
   outbox.next(9, all);

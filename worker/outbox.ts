@@ -3,13 +3,13 @@ import type { TaskReport } from "../model/task/assignment.ts";
 
 interface Entry {
   readonly report: TaskReport;
-  /** The number of the message that carried the report; undefined if it was not sent yet. */
+  /** The sequence number of the message that carried the report. Undefined if it has not been sent yet. */
   readonly sequence?: number;
 }
 
 /**
- * Keeps reports until the leader has committed them. Only the newest of each task is kept, because a task's state only
- * moves forward.
+ * Keeps reports until the leader has committed them. Only the latest report of each task is kept, because a task's
+ * state only moves forward.
  */
 export class Outbox {
   readonly #entries = new Map<TaskId, Entry>();
@@ -21,7 +21,7 @@ export class Outbox {
     this.#unsent.add(report.taskId);
   }
 
-  /** The next message: at most `max` reports that are due and were not sent yet; undefined when there are none. */
+  /** Returns the next message, with at most `max` unsent reports that are due. Returns undefined if there are none. */
   next(
     max: number,
     isDue: (report: TaskReport) => boolean,
@@ -42,7 +42,7 @@ export class Outbox {
     return { sequence, reports };
   }
 
-  /** The leader has committed all messages up to this one, so their reports are dropped. */
+  /** Drops the reports of all messages up to this sequence number, which the leader has committed. */
   taken(sequence: number): void {
     for (const [id, entry] of this.#entries) {
       if (entry.sequence !== undefined && entry.sequence <= sequence) this.#entries.delete(id);
@@ -60,7 +60,7 @@ export class Outbox {
     return this.#entries.has(id);
   }
 
-  /** The number of reports that are not committed yet. */
+  /** The number of uncommitted reports. */
   get size(): number {
     return this.#entries.size;
   }

@@ -43,23 +43,23 @@ test.each([
   ['[{{env "ABSENT"}}]', "[]"],
   ['{{ secret "key" | printf "%q" }}', '"opensesame"'],
   ['\u00e9 {{env "CITY"}}', "\u00e9 Gen\u00e8ve"],
-])("%s becomes %s", (text, result) => {
+])("expands %s to %s", (text, result) => {
   expect(expanded(payload("config", "c9", text))).toBe(result);
 });
 
-test("bytes that are no text come through a template", () => {
+test("preserves binary data in a template", () => {
   const bytes = Buffer.from([0, 255, 128, 123, 123, 49, 125, 125, 192]); // … {{1}} …
   const item = { ...payload("config", "c9", ""), data: bytes.toString("base64") };
   const result = payloadData(item, task, node, assignments).bytes;
   expect([...result]).toEqual([0, 255, 128, 49, 192]);
 });
 
-test("without templating the same text stays as it is", () => {
+test("leaves the content unchanged without templating", () => {
   const { template: _, ...plain } = payload("config", "c9", "{{.Task.ID}}");
   expect(expanded(plain)).toBe("{{.Task.ID}}");
 });
 
-test("a config that speaks of a secret is a secret", () => {
+test("treats a config that includes a secret as a secret", () => {
   const isSecret = (item: SecretOrConfigItem): boolean => payloadData(item, task, node, assignments).isSecret;
   expect(isSecret(payload("config", "c9", "plain"))).toBe(false);
   expect(isSecret(payload("config", "c9", '{{secret "key"}}'))).toBe(true);
@@ -71,7 +71,7 @@ test.each([
   ['{{config "key"}}', "template: config target key not found"],
   ['{{secret "late"}}', "secret late not found"],
   ["{{.Nothing}} hush", "expanding config c9 failed: template: can't evaluate field Nothing"],
-])("%s fails without telling the rest", (text, reason) => {
+])("rejects %s without revealing the rest of the content", (text, reason) => {
   const run = (): string => expanded(payload("config", "c9", text));
   expect(run).toThrow(reason);
   expect(run).not.toThrow("hush");

@@ -5,17 +5,17 @@ import { expandTemplates, expandText } from "../model/template/expand.ts";
 import { stringOf } from "../model/template/functions.ts";
 import type { Struct, Value } from "../model/template/value.ts";
 
-/** The content of a secret or config, as one task reads it. */
+/** The content of a secret or config, as seen by one task. */
 export interface PayloadData {
   readonly bytes: Uint8Array;
-  /** Whether the content must never be on a disk: it is a secret, or a config that includes one. */
+  /** Whether the content must never be written to disk, because it is a secret or a config that includes one. */
   readonly isSecret: boolean;
 }
 
 /**
- * The payload's bytes. A template is expanded for this task. It can use the fields of every template, and the functions
- * `secret`, `config` and `env`, which read only what the task itself has. Throws INVALID on a bad template, NOT_FOUND
- * while a payload that it uses has not been assigned.
+ * Returns the content of a secret or config, expanding it for this task if it is a template. Templates can use the
+ * standard fields and the functions `secret`, `config` and `env`, which read only the task's own data. Throws INVALID
+ * for a bad template, and NOT_FOUND while a secret or config that it uses has not been assigned.
  */
 export function payloadData(
   item: SecretOrConfigItem,
@@ -25,7 +25,7 @@ export function payloadData(
 ): PayloadData {
   const data = atob(item.data);
   if (item.template !== true) return { bytes: bytesOf(data), isSecret: item.kind === "secret" };
-  // Go's strings are bytes, and binary data must come through unchanged. So each character here stands for one byte.
+  // Go strings are bytes, and binary data must be preserved, so each character here represents one byte.
   let isSecret = item.kind === "secret";
   const { Env = [] } = expandTemplates(task, node).ContainerSpec;
   const variables = variablesOf(Env);
@@ -42,7 +42,7 @@ export function payloadData(
   return { bytes: bytesOf(text), isSecret };
 }
 
-/** The data of the task's own secret or config with that target. If it is a template itself, it is not expanded. */
+/** Returns the data of the task's secret or config with that target. Nested templates are not expanded. */
 function payloadAt(kind: SecretOrConfigItem["kind"], target: string, task: TaskItem, assignments: Assignments): string {
   const { Secrets = [], Configs = [] } = task.spec.ContainerSpec;
   const id =
@@ -55,7 +55,7 @@ function payloadAt(kind: SecretOrConfigItem["kind"], target: string, task: TaskI
   return atob(item.data);
 }
 
-/** If a variable is set twice, the first value counts. */
+/** If an environment variable is set twice, the first value wins. */
 function variablesOf(entries: readonly string[]): ReadonlyMap<string, string> {
   const pairs = entries
     .filter((entry) => entry.includes("="))
@@ -75,15 +75,15 @@ function inBytes(value: Value): Value {
   if (value instanceof Map) {
     return new Map([...(value as ReadonlyMap<string, Value>)].map(([key, one]) => [byteString(key), inBytes(one)]));
   }
-  return typeof value === "object" ? byteStrings(value as Struct) : value; // Not a Map: a struct.
+  return typeof value === "object" ? byteStrings(value as Struct) : value; // Any other object is a struct.
 }
 
-/** Encodes the text as UTF-8, with one character for each byte. */
+/** Encodes the string as UTF-8, with one character per byte. */
 function byteString(text: string): string {
   return Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join("");
 }
 
-/** Not Uint8Array.from, which is so slow that large configs would block the worker's heartbeats for seconds. */
+/** Avoids Uint8Array.from, which is so slow that large configs would block the worker's heartbeats for seconds. */
 function bytesOf(text: string): Uint8Array {
   const bytes = new Uint8Array(text.length);
   for (let at = 0; at < text.length; at += 1) bytes[at] = text.charCodeAt(at);

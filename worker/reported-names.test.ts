@@ -23,7 +23,7 @@ test("reports the hostname of a running task once when an older version reported
   expect(reportsOf(task, { hostname: "peer1" })).toMatchObject([{ state: "running", hostname: "peer1" }]);
 });
 
-test("sends no report when the hostname is the short id, is unknown, or has no network to resolve on", () => {
+test("sends no report when the hostname is the short ID or unknown, or the task has no network", () => {
   expect(reportsOf(task, { hostname: "c1" })).toEqual([]);
   expect(reportsOf(task, {}, { hostname: "peer1" })).toEqual([]);
   expect(reportsOf(aTask("t1"), { hostname: "peer1" })).toEqual([]);
@@ -34,7 +34,7 @@ test("reports the new name of a standalone container once", () => {
   expect(reports).toMatchObject([{ state: "running", containerName: "new", hostname: "ledger" }]);
 });
 
-/** The reports that the worker makes, after the `last` report, before it waits or acts. */
+/** Returns the reports that the worker makes after the `last` report, until it waits or acts. */
 function reportsOf(item: TaskItem, container: Partial<ContainerStatus>, last: Partial<TaskReport> = {}): NewReport[] {
   const path = { ready: true, since: 0 };
   const facts = { item, container: aContainer(container), path, gone: false, imageReady: true, containerReady: true };

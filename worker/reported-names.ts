@@ -6,7 +6,7 @@ interface ReportedNames {
   readonly containerName?: string;
 }
 
-/** The container's DNS names that managers cannot derive from the task and the container's id. */
+/** Returns the container's DNS names that managers cannot derive from the task and the container ID. */
 export function findReportedNames({ item, container, report }: TaskFacts): ReportedNames {
   const isStandalone = item?.spec.Runtime === "attachment";
   if (!isStandalone && item?.attachments.some(({ address }) => address !== "") !== true) return {};

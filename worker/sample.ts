@@ -3,7 +3,7 @@ import type { ContainerSpec } from "../model/service/spec.ts";
 import type { TaskItem } from "../model/task/assignment.ts";
 import type { ContainerStatus } from "./container.ts";
 
-/** A task for tests, which pass only the fields that matter to them. */
+/** Returns a sample task. Tests pass only the fields that matter to them. */
 export function aTask(id: string, more: Partial<TaskItem> = {}): TaskItem {
   return {
     kind: "task",
@@ -21,7 +21,7 @@ export function aTask(id: string, more: Partial<TaskItem> = {}): TaskItem {
   };
 }
 
-/** A task with these fields in its container spec. */
+/** Returns a sample task with these fields in its container spec. */
 export function taskWith(id: string, container: Partial<ContainerSpec>, slot = 1): TaskItem {
   const spec = {
     ContainerSpec: { Image: "busybox:latest", ...container },
@@ -31,7 +31,7 @@ export function taskWith(id: string, container: Partial<ContainerSpec>, slot = 1
   return aTask(id, { slot, spec });
 }
 
-/** A container for tests, which pass only the fields that matter to them. */
+/** Returns a sample container. Tests pass only the fields that matter to them. */
 export function aContainer(more: Partial<ContainerStatus> = {}): ContainerStatus {
   return {
     id: "c1",

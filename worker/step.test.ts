@@ -52,7 +52,7 @@ function facts({ desired = "running", state, ...more }: Case): TaskFacts {
   };
 }
 
-/** Describes a step: "STATE: MESSAGE (ERROR)" for a report, "wait 500", "signal SIGTERM", "create" … */
+/** Formats a step, such as "wait 500", "signal SIGTERM", "create", or "STATE: MESSAGE (ERROR)" for a report. */
 function told(next: Step, at = now): string {
   switch (next.do) {
     case "report": {
@@ -68,7 +68,7 @@ function told(next: Step, at = now): string {
   }
 }
 
-describe("a container that somebody else makes", () => {
+describe("standalone container", () => {
   const item = (desiredState: DesiredState) => {
     const task = aTask("t1", { desiredState });
     return { ...task, spec: { ...task.spec, Runtime: "attachment" } } as const;
@@ -100,7 +100,7 @@ describe("a container that somebody else makes", () => {
     expect(told(step({ ...facts(given), item: item(desired) }, now))).toBe(expected);
   });
 
-  test("never came: its place is given back", () => {
+  test("releases the attachment when the container is never created", () => {
     const late = { ...facts({ state: "running", reportedAt: now - 30_000 }), item: item("running") };
     expect(told(step(late, now))).toBe("complete: detached");
   });
@@ -162,7 +162,7 @@ describe("from assignment to running", () => {
   });
 });
 
-describe("the end", () => {
+describe("termination", () => {
   const unhealthy: StopProgress = { because: "unhealthy", since: now, askAt: now, askedAt: now };
   const cases: readonly [string, Case, string][] = [
     ["exit 0", { state: "running", container: exited(0) }, "complete: finished"],
@@ -224,8 +224,8 @@ describe("the end", () => {
 });
 
 /**
- * Calls step() again and again, as the executor does; returns each action with its time in milliseconds. `ends` tells
- * which signals end the container.
+ * Calls nextStep() repeatedly, as the executor does, and returns each action with its time in milliseconds. `ends`
+ * selects the signals that stop the container.
  */
 function timeline(start: TaskFacts, ends: (signal: string) => boolean): string[] {
   const lines: string[] = [];
@@ -251,7 +251,7 @@ function timeline(start: TaskFacts, ends: (signal: string) => boolean): string[]
 describe("stopping", () => {
   const stopping = facts({ state: "running", container: running, desired: "shutdown" });
 
-  test("out of the load balancers first, then asked", () => {
+  test("removes the task from the load balancers before sending the stop signal", () => {
     expect(timeline(stopping, () => true)).toEqual([
       `+${times.drainMs} signal SIGTERM`,
       `+${times.drainMs} shutdown: shutdown`,
@@ -265,7 +265,7 @@ describe("stopping", () => {
     expect(timeline(released, () => true)[0]).toBe(`+${times.drainMs} signal SIGTERM`);
   });
 
-  test("killed after its grace", () => {
+  test("kills the container after its grace period", () => {
     const lines = timeline(stopping, (signal) => signal === "SIGKILL");
     const killed = times.drainMs + times.stopGraceMs;
     expect(lines).toEqual([
@@ -275,7 +275,7 @@ describe("stopping", () => {
     ]);
   });
 
-  test("killed in vain: managers are told once, when nothing has come of it for a minute", () => {
+  test("reports once when the container is still running a minute after SIGKILL", () => {
     const lines = timeline(stopping, () => false);
     const killedAt = times.drainMs + times.stopGraceMs;
     const said = lines.filter((line) => line.includes("running: "));
@@ -283,19 +283,19 @@ describe("stopping", () => {
     expect(lines.at(-1)).toMatch(/SIGKILL$/);
   });
 
-  test("an engine that answers and sends no signal: likewise, after the grace period", () => {
+  test("reports an unkillable container when the engine keeps rejecting the stop signal", () => {
     const stop = { because: "wanted", since: now, askAt: now } as const;
     const refused = { ...stopping, stop: resisted(stopping, stop, now) };
     const dueAt = now + times.stopGraceMs + times.unkillableMs;
     expect(told(step(refused, dueAt - 1))).toBe("signal SIGTERM");
     expect(told(step(refused, dueAt))).toBe(`running: started (${unkillable})`);
-    // Once the signal is sent after all, the container has its full grace period.
+    // Once the signal is finally sent, the container gets its full grace period.
     const asked = step(refused, now + 1);
     expect(asked).toMatchObject({ do: "signal", stop: { askedAt: now + 1 } });
     expect(asked).not.toHaveProperty("stop.overdueSince");
   });
 
-  test("the spec's own grace and signal", () => {
+  test("uses the spec's stop signal and grace period", () => {
     const item = aTask("t1", {
       desiredState: "shutdown",
       spec: { ContainerSpec: { Image: "x", StopGracePeriod: 2_000_000_000 }, ForceUpdate: 0, Runtime: "container" },
@@ -304,17 +304,17 @@ describe("stopping", () => {
     expect(lines.slice(0, 2)).toEqual(["+500 signal SIGINT", "+2500 signal SIGKILL"]);
   });
 
-  test("one that nobody was sent to needs no draining", () => {
+  test("skips draining for a task that never received traffic", () => {
     const starting = facts({ state: "starting", container: running, desired: "shutdown" });
     expect(timeline(starting, () => true)).toEqual(["+0 signal SIGTERM", "+0 shutdown: shutdown"]);
   });
 
-  test("a data path that does not follow delays it, and not for ever", () => {
+  test("waits for a lagging data plane, up to a timeout", () => {
     const lines = timeline({ ...stopping, path: { ready: false, since: now } }, () => true);
     expect(lines[0]).toBe("+3500 signal SIGTERM");
   });
 
-  test("an unhealthy container is stopped, and has failed", () => {
+  test("stops an unhealthy container and fails its task", () => {
     const unhealthy = facts({ state: "running", container: aContainer({ health: "unhealthy" }) });
     expect(timeline(unhealthy, () => true)).toEqual([
       "+0 signal SIGTERM",
@@ -322,25 +322,25 @@ describe("stopping", () => {
     ]);
   });
 
-  test("what somebody starts again in a dead task's place is stopped", () => {
+  test("stops a terminated task's container when a user restarts it", () => {
     expect(timeline(facts({ state: "failed", container: running }), () => true)).toEqual(["+0 signal SIGTERM"]);
   });
 
-  test("a container of a task that nobody knows is stopped and removed", () => {
+  test("stops and removes the container of an unknown task", () => {
     const { item: _, ...stray } = facts({ gone: true, container: running });
     expect(timeline(stray, () => true).slice(0, 2)).toEqual(["+0 signal SIGTERM", "+0 remove"]);
   });
 });
 
-test("a node whose data path stays broken gives its tasks back", () => {
+test("rejects tasks when the data plane stays broken", () => {
   const broken = facts({ state: "preparing", path: { ready: false, since: now, error: "no such device" } });
   expect(told(step(broken, now))).toBe(`wait ${pathPatienceMs}`);
   expect(told(step(broken, now + pathPatienceMs))).toBe(
-    "rejected: preparing (this node's data path is not ready: no such device)",
+    "rejected: preparing (the data plane on this node is not ready: no such device)",
   );
 });
 
-test("reports carry what is known of the container and the host ports", () => {
+test("includes the container's details and host ports in reports", () => {
   const port = { Protocol: "tcp", TargetPort: 80, PublishedPort: 8080, PublishMode: "host" } as const;
   const item = aTask("t1", { ports: [port, { ...port, PublishMode: "ingress" }] });
   expect(step(facts({ item, state: "starting", container: running, listens: true }), now)).toEqual({
@@ -357,7 +357,7 @@ test("reports carry what is known of the container and the host ports", () => {
   expect(step(facts({ state: "running", container: exited(3) }), now)).toMatchObject({ report: { exitCode: 3 } });
 });
 
-test("a failure is a rejection until the start, and a failure from then on", () => {
+test("reports an error as rejected before the start, and as failed afterwards", () => {
   const verdict = (state: TaskState): string => failure(facts({ state }), "no").state;
   expect([verdict("accepted"), verdict("preparing"), verdict("ready")]).toEqual(["rejected", "rejected", "rejected"]);
   expect([verdict("starting"), verdict("running")]).toEqual(["failed", "failed"]);

@@ -8,11 +8,11 @@ import { type AwaitedPorts, awaitedPorts } from "./awaited-ports.ts";
 import type { ContainerStatus } from "./container.ts";
 import { findReportedNames, hasUnreportedNames } from "./reported-names.ts";
 
-/** All that a worker knows of one task. */
+/** The worker's complete state for one task. */
 export interface TaskFacts {
   /** The task as last assigned. Absent for a container whose task is unknown. */
   readonly item?: TaskItem;
-  /** The task is not assigned any more, and its container is to be removed. */
+  /** Whether the task has been unassigned, so that its container must be removed. */
   readonly gone: boolean;
   /** The last report about the task, if there is one. */
   readonly report?: TaskReport;
@@ -20,79 +20,77 @@ export interface TaskFacts {
   readonly reportedAt: MonotonicTime;
   /** The task's container, if there is one. */
   readonly container?: ContainerStatus;
-  /** This process has created the container, or completed it, with all its networks. */
+  /** Whether this process has created the container, or finished creating it, with all its networks. */
   readonly containerReady: boolean;
-  /** The image is on this machine, or was a moment ago. */
+  /** Whether the image was present on this host when last checked. */
   readonly imageReady: boolean;
-  /** The container listens on its ports, or has had its time for that. */
+  /** Whether the container listens on its ports, or the wait for them has timed out. */
   readonly listens?: boolean;
-  /**
-   * The container can be created only after the previous task has stopped, because that uses a volume whose options are
-   * to change.
-   */
+  /** Whether the container must wait for the previous task to release a volume whose options are changing. */
   readonly awaitsVolume?: boolean;
   readonly path: PathFacts;
   readonly stop?: StopProgress;
 }
 
-/** Whether the data path has applied this task's newest assignment. */
+/** Whether the data plane has applied this task's latest assignment. */
 export interface PathFacts {
   readonly ready: boolean;
   readonly since: MonotonicTime;
-  /** Why the data path is not ready. */
+  /** The reason why the data plane is not ready. */
   readonly error?: string;
 }
 
 export interface StopProgress {
   readonly because: "wanted" | "unhealthy";
-  /** The task's error, if the container is unhealthy for another reason than its health check. */
+  /** The task's error, if the container is unhealthy for a reason other than its health check. */
   readonly cause?: string;
   readonly since: MonotonicTime;
-  /** When to send the stop signal. By then no load balancer sends traffic to the container any more. */
+  /** When to send the stop signal. By then, no load balancer sends traffic to the container. */
   readonly askAt?: MonotonicTime;
   readonly askedAt?: MonotonicTime;
   readonly killedAt?: MonotonicTime;
   /**
-   * Since when the container should have ended although the engine answers: after it was killed, or after its grace
-   * period if no signal could be sent.
+   * The time by which the container should have exited: when it was killed, or the end of its grace period if the
+   * engine rejected the signal.
    */
   readonly overdueSince?: MonotonicTime;
 }
 
-/** The timestamp is added when the report is made. */
+/** A report without its timestamp, which the executor adds. */
 export type NewReport = Omit<TaskReport, "timestamp">;
 
-/** The next thing to do for a task. */
+/** The next action for a task. */
 export type Step =
   | { readonly do: "report"; readonly report: NewReport }
   | { readonly do: "note"; readonly stop: StopProgress }
   | { readonly do: "pull" | "create" | "start" | "remove" | "forget" }
-  /** Wait until the container listens on these ports, and not for ever. */
+  /** Wait until the container listens on these ports, up to a timeout. */
   | { readonly do: "listen"; readonly ports: AwaitedPorts }
   | { readonly do: "signal"; readonly signal: string; readonly stop: StopProgress }
-  /** Do nothing until that time, or until a fact changes. */
+  /** Do nothing until that time, or until the task's state changes. */
   | { readonly do: "wait"; readonly until: MonotonicTime };
 
-/** After this time with a broken data path a node rejects its tasks, so that other nodes can run them. */
+/** A node rejects its tasks when its data plane has been broken for this long, so that other nodes can run them. */
 export const pathPatienceMs = 20_000;
-/** How long a stop waits for the data path. A broken one must not keep a task alive that has to go. */
+/** How long a stop waits for the data plane. A broken data plane must not keep a task from stopping. */
 const pathWaitMs = 3_000;
 /** How long a stop waits for the leader to clear `isDraining`. The leader's own timeout is shorter, so this applies without a leader. */
 export const drainWaitMs = drainTimeoutMs + 1_000;
 const killAgainMs = 10_000;
-/** How long a container that is started by hand may take to appear after its network address was assigned. */
+/** How long a standalone container may take to appear after its address was assigned. */
 const makingMs = 30_000;
 const rest: Step = { do: "wait", until: never };
 
 /**
- * Decides what to do next for a task. A pure function of the facts, so that a restarted worker goes on where they are.
+ * Decides the next action for a task. It is a pure function of the task's state, so a restarted worker resumes where it
+ * left off.
  */
 export function step(facts: TaskFacts, now: MonotonicTime): Step {
   if (facts.item?.spec.Runtime === "attachment") return attachment(facts, facts.item, now);
   if (facts.gone || facts.item === undefined) return leave(facts, now);
   const { desiredState } = facts.item;
   const state = stateOf(facts);
-  // An ended task stays ended: if somebody else starts its container again, that is stopped.
+  // A terminated task stays terminated. If a user restarts its container, the container is stopped again.
   if (taskStates[state] > taskStates.running) return runs(facts) ? stopping(facts, now, "wanted") : rest;
   if (desiredState === "shutdown" || desiredState === "remove") return shutDown(facts, now);
   switch (state) {
@@ -113,8 +111,8 @@ export function step(facts: TaskFacts, now: MonotonicTime): Step {
 }
 
 /**
- * For a container that a user starts by hand, once its network address is assigned. The worker only reports whether
- * that container exists and runs.
+ * Handles a standalone container once its address has been assigned. The worker only reports whether the container
+ * exists and is running.
  */
 function attachment(facts: TaskFacts, { desiredState }: TaskItem, now: MonotonicTime): Step {
   if (facts.gone) return { do: "forget" };
@@ -133,7 +131,7 @@ function attachment(facts: TaskFacts, { desiredState }: TaskItem, now: Monotonic
   return now < until ? { do: "wait", until } : say(facts, { state: "complete", message: "detached" });
 }
 
-/** The report of a task that cannot go on: "rejected" if it never started, otherwise "failed". */
+/** Returns the report for a task that cannot continue: "rejected" if it never started, and otherwise "failed". */
 export function failure(facts: TaskFacts, error: string): NewReport {
   const state = taskStates[stateOf(facts)] < taskStates.starting ? "rejected" : "failed";
   return reportOf(facts, { state, message: facts.report?.message ?? "", error });
@@ -141,14 +139,14 @@ export function failure(facts: TaskFacts, error: string): NewReport {
 
 function prepare(facts: TaskFacts, now: MonotonicTime): Step {
   const { container } = facts;
-  // A container from before this process started may lack networks, if its creation was interrupted.
+  // A container from before this process started may lack networks if its creation was interrupted.
   if (container !== undefined && (facts.containerReady || container.state !== "created")) {
-    // Managers wait for the state "ready" only if the task is to stay in it.
+    // The "ready" state is reported only if the task is meant to stay in it.
     const waits = facts.item?.desiredState === "ready";
     return say(facts, waits ? { state: "ready", message: "prepared" } : starting);
   }
   if (facts.imageReady && facts.awaitsVolume === true && facts.item?.desiredState === "ready")
-    return say(facts, { state: "ready", message: "prepared, but for a volume that the task before it has" });
+    return say(facts, { state: "ready", message: "prepared, waiting for the previous task to release a volume" });
   return make(facts, now);
 }
 
@@ -159,7 +157,7 @@ function make(facts: TaskFacts, now: MonotonicTime): Step {
 
 function begin(facts: TaskFacts, now: MonotonicTime): Step {
   const { container } = facts;
-  // After waiting for a volume, the container is created only now. One that already exists may lack networks.
+  // A task that waited for a volume creates its container only now. An existing container may lack networks.
   if (!hadContainer(facts) && !facts.containerReady && (container?.state ?? "created") === "created")
     return make(facts, now);
   if (container === undefined) return lost(facts);
@@ -167,7 +165,7 @@ function begin(facts: TaskFacts, now: MonotonicTime): Step {
   if (container.state === "exited") return ended(facts, container);
   if (container.health === "unhealthy" || facts.stop !== undefined) return stopping(facts, now, "unhealthy");
   if (container.health === "starting") return rest;
-  // A running task is sent requests. A health check says more about them than open ports do.
+  // A running task receives traffic. A health check is a better readiness signal than open ports.
   const ports = facts.item && awaitedPorts(facts.item, container);
   if (container.health === "none" && ports !== undefined && facts.listens !== true) {
     // DNS records must not wait for the ports: clustered applications resolve their own name and their peers before they listen.
@@ -180,7 +178,7 @@ function keep(facts: TaskFacts, now: MonotonicTime): Step {
   const { container } = facts;
   if (container === undefined) return lost(facts);
   if (container.state !== "running") return ended(facts, container);
-  // A stop that has begun goes on, whatever the container's health is meanwhile.
+  // Once a stop has begun, it continues even if the container becomes healthy again.
   const unwell = container.health === "unhealthy" || facts.stop !== undefined;
   if (unwell) return stopping(facts, now, "unhealthy");
   return hasUnreportedNames(facts) ? say(facts, { state: "running", message: "started" }) : rest;
@@ -220,13 +218,13 @@ function drain(facts: TaskFacts, stop: StopProgress, now: MonotonicTime): Step {
   return { do: "note", stop: { ...stop, askAt: now + (isServing ? times.drainMs : 0) } };
 }
 
-/** The progress of the stop after the engine answered, but could not send the signal. */
+/** Returns the stop progress after the engine has responded but failed to send the signal. */
 export function resisted(facts: TaskFacts, stop: StopProgress, now: MonotonicTime): StopProgress {
   const graceLeftMs = stop.askedAt === undefined ? graceMs(facts) : 0;
   return { ...stop, overdueSince: stop.overdueSince ?? now + graceLeftMs };
 }
 
-/** Whether to report that the container does not end, so that managers do not wait for it any more. */
+/** Whether to report the container as unkillable, so that the managers stop waiting for it. */
 function isUnkillable({ gone, item, report }: TaskFacts, { overdueSince }: StopProgress, now: MonotonicTime): boolean {
   if (gone || item === undefined || overdueSince === undefined || now < overdueSince + times.unkillableMs) return false;
   return report === undefined || (taskStates[report.state] <= taskStates.running && report.error === undefined);
@@ -236,7 +234,7 @@ function waitForPath(facts: TaskFacts, now: MonotonicTime): Step {
   const { error, since } = facts.path;
   if (error === undefined) return rest;
   if (now < since + pathPatienceMs) return { do: "wait", until: since + pathPatienceMs };
-  return { do: "report", report: failure(facts, `this node's data path is not ready: ${error}`) };
+  return { do: "report", report: failure(facts, `the data plane on this node is not ready: ${error}`) };
 }
 
 function ended(facts: TaskFacts, container: ContainerStatus): Step {
@@ -251,17 +249,17 @@ function ended(facts: TaskFacts, container: ContainerStatus): Step {
 
 function causeOf(facts: TaskFacts, container: ContainerStatus): string {
   if (facts.stop?.because === "unhealthy") return facts.stop.cause ?? "dockerexec: unhealthy container";
-  // The engine sets this flag if any process in the container ran out of memory. With exit code 0 the container has
-  // coped with that.
+  // The engine sets this flag if any process in the container was OOM-killed. Exit code 0 means that the container
+  // recovered.
   return container.outOfMemory && container.exitCode !== 0 ? "out of memory" : container.error;
 }
 
 function lost(facts: TaskFacts): Step {
-  const error = `No such container: ${facts.report?.containerId ?? "it was removed by somebody else"}`;
+  const error = `No such container: ${facts.report?.containerId ?? "it was removed outside of Skein"}`;
   return { do: "report", report: failure(facts, error) };
 }
 
-/** Whether a container has been reported. Every prepared task has one, unless it waits for a volume. */
+/** Whether a container has been reported. Every prepared task has a container, unless it is waiting for a volume. */
 function hadContainer({ report }: TaskFacts): boolean {
   return report?.containerId !== undefined;
 }
@@ -281,8 +279,8 @@ function graceMs(facts: TaskFacts): number {
 
 type Said = Pick<TaskReport, "state" | "message" | "error" | "isStarted" | "isStopped">;
 
-/** The reported error of a task whose container cannot be ended. */
-export const unkillable = "the engine cannot end this container: it still runs long after it was killed";
+/** The error reported for a task whose container cannot be stopped. */
+export const unkillable = "failed to stop the container: it is still running long after it was killed";
 
 /** Reported when the task may start. */
 const starting: Said = { state: "starting", message: "starting" };
@@ -296,7 +294,7 @@ function reportOf(facts: TaskFacts, said: Said): NewReport {
   const hostPorts = item?.ports.filter((port) => port.PublishMode === "host") ?? [];
   const containerId = container?.id ?? report?.containerId;
   return {
-    taskId: assertPresent(item, "the item of a task that is reported").id,
+    taskId: assertPresent(item, "the assignment of a reported task").id,
     ...said,
     ...(report?.imageWarning !== undefined && { imageWarning: report.imageWarning }),
     ...(containerId !== undefined && { containerId }),

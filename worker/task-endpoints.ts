@@ -4,8 +4,9 @@ import type { TaskItem } from "../model/task/assignment.ts";
 import type { ContainerEndpoint, ContainerNetwork } from "./container.ts";
 
 /**
- * The names of the engine networks that the task's container must stay connected to. A task without an overlay network may have got its
- * gateway network late, or never, so that network is required only if the container was created on it.
+ * Returns the names of the engine networks that the task's container must stay connected to. A task without an overlay
+ * network may join the gateway network late or never, so that network is required only if the container was created on
+ * it.
  */
 export function requiredNetworks(
   task: TaskItem,
@@ -23,8 +24,9 @@ function isOfSkeinDriver({ network }: EngineAttachment): boolean {
 }
 
 /**
- * The attachments that restore the disconnected networks; undefined if only a new container can restore them. The engine's own drivers may
- * assign another address, and sysctls of an interface are applied only when the container starts.
+ * Returns the attachments that restore the disconnected networks, or undefined if that requires a new container. The
+ * engine's built-in drivers may assign a different address, and interface sysctls are applied only when the container
+ * starts.
  */
 export function reconnectionsOf(
   task: TaskItem,
@@ -52,7 +54,7 @@ export function findInterfaceFault(
   isSelfManaged: boolean,
 ): InterfaceFault | undefined {
   if (isSelfManaged) {
-    // VPN clients and virtual machines move addresses to interfaces of their own, so only the interfaces are counted.
+    // VPN clients and virtual machines move addresses to their own interfaces, so this only counts interfaces.
     const present = interfaces.filter(({ kind, isUp }) => isUp && ["veth", "macvlan", "ipvlan"].includes(kind));
     if (present.length < endpoints.length) return { reason: "a network interface was deleted or is down" };
     const working = present.filter(({ kind, hasCarrier }) => hasCarrier || kind !== "veth");
@@ -61,7 +63,7 @@ export function findInterfaceFault(
       : undefined;
   }
   for (const { network, address } of endpoints) {
-    if (address === "") continue; // The network has only IPv6.
+    if (address === "") continue; // The network is IPv6-only.
     const found = interfaces.find(({ addresses }) => addresses.includes(address));
     if (found === undefined) return { reason: `no interface has the address ${address} of network ${network}` };
     const subject = `interface ${found.name} of network ${network}`;

@@ -4,7 +4,7 @@ import { askedOf, isPointer, suits, volumeText } from "./volume-options.ts";
 const nfs = { type: "nfs", device: ":/data", o: "addr=192.0.2.7,rw,nfsvers=4" };
 const volume = (options: Record<string, string>, driver = "local") => ({ driver, options });
 
-test("a mount that says nothing of its volume takes what there is", () => {
+test("accepts any existing volume for a mount without options", () => {
   const mount = { Type: "volume", Source: "data", Target: "/data" } as const;
   expect(askedOf(mount)).toBe(undefined);
   expect(askedOf({ ...mount, VolumeOptions: { Labels: { a: "b" } } })).toBe(undefined);
@@ -17,7 +17,7 @@ test.each([
   ["the same in another order", { o: "nfsvers=4,addr=192.0.2.7", device: ":/data", type: "nfs" }],
   ["what is so anyway", { ...nfs, o: "addr=192.0.2.7, vers=4,defaults", device: ":/data/" }],
   ["no options, but the driver", {}],
-])("suits: %s", (_, asked) => {
+])("matches: %s", (_, asked) => {
   expect(suits(volume(nfs), volume(asked))).toBe(true);
 });
 
@@ -26,25 +26,25 @@ test.each([
   ["another folder", nfs, { ...nfs, device: ":/other" }],
   ["only to be read", nfs, { ...nfs, o: `${nfs.o},ro` }],
   ["a file system instead of a folder of the node", {}, nfs],
-])("does not suit: %s", (_, has, asked) => {
+])("does not match: %s", (_, has, asked) => {
   expect(suits(volume(has), volume(asked))).toBe(false);
 });
 
-test("a tmpfs's size has many spellings", () => {
+test("normalizes the units of a tmpfs size", () => {
   const sized = (size: string) => volume({ type: "tmpfs", device: "tmpfs", o: `size=${size}` });
   expect(suits(sized("1m"), sized("1024k"))).toBe(true);
   expect(suits(sized("1M"), sized("1048576"))).toBe(true);
   expect(suits(sized("1m"), sized("2m"))).toBe(false);
 });
 
-test("other drivers: their name counts, and options only where the engine knows those of the volume", () => {
+test("compares a plugin volume's driver name, and its options only if the engine reports them", () => {
   const asked = volume({ size: "10" }, "vieux/sshfs");
   expect(suits(volume({}, "vieux/sshfs:latest"), asked)).toBe(true);
   expect(suits(volume({ size: "20" }, "vieux/sshfs:latest"), asked)).toBe(false);
   expect(suits(volume({}), asked)).toBe(false);
 });
 
-test("only what says where data lies elsewhere can be made anew", () => {
+test("allows recreating only volumes that point to data elsewhere", () => {
   expect(isPointer(volume(nfs))).toBe(true);
   expect(isPointer(volume({ type: "none", o: "bind", device: "/srv/data" }))).toBe(true);
   expect(isPointer(volume({}))).toBe(false);
@@ -52,7 +52,7 @@ test("only what says where data lies elsewhere can be made anew", () => {
   expect(isPointer(volume({ device: "/dev/x" }, "other"))).toBe(false);
 });
 
-test("users are told without passwords", () => {
+test("hides passwords when formatting a volume", () => {
   const share = { type: "cifs", device: "//nas/data", o: "username=shop,password=opensesame,rw" };
   expect(volumeText(volume(share))).toBe("driver local, device=//nas/data, o=username=shop,password=…,rw, type=cifs");
   expect(volumeText(volume({ apiKey: "x" }, ""))).toBe("apiKey=…");

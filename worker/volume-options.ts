@@ -2,8 +2,8 @@ import type { Labels } from "../model/cluster/meta.ts";
 import type { Mount } from "../model/service/spec.ts";
 
 /*
- * If the engine already has a volume of the requested name, it uses that and ignores the requested options. So the
- * worker compares them first: requested options must take effect, or the task is refused.
+ * If a volume with the requested name exists, the engine uses it and ignores the requested options. The worker
+ * therefore compares them first, and rejects the task if they cannot take effect.
  */
 
 interface Volume {
@@ -11,29 +11,29 @@ interface Volume {
   readonly options: Labels;
 }
 
-/** The driver and options that a mount requests for its volume; undefined if it takes any volume of that name. */
+/** Returns the driver and options that a mount requests, or undefined if it accepts any volume with that name. */
 export function askedOf({ Type, Source = "", VolumeOptions }: Mount): Volume | undefined {
   const { Name: driver = "", Options: options = {} } = VolumeOptions?.DriverConfig ?? {};
   if (Type !== "volume" || Source === "" || (driver === "" && Object.keys(options).length === 0)) return undefined;
   return { driver, options };
 }
 
-/** Whether the volume has the requested driver and options, in whatever order and spelling. */
+/** Whether the volume has the requested driver and options, ignoring order and equivalent spellings. */
 export function suits(volume: Volume, asked: Volume): boolean {
   if (asked.driver !== "" && driverName(asked.driver) !== driverName(volume.driver)) return false;
   if (Object.keys(asked.options).length === 0) return true;
-  // For a plugin's volume that was created on another node, the engine does not know the options.
+  // The engine has no options for a plugin volume that was created on another node.
   if (volume.driver !== "local" && Object.keys(volume.options).length === 0) return true;
   return canonical(volume.options) === canonical(asked.options);
 }
 
-/** Whether the volume only names a device to mount. Then it holds no data itself, and can be created again. */
+/** Whether the volume only refers to a device to mount. Such a volume holds no data itself, and can be recreated. */
 export function isPointer({ driver, options }: Volume): boolean {
   return driver === "local" && (options["device"] ?? "") !== "";
 }
 
 /**
- * The volume's driver and options for users, without passwords: `driver local, device=:/data, o=addr=192.0.2.7,
+ * Formats the volume's driver and options without passwords, such as `driver local, device=:/data, o=addr=192.0.2.7,
  * type=nfs`.
  */
 export function volumeText({ driver, options }: Volume): string {
@@ -51,7 +51,7 @@ function isSecret(key: string): boolean {
   return /pass|secret|token|key/i.test(key);
 }
 
-/** The engine adds the tag `latest` to the name of a plugin that has none. */
+/** The engine adds the `latest` tag to an untagged plugin name. */
 function driverName(name: string): string {
   return name.replace(/:latest$/, "");
 }
@@ -65,7 +65,7 @@ function canonical(options: Labels): string {
   return JSON.stringify(pairs.sort());
 }
 
-/** Normalizes mount options. As in mount(8), the last of a kind wins, and defaults need not be given. */
+/** Normalizes mount options. As in mount(8), the last value of an option wins, and defaults can be omitted. */
 function mountOptions(text: string): string {
   const words = new Map<string, string>();
   for (const word of text.split(",").map((one) => one.trim())) {
@@ -82,7 +82,7 @@ function mountOptions(text: string): string {
 
 const aliases: Readonly<Record<string, string>> = { vers: "nfsvers", user: "username", pass: "password" };
 
-/** The size of a tmpfs in bytes. */
+/** Converts a tmpfs size to bytes. */
 function bytes(size: string): string {
   const [, count = "", unit = ""] = /^(\d+)([kmg])$/i.exec(size) ?? [];
   return count === "" ? size : `${Number(count) * 1024 ** ("kmg".indexOf(unit.toLowerCase()) + 1)}`;

@@ -39,7 +39,7 @@ export async function workerBehindLink(
 
 export function sessionsOf(cluster: TestCluster, { name }: TestNode): number {
   const lines = cluster.logs.split("\n").filter((line) => line.startsWith(`${name} `));
-  return lines.filter((line) => line.includes('"session with the leader"')).length;
+  return lines.filter((line) => line.includes('"established session with the leader"')).length;
 }
 
 interface Config {

@@ -35,7 +35,7 @@ export class SlowLink {
 
   get address(): string {
     const address = this.#server.address();
-    if (address === null || typeof address === "string") throw new Error("a TCP server has a port");
+    if (address === null || typeof address === "string") throw new Error("expected a TCP address");
     return `127.0.0.1:${address.port}`;
   }
 

@@ -13,7 +13,7 @@ test("a node whose mesh cannot be put right is not ready, says why, and comes ba
   const stateOfW2 = (): Promise<string> =>
     docker("m1", "node", "inspect", "w2", "--format", "{{.Status.State}} {{.Status.Message}}");
   await eventually("w2 to be missed", async () => (await stateOfW2()).startsWith("down"));
-  expect(await stateOfW2()).toContain("nothing can run here");
+  expect(await stateOfW2()).toContain("the node cannot run tasks");
   await lab.exec("w2", ["ip", "link", "delete", "thief"]);
   await healthy();
 });

@@ -17,8 +17,8 @@ export function unsupportedReason(spec: TaskSpec, minor: number): string | undef
 }
 
 /**
- * Names a limit of the spec that the engine did not apply, according to its warnings when it created the container;
- * undefined if it applied all. Memory, pids and swappiness settings only cause warnings: see model/service/unsupported-limits.ts.
+ * Returns an error message if the engine's create warnings show that it discarded one of the spec's limits. Memory, PID
+ * and swappiness settings only cause warnings: see model/service/unsupported-limits.ts.
  */
 export function droppedReason({ Resources }: TaskSpec, warnings: readonly string[]): string | undefined {
   const left = (field: string, words: RegExp): string | undefined => {

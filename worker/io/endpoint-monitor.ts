@@ -13,7 +13,7 @@ import type { Log } from "./log.ts";
 import type { TaskRecord } from "./task-record.ts";
 import { kernelText } from "./usage/kernel-files.ts";
 
-/** Reads the network namespace at a path; undefined if the namespace no longer exists. */
+/** Reads the network namespace at a path. Returns undefined if the namespace no longer exists. */
 export type ReadSandbox = (namespace: string) => Promise<SandboxState | undefined>;
 
 export interface EndpointMonitorOptions {
@@ -21,7 +21,7 @@ export interface EndpointMonitorOptions {
   readonly actions: Pick<Actions, "reconnect" | "restoreLatePorts" | "networks">;
   readonly dataplane: Pick<Dataplane, "networkingOf">;
   readonly readSandbox: ReadSandbox | undefined;
-  /** Where the kernel describes processes: "/proc". */
+  /** The procfs mount point, normally "/proc". */
   readonly processes: string;
   readonly clock: Pick<Clock, "monotonic">;
   readonly log: Log;
@@ -29,12 +29,15 @@ export interface EndpointMonitorOptions {
 }
 
 const periodMs = 5_000;
-/** How often a container is checked although its routes are unchanged. A lost carrier changes no route. */
+/** How often a container is checked even if its routes are unchanged, because a lost carrier changes no route. */
 const fullCheckMs = 30_000;
-/** How many checks in a row must fail until the task is replaced. A single one may coincide with a change that is in progress. */
+/**
+ * How many consecutive checks must fail before the task is replaced. A single failure may coincide with a change in
+ * progress.
+ */
 const failuresMax = { inside: 2, outside: 4, reconnect: 3 } as const;
 
-/** The last state of a container in which all its endpoints worked. */
+/** A container's state at the last check in which all its endpoints worked. */
 interface Verified {
   readonly routes: string;
   readonly at: MonotonicTime;
@@ -49,8 +52,9 @@ interface RunningTask {
 }
 
 /**
- * Finds running tasks that have lost a network endpoint. It reconnects a container that the engine has disconnected, and fails any other such
- * task, so that the managers replace it. Most checks only read the container's routing table, which changes with almost every loss.
+ * Finds running tasks that have lost a network endpoint. Reconnects a container that the engine has disconnected, and
+ * otherwise fails the task so that the managers replace it. Most checks only read the container's routing table, which
+ * almost every such fault changes.
  */
 export class EndpointMonitor {
   readonly #options: EndpointMonitorOptions;
@@ -63,7 +67,7 @@ export class EndpointMonitor {
 
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      await waitCoalesced(periodMs, signal).catch(() => undefined); // Rejects only on the signal, which ends the loop.
+      await waitCoalesced(periodMs, signal).catch(() => undefined); // Rejects only when the signal aborts, which ends the loop.
       await this.check(signal);
     }
   }
@@ -144,7 +148,8 @@ export class EndpointMonitor {
       this.#failed(record, `${reason}, and reconnecting it failed: ${getErrorMessage(error)}`, "reconnect");
       return;
     }
-    // The attempt counts as failed until the next check finds the endpoints: the engine may have kept a stale one.
+    // The attempt is treated as failed until the next check finds the endpoints, because the engine may have kept a
+    // stale endpoint.
     this.#failures.set(record, (this.#failures.get(record) ?? 0) + 1);
   }
 
@@ -154,7 +159,9 @@ export class EndpointMonitor {
     if (failures >= failuresMax[kind]) this.#replace(record, reason);
   }
 
-  /** Stops the container like an unhealthy one, so the replacement starts only after the container has released its volumes. */
+  /**
+   * Stops the container as if it were unhealthy, so that the replacement starts only after its volumes are released.
+   */
   #replace(record: TaskRecord, reason: string): void {
     const { executor, actions, clock, log } = this.#options;
     if (runningTaskOf(record) === undefined) return;
@@ -167,7 +174,10 @@ export class EndpointMonitor {
   }
 }
 
-/** Undefined unless the task's container runs and is meant to keep running. Standalone containers are their user's to connect. */
+/**
+ * Returns undefined unless the task's container is running and should keep running. Users manage the networks of
+ * standalone containers themselves.
+ */
 function runningTaskOf({ facts: { item, container, report, gone, stop } }: TaskRecord): RunningTask | undefined {
   // The tasks of jobs have the desired state "complete".
   if (item?.desiredState !== "running" && item?.desiredState !== "complete") return undefined;

@@ -11,7 +11,10 @@ import { DockerEngine } from "../engine/docker.ts";
 import { taskWith } from "../sample.ts";
 import { Actions } from "./actions.ts";
 
-/* The worker's client against a stub of the Engine API, for engine settings that a test cannot switch on in the host's kernel. */
+/*
+ * Runs the worker's client against a stub Engine API, for engine settings that a test cannot enable in the host's
+ * kernel.
+ */
 
 const isRoot = process.getuid?.() === 0;
 let directory: string;
@@ -112,7 +115,7 @@ test.each([
   [{ CgroupVersion: "2" }, ["swappiness"]],
   [{ MemoryLimit: false }, ["memory", "swappiness"]],
   [{ PidsLimit: false }, ["pids"]],
-])("an engine with %j does not support the limits %j", async (fields, limits) => {
+])("reports that an engine with %j does not support the limits %j", async (fields, limits) => {
   setInfo(fields);
   expect(descriptionOf(await engine.info(), "alpha").unsupportedLimits).toEqual(limits);
 });
@@ -130,7 +133,7 @@ test.runIf(isRoot).each([
     ["500033:600044", "500000:600000"],
   ],
   [["name=seccomp,profile=default"], ["33:44", "0:0"]],
-])("with the security options %j, secrets and configs belong to %j", async (SecurityOptions, owners) => {
+])("with the security options %j, sets the owner of secrets and configs to %j", async (SecurityOptions, owners) => {
   setInfo({ SecurityOptions, DockerRootDir: `${directory}/500000.600000` });
   await create();
   expect(mounted.map((path) => `${statSync(path).uid}:${statSync(path).gid}`)).toEqual(owners);
@@ -144,7 +147,7 @@ test.runIf(isRoot)("gives secrets and configs the container's SELinux label", as
   expect(execFileSync("stat", ["--format=%C", ...mounted], { encoding: "utf8" })).toBe(`${MountLabel}\n`.repeat(2));
 });
 
-test("names SELinux and the cause when a file cannot be labelled", async () => {
+test("names SELinux and the cause when a file cannot be labeled", async () => {
   responses["/containers/c1/json"] = { MountLabel: "system_u:object_r:container_file_t:s0" };
   await expect(engine.relabel("c1", [`${directory}/absent`])).rejects.toThrow(/SELinux label .*absent/);
 });

@@ -8,7 +8,7 @@ import { unkillable } from "../step.ts";
 import { RecordingPath } from "./recording-path.ts";
 import { until, World } from "./world.ts";
 
-/* What happens to tasks while their engine fails, hangs or is away. */
+/* Task behavior while the engine fails, hangs or is unavailable. */
 
 let engine: MemoryEngine;
 let world: World;
@@ -21,7 +21,7 @@ beforeEach(async () => {
 
 afterEach(() => world.close());
 
-test("a container that the engine lists and cannot describe has ended, unless it runs", async () => {
+test("treats a listed container that cannot be inspected as exited, unless it is running", async () => {
   world.leader.assign(aTask("t1"), aTask("t2", { slot: 2 }));
   const first = await world.start();
   await world.untilState("t1", "running");
@@ -40,7 +40,7 @@ test("a container that the engine lists and cannot describe has ended, unless it
   await until("both are gone", () => engine.containers.size === 1);
 });
 
-test("a container that is too busy to be asked about goes on, and so does its node", async () => {
+test("keeps the task and the node running when a container is too busy to be inspected", async () => {
   world.leader.assign(aTask("t1"), aTask("t2", { slot: 2 }));
   const first = await world.start();
   await world.untilState("t1", "running");
@@ -58,7 +58,7 @@ test("a container that is too busy to be asked about goes on, and so does its no
   expect(world.leader.statesOf("t1")).toEqual(["running"]);
 });
 
-test("tasks that cannot come to their start keep no other from stopping, and no node from working after a restart", async () => {
+test("stops other tasks and recovers from a restart while some starts hang", async () => {
   world.leader.assign(aTask("t0"));
   const first = await world.start();
   await world.untilState("t0", "running");
@@ -76,7 +76,7 @@ test("tasks that cannot come to their start keep no other from stopping, and no 
   for (const { id } of slow) await world.untilState(id, "running");
 });
 
-test("an engine that is away fails no task; what happened meanwhile is found", async () => {
+test("fails no task while the engine is unavailable, and detects changes afterwards", async () => {
   world.leader.assign(aTask("t1"), aTask("t2", { slot: 2 }));
   await world.start();
   await world.untilState("t1", "running");
@@ -91,19 +91,19 @@ test("an engine that is away fails no task; what happened meanwhile is found", a
   expect(world.leader.statesOf("t1").at(-1)).toBe("running");
 });
 
-test("what the engine does not manage to do is said once, and tried again until it does", async () => {
+test("logs a failing engine operation once, and retries it until it succeeds", async () => {
   const remove = vi.spyOn(engine, "remove").mockRejectedValue(new EngineError("refused", "device or resource busy"));
   world.leader.assign(aTask("t1"));
   await world.start([world.leader.address], { ...realRandom, fraction: () => 0 });
   await world.untilState("t1", "running");
   world.leader.assign();
   await until("many tries", () => remove.mock.calls.length > 5);
-  expect(world.warnings).toEqual(["remove fails again and again: device or resource busy"]);
+  expect(world.warnings).toEqual(["remove operation keeps failing: device or resource busy"]);
   remove.mockRestore();
   await until("it is gone", () => engine.containers.size === 0);
 });
 
-test("a container that the engine cannot kill is told of, so that nobody waits for its end", async () => {
+test("reports a container that the engine cannot kill, so that the managers stop waiting for it", async () => {
   world.leader.assign(aTask("t1"));
   await world.start([world.leader.address], { ...realRandom, fraction: () => 0 });
   await world.untilState("t1", "running");
@@ -119,7 +119,7 @@ test("a container that the engine cannot kill is told of, so that nobody waits f
   await world.untilState("t1", "shutdown");
 });
 
-test("an engine that is away keeps its tasks' secret: whether they can be ended shows when it is back", async () => {
+test("does not report a container as unkillable while the engine is unavailable", async () => {
   world.leader.assign(aTask("t1"));
   await world.start([world.leader.address], { ...realRandom, fraction: () => 0 });
   await world.untilState("t1", "running");
@@ -134,7 +134,7 @@ test("an engine that is away keeps its tasks' secret: whether they can be ended 
   await world.untilState("t1", "shutdown");
 });
 
-test("trouble with tidying up is said once, however often it is tried", async () => {
+test("logs a repeated cleanup failure only once", async () => {
   const networks = vi.spyOn(engine, "networks").mockRejectedValue(new EngineError("refused", "database is locked"));
   world.leader.assign(aTask("t1"));
   await world.start();
@@ -148,7 +148,7 @@ test("trouble with tidying up is said once, however often it is tried", async ()
   ]);
 });
 
-test("a task is reported as running although the starts of others never end", async () => {
+test("reports a task as running while other starts hang", async () => {
   engine.startsHang = true;
   const start = vi.spyOn(engine, "start");
   world.leader.assign(aTask("t1"), aTask("t2", { slot: 2 }));

@@ -26,11 +26,11 @@ export interface ExecutorOptions {
   readonly random: Random;
   readonly log: Log;
   readonly signal: AbortSignal;
-  /** Where the kernel describes processes: "/proc". */
+  /** The procfs mount point, normally "/proc". */
   readonly processes: string;
   readonly openPorts: OpenPorts | undefined;
   onReport(report: TaskReport): void;
-  /** Nothing of the task is left on this node. */
+  /** Called when the task has been completely removed from this node. */
   onForget(id: TaskId): void;
 }
 
@@ -40,18 +40,18 @@ const retryMs = { first: 100, max: 5_000 } as const;
 const failuresToSay = 5;
 
 /**
- * Drives every task with step(): one action at a time per task, and at most workerParallelMax starts and as many stops
- * at once. Whenever the assignment, the container or the data path of a task changes, step() decides again.
+ * Drives every task with nextStep(). Each task runs one action at a time, with at most workerParallelMax concurrent
+ * starts and as many stops. nextStep() runs again whenever a task's assignment, container or data plane state changes.
  */
 export class Executor {
   readonly #options: ExecutorOptions;
   readonly #records = new Map<TaskId, TaskRecord>();
-  /** Separate, so that tasks to stop never queue behind tasks to start. */
+  /** Separate semaphores, so that stops never queue behind starts. */
   readonly #slots = { starting: new Slots(limits.workerParallelMax), stopping: new Slots(limits.workerParallelMax) };
   readonly #working = new Set<Promise<void>>();
   /**
-   * False until the engine's containers have been listed once. Before that no task is driven: a container that was not
-   * seen yet would be created again.
+   * False until the engine's containers have been listed once. No task is driven before that, because an undiscovered
+   * container would be created again.
    */
   #open = false;
 
@@ -75,31 +75,31 @@ export class Executor {
     return this.#open;
   }
 
-  /** How many containers are being created or started. */
+  /** The number of containers that are being created or started. */
   get starting(): number {
     return this.#slots.starting.taken;
   }
 
-  /** The engine's containers are known now, so tasks can be driven. */
+  /** Starts driving tasks, once the engine's containers have been listed. */
   open(): void {
     this.#open = true;
     for (const record of this.#records.values()) this.advance(record);
   }
 
-  /** Drives the tasks whose assignments are newer than that version, because the data path has changed for them. */
+  /** Drives the tasks whose assignments are newer than `version`, after the data plane has changed. */
   advanceNewer(version: number): void {
     for (const record of this.#records.values()) if (record.version > version) this.advance(record);
   }
 
-  /** Does for the task what can be done now. */
+  /** Runs the task's next steps, as far as currently possible. */
   advance(record: TaskRecord): void {
     const { clock, signal } = this.#options;
     if (!this.#open || signal.aborted) return;
     if (record.effort !== undefined) {
-      // Ends a pull at once, and a start that the engine has not answered for long. The engine may still finish that
-      // start.
+      // Cancels a pull immediately, and a start that has been pending for a long time. The engine may still complete
+      // that start.
       if (record.facts.gone || isUnwanted(record.facts.item))
-        record.effort.abort(new Error("the task is not wanted any more"));
+        record.effort.abort(new Error("the task is no longer desired"));
       return;
     }
     record.cancelTimer();
@@ -121,7 +121,7 @@ export class Executor {
     this.#options.onReport(report);
   }
 
-  /** Records the task's last report, whether this process made it or one before a restart. */
+  /** Records the task's last report, whether it was just made or loaded after a restart. */
   remember(report: TaskReport): void {
     this.record(report.taskId).learn({ report, reportedAt: this.#options.clock.monotonic() });
   }
@@ -132,7 +132,7 @@ export class Executor {
       await record.refresh();
     } catch (error) {
       if (!isEngineError(error, "away")) throw error;
-      return; // The watcher notices that itself, and checks everything once the engine is back.
+      return; // The watcher also detects the outage, and checks all containers once the engine is back.
     }
     this.advance(record);
   }
@@ -178,7 +178,8 @@ export class Executor {
     if (deed.do === "listen") return await this.#listen(record, deed.ports, signal);
     const isStart = deed.do === "create" || deed.do === "start";
     await this.#slots[isStart ? "starting" : "stopping"].run(async () => {
-      // If something has changed while the action waited for its slot, it is skipped, and step() decides again.
+      // If the task changed while the action waited for the semaphore, the action is skipped and nextStep() decides
+      // again.
       const still = this.#next(record);
       if (still.do === deed.do && !this.#options.signal.aborted) await this.#act(record, still, signal);
     });
@@ -239,15 +240,15 @@ export class Executor {
       const isThere = !isEngineError(error, "away") || (deed.do === "signal" && (await answers(this.#options.engine)));
       if (deed.do === "signal" && isThere) this.#resisted(record, now);
       record.failed(now, withJitter(backoffDelay(retryMs, record.failures), this.#options.random.fraction()));
-      // Logged once, because no state of the task shows the problem, and somebody may have to help.
+      // Logged once, because the task's state does not show the problem and an operator may need to act.
       if (record.failures === failuresToSay)
-        log("warn", `${deed.do} fails again and again`, { task: record.id, reason });
-      else log("debug", `${deed.do}: trying again`, { task: record.id, reason });
+        log("warn", `${deed.do} operation keeps failing`, { task: record.id, reason });
+      else log("debug", `${deed.do} operation failed; retrying`, { task: record.id, reason });
       return;
     }
-    // Somebody may have removed a network, which older engines notice only at the start.
+    // A user may have removed a network, which older engines only detect at start.
     if (deed.do === "start") this.#options.actions.networks.doubt();
-    log("warn", `${deed.do} failed`, { task: record.id, reason });
+    log("warn", `${deed.do} operation failed`, { task: record.id, reason });
     const text = deed.do === "start" ? `starting container failed: ${withCause(reason)}` : reason;
     // The engine sets an exit code for a failed start. If the inspection fails too, the report has no exit code.
     if (deed.do === "start") await record.refresh().catch(() => undefined);
@@ -259,16 +260,17 @@ export class Executor {
     if (stop !== undefined) record.learn({ stop: resisted(this.#factsOf(record), stop, now) });
   }
 
-  /** Whether to try the action again. Otherwise the task has failed. */
+  /** Whether to retry the action. If not, the task fails. */
   #isPassing(record: TaskRecord, deed: Deed, error: unknown, now: number): boolean {
     if (isEngineError(error, "away") || deed.do === "signal" || deed.do === "remove") return true;
     if (deed.do !== "create") return false;
-    // A network of that name is being replaced. The timeout starts when the containers on the old network have used their stop grace period.
+    // A network with this name is being replaced. The timeout starts when the stop grace period of the old network's
+    // containers has expired.
     if (getErrorMessage(error).includes("active endpoints") && this.#hasStoppingContainer(now))
       record.failingSince = now;
     const known = now - (record.failingSince ?? now) < pathPatienceMs;
     if (isEngineError(error, "conflict")) return known;
-    // The assignments are still incomplete; the missing ones are on their way.
+    // The assignments are still incomplete, and the missing items will arrive.
     if (error instanceof SkeinError) return known && (error.code === "NOT_FOUND" || error.code === "UNAVAILABLE");
     const vanished = error instanceof EngineError && error.kind === "absent" && record.failures < 2;
     if (vanished) record.learn({ imageReady: false });
@@ -287,8 +289,8 @@ function isUnwanted(item: TaskItem | undefined): boolean {
   return item?.desiredState === "shutdown" || item?.desiredState === "remove";
 }
 
-/** The engine passes on the kernel's bare error number for a kind of interface that it does not know. */
+/** Adds a hint, because the engine returns only the kernel's errno for an unsupported interface type. */
 function withCause(reason: string): string {
   const [, driver] = /(ipvlan|macvlan) port: operation not supported/.exec(reason) ?? [];
-  return driver === undefined ? reason : `${reason} (this node's kernel lacks the module ${driver})`;
+  return driver === undefined ? reason : `${reason} (the ${driver} kernel module is missing on this node)`;
 }

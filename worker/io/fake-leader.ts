@@ -11,35 +11,35 @@ type Call = grpc.ServerDuplexStream<skein.v1.WorkerMessage.$Properties, skein.v1
 type LogCall = grpc.ServerReadableStream<skein.v1.LogChunk.$Properties, skein.v1.PublishLogResponse.$Properties>;
 
 /**
- * A manager for tests, over real gRPC on loopback. It sends the assignments that a test sets, and records what workers
- * send.
+ * A fake manager that serves real gRPC on loopback. It sends the assignments that a test sets, and records the workers'
+ * messages.
  */
 export class FakeLeader {
   readonly reports: TaskReport[] = [];
-  /** Each with the id of the log request that it answers. */
+  /** The received log chunks, each with the ID of its log request. */
   readonly chunks: skein.v1.LogChunk.$Properties[] = [];
   sessions = 0;
   heartbeats = 0;
   /** The reasons that workers gave for leaving. */
   readonly farewells: (string | null | undefined)[] = [];
-  /** Names of shelves that a worker already had up to date when it connected, so that they were not sent. */
+  /** The buckets that a connecting worker already had, and that were therefore not sent. */
   readonly kept: string[] = [];
-  /** How often this manager has refused a session. */
+  /** The number of sessions that this manager has rejected. */
   refusals = 0;
-  /** The heartbeat period for every worker. Short, so that tests with a silent leader are fast. */
+  /** The heartbeat period for every worker. It is short, so that tests with an unresponsive leader are fast. */
   heartbeatMs = 1_000;
-  /** The time over which workers that lose this leader spread their search for the next one. */
+  /** The period over which workers spread their reconnects after losing this leader. */
   spreadMs = 0;
-  /** Undefined while this manager leads. Otherwise it refuses sessions, and names `to` as the leader, if set. */
+  /** Undefined while this manager is the leader. Otherwise it rejects sessions, and redirects to `to` if set. */
   redirect: { readonly to?: string } | undefined;
-  /** Whether this manager answers heartbeats. */
+  /** Whether this manager responds to heartbeats. */
   answers = true;
   readonly #server = new grpc.Server();
   readonly #calls = new Set<Call>();
   #items: readonly AssignmentItem[] = [];
   #port = 0;
 
-  /** Listens on that port, or on any free one. */
+  /** Listens on the given port, or on any free port. */
   async start(port = 0): Promise<this> {
     this.#server.register(
       dispatcher.session.path,
@@ -50,13 +50,13 @@ export class FakeLeader {
     this.#server.register(
       dispatcher.publishLog.path,
       (call: LogCall, done: grpc.sendUnaryData<skein.v1.PublishLogResponse.$Properties>) => {
-        let reading = ""; // Only the first chunk of a call has the request's id.
+        let reading = ""; // Only the first chunk of a call carries the request ID.
         call.on("data", (chunk: skein.v1.LogChunk.$Properties) => {
           reading ||= chunk.id ?? "";
           this.chunks.push({ ...chunk, id: reading });
         });
         call.on("end", () => done(null, {}));
-        call.on("error", () => undefined); // The worker went away, as the test wants.
+        call.on("error", () => undefined); // Tests disconnect the worker on purpose.
       },
       ...serializers(dispatcher.publishLog),
       "clientStream",
@@ -72,12 +72,12 @@ export class FakeLeader {
     return `127.0.0.1:${this.#port}`;
   }
 
-  /** Breaks all connections, and stops listening. */
+  /** Closes all connections, and stops listening. */
   stop(): void {
     this.#server.forceShutdown();
   }
 
-  /** Replaces all assignments, and sends the complete set to every worker in session. */
+  /** Replaces all assignments, and sends the complete set to every connected worker. */
   assign(...items: readonly AssignmentItem[]): void {
     this.#items = items;
     for (const call of this.#calls) this.#sendAll(call);
@@ -95,7 +95,7 @@ export class FakeLeader {
     for (const call of this.#calls) call.write(message);
   }
 
-  /** The states reported for that task, in order. */
+  /** Returns the states reported for the task, in order. */
   statesOf(task: string): readonly TaskState[] {
     return this.reports.filter(({ taskId }) => taskId === task).map(({ state }) => state);
   }
@@ -109,10 +109,10 @@ export class FakeLeader {
       this.refusals += 1;
       const metadata = new grpc.Metadata();
       if (this.redirect.to !== undefined) metadata.set("leader-address", this.redirect.to);
-      // grpc-js sends a status this way only: after destroy() it would send none.
+      // This is the only way to make grpc-js send a status. After destroy() it sends none.
       call.emit(
         "error",
-        Object.assign(new Error("this manager does not lead"), { code: grpc.status.FAILED_PRECONDITION, metadata }),
+        Object.assign(new Error("this manager is not the leader"), { code: grpc.status.FAILED_PRECONDITION, metadata }),
       );
       return;
     }
@@ -143,7 +143,7 @@ export class FakeLeader {
     const kept = wanted.flatMap(({ name, digest }) => (held.some((one) => one.digest === digest) ? [name] : []));
     this.kept.push(...kept);
     const left = this.#items.filter((item) => !kept.includes(getSharedBucket(item) ?? ""));
-    // In two parts, as a large set would be sent.
+    // Sends the set in two parts, like a large set.
     const half = Math.ceil(left.length / 2);
     const parts = [left.slice(0, half), left.slice(half)];
     for (const [at, items] of parts.entries()) {
@@ -157,7 +157,7 @@ function assignment(item: AssignmentItem): skein.v1.Assignment.$Properties {
   return { key: getItemKey(item), item: Buffer.from(JSON.stringify(item)) };
 }
 
-/** In the order in which Server.register takes them. */
+/** Returns the serializers in the order that Server.register expects. */
 function serializers<Request, Response>(rpc: grpc.MethodDefinition<Request, Response>) {
   return [rpc.responseSerialize, rpc.requestDeserialize] as const;
 }

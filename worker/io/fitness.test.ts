@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { Fitness } from "./fitness.ts";
 
-test("a node is back only when it lacks neither engine nor network", () => {
+test("resumes the session only when both the engine and the network have recovered", () => {
   const said: string[] = [];
   const fitness = new Fitness({ suspend: (reason) => said.push(reason), resume: () => said.push("back") });
   fitness.lost("network", "mesh0 is gone");

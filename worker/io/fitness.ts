@@ -1,9 +1,11 @@
 import type { Session } from "./session.ts";
 
-/** What all tasks of a node need. */
+/** A dependency of all tasks on a node. */
 type Need = "engine" | "network";
 
-/** Keeps this node out of session, so that it does not count as ready, while it lacks anything that all its tasks need. */
+/**
+ * Suspends the node's session while the engine or the network is unavailable, so that the node is not considered ready.
+ */
 export class Fitness {
   readonly #session: Pick<Session, "suspend" | "resume">;
   readonly #lacking = new Set<Need>();
@@ -14,7 +16,7 @@ export class Fitness {
 
   lost(need: Need, reason: string): void {
     this.#lacking.add(need);
-    this.#session.suspend(`nothing can run here: ${reason}`);
+    this.#session.suspend(`the node cannot run tasks: ${reason}`);
   }
 
   found(need: Need): void {

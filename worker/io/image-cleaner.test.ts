@@ -3,7 +3,7 @@ import { EngineError } from "../../base/docker/error.ts";
 import { MemoryEngine } from "../engine/memory.ts";
 import { ImageCleaner } from "./image-cleaner.ts";
 
-/* Each of the five images takes a tenth of the disk. Other files take the share `others`. */
+/* Each of the five images takes 10% of the disk. This is the fraction that other files take. */
 
 const others = 0.4;
 let engine: MemoryEngine;
@@ -33,18 +33,18 @@ function cleaner(limit: number): ImageCleaner {
   });
 }
 
-test("while there is room nothing goes", async () => {
+test("removes nothing while disk usage is below the limit", async () => {
   await cleaner(0.9).clean();
   expect(engine.images.size).toBe(5);
 });
 
-test("on a full disk those go that were needed longest ago, until there is room again", async () => {
+test("removes the least recently needed images until disk usage is below the limit", async () => {
   await cleaner(0.85).clean();
   expect([...engine.images]).toEqual(["app:3", "app:4", "by-hand"]);
   expect([...pulled.keys()]).toEqual(["sha256:app:3", "sha256:app:4"]);
 });
 
-test("what a task has or is about to have stays, and so does what nobody brought for tasks", async () => {
+test("keeps images that tasks need, and images that were not pulled for tasks", async () => {
   wanted.add("app:1");
   await engine.create({
     name: "ended",
@@ -58,7 +58,7 @@ test("what a task has or is about to have stays, and so does what nobody brought
   expect([...pulled.keys()].sort()).toEqual(["sha256:app:1", "sha256:app:2"]);
 });
 
-test("what a task has come to need while others were removed stays", async () => {
+test("keeps an image that a task starts to need during the cleanup", async () => {
   const remove = engine.removeImage.bind(engine);
   vi.spyOn(engine, "removeImage").mockImplementation(async (image) => {
     pulled.set("sha256:app:2", 50);
@@ -68,7 +68,7 @@ test("what a task has come to need while others were removed stays", async () =>
   expect([...engine.images]).toEqual(["app:2", "by-hand"]);
 });
 
-test("an image that the engine cannot remove keeps no other from going, and is told of where room is still missing", async () => {
+test("continues after a failed removal, and reports it if the disk is still too full", async () => {
   const remove = engine.removeImage.bind(engine);
   const damaged = new EngineError("refused", "unrecognized image ID");
   vi.spyOn(engine, "removeImage").mockImplementation((image) =>

@@ -9,26 +9,26 @@ import { diskSpaceOf } from "./usage/disk-space.ts";
 export interface ImageCleanerOptions {
   readonly engine: Pick<Engine, "info" | "imageId" | "removeImage">;
   /**
-   * Ids of the images that were pulled for tasks, and when a task last needed each. The cleaner deletes removed images
+   * The IDs of images pulled for tasks, with the time that each was last needed. The cleaner deletes removed images
    * from this map.
    */
   readonly pulled: Map<string, Instant>;
-  /** Names of the images that tasks of this node use or will use. */
+  /** Returns the names of the images that this node's tasks use or will use. */
   readonly wanted: () => ReadonlySet<string>;
-  /** Images are removed when more than this share of the disk is in use. */
+  /** Images are removed when disk usage exceeds this fraction. */
   readonly limit: () => number;
-  /** Share of the disk under this folder that is in use. */
+  /** Returns the used fraction of the disk that contains the directory. */
   readonly usageOf?: (folder: string) => Promise<number>;
   readonly log: Log;
 }
 
 const periodMs = 60_000;
-/** Images are removed until usage is this far below the limit, so that the next image has room. */
+/** Images are removed until usage is this far below the limit, to leave space for the next image. */
 const margin = 0.05;
 
 /**
- * Keeps images of former versions from filling the engine's disk: removes those that were pulled for tasks and that no
- * task needs any more, beginning with the one that was needed longest ago. Images that somebody else pulled stay.
+ * Keeps old images from filling the engine's disk. Removes unused images that were pulled for tasks, least recently
+ * needed first. Images that users pulled are kept.
  */
 export class ImageCleaner {
   readonly #options: ImageCleanerOptions;
@@ -37,19 +37,19 @@ export class ImageCleaner {
     this.#options = options;
   }
 
-  /** Cleans up every minute, until the signal. */
+  /** Cleans up every minute until the signal aborts. */
   async run(signal: AbortSignal): Promise<void> {
     let trouble = "";
     while (!signal.aborted) {
       try {
         await this.clean();
       } catch (error) {
-        // Not fatal: the next try is in a minute. The same error is logged only once.
+        // Not fatal, because the cleanup runs again in a minute. The same error is logged only once.
         const isNew = getErrorMessage(error) !== trouble && !isEngineError(error, "away");
         trouble = getErrorMessage(error);
-        if (isNew) this.#options.log("warn", "images that no task needs may stay", { reason: trouble });
+        if (isNew) this.#options.log("warn", "failed to remove unused images", { reason: trouble });
       }
-      await wait(periodMs, signal).catch(() => undefined); // Rejects only on the signal, which ends the loop.
+      await wait(periodMs, signal).catch(() => undefined); // Rejects only when the signal aborts, which ends the loop.
     }
   }
 
@@ -68,13 +68,13 @@ export class ImageCleaner {
         await engine.removeImage(image);
       } catch (error) {
         if (isEngineError(error, "away")) throw error;
-        // Conflict: a stopped container still uses the image, or it has got another name.
+        // A conflict means that a stopped container still uses the image, or that it has another tag.
         if (!isEngineError(error, "conflict")) failures.push(error);
         continue;
       }
       pulled.delete(image);
       const now = await usageOf(directory);
-      log("info", "an image that no task needs was removed, as the disk is full", { image, before, now });
+      log("info", "removed an unused image to free disk space", { image, before, now });
       if (now <= limit() - margin) return;
     }
     if (failures.length > 0) throw failures[0];

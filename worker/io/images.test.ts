@@ -15,7 +15,7 @@ beforeEach(() => {
   images = new Images(engine, { now: () => 0 });
 });
 
-/** Ensures the images of the tasks, one after the other; returns how often the engine pulled. */
+/** Ensures each task's image in order, and returns the number of pulls. */
 async function pullsFor(...tasks: readonly TaskItem[]): Promise<number> {
   for (const task of tasks) await images.ensure(task, new AbortController().signal);
   return engine.calls.length;
@@ -30,7 +30,7 @@ test.each([
   ["each start with skein.pull=always", 2, [app(), app()].map((task) => labelled(task, "always"))],
   ["no start with skein.pull=missing", 0, [app(), app()].map((task) => labelled(task, "missing"))],
   ["no start with a digest", 0, [taskWith("t1", { Image: "app@sha256:1" })]],
-])("whether the tag of an image that is here has moved is asked once for %s", async (_, pulls, tasks) => {
+])("checks the registry once for a moved tag with %s", async (_, pulls, tasks) => {
   expect(await pullsFor(...tasks)).toBe(pulls);
 });
 
@@ -38,7 +38,7 @@ function labelled(task: TaskItem, rule: string): TaskItem {
   return { ...task, serviceLabels: { "skein.pull": rule } };
 }
 
-test("what came for tasks is known although its tag has moved on, and what somebody else brought is not taken for it", async () => {
+test("tracks an image pulled for a task after its tag has moved, but not an image pulled by a user", async () => {
   engine.registry.add("remote:1");
   await pullsFor(labelled(taskWith("t1", { Image: "remote:1" }), "always"), labelled(app(), "always"));
   for (const image of ["remote:1", "app:1"]) engine.moveTag(image, `sha256:${image} moved`);
@@ -47,7 +47,7 @@ test("what came for tasks is known although its tag has moved on, and what someb
   expect([...images.pulled.keys()]).toEqual(["sha256:remote:1", "sha256:remote:1 moved", "sha256:app:1 moved"]);
 });
 
-test("a pull leaves nothing behind on the signal that could have ended it, which lives as long as the node", async () => {
+test("leaves no listener on the long-lived abort signal after a pull", async () => {
   engine.registry.add("remote:1");
   const { signal } = new AbortController();
   await images.ensure(taskWith("t1", { Image: "remote:1" }), signal);

@@ -30,17 +30,17 @@ interface PullContext {
 /** How long a task whose image is on the node waits for the registry's first response. */
 const responseTimeoutMs = {
   newVersion: 60_000,
-  /** After a failed attempt, and for local builds: an unreachable registry must not delay every start. */
+  /** Applies after a failed attempt and to local builds, so that an unreachable registry does not delay every start. */
   short: 3_000,
 } as const;
 /** Doubles with each retry, because some engines report no progress while they extract a large layer. */
 const stallMs = { first: 5 * 60_000, max: 24 * 3_600_000 } as const;
-/** The size limit of `#checks`. A service that is evicted costs one more request to the registry. */
+/** The size limit of `#checks`. An evicted service costs one more request to the registry. */
 const checksMax = 1_000;
 
 /**
- * Makes sure that the images of tasks are on this node. A tag is pulled once for each version of a service. If that
- * fails, the task uses the node's cached image and gets a warning, so that a restart needs no registry.
+ * Ensures that task images are present on this node. A tag is pulled once for each version of a service. If that fails,
+ * the task uses the cached image and gets a warning, so that a restart needs no registry.
  */
 export class Images {
   readonly #engine: Engine;
@@ -68,7 +68,7 @@ export class Images {
     onStatus({});
   }
 
-  /** Tasks that arrive together share one request. */
+  /** Inspects the image. Concurrent tasks share one request. */
   #inspect(image: string): Promise<string | undefined> {
     const inspection =
       this.#inspections.get(image) ?? this.#engine.imageId(image).finally(() => void this.#inspections.delete(image));
@@ -83,7 +83,7 @@ export class Images {
     return policy === undefined ? this.#lastCheck(task) !== "succeeded" : policy === "always";
   }
 
-  /** Retries after rate limits and stalls for as long as the task is wanted. */
+  /** Retries after rate limits and stalls for as long as the task is desired. */
   async #pullMissing(context: PullContext): Promise<void> {
     const { task, signal, onStatus } = context;
     const image = task.spec.ContainerSpec.Image;
@@ -135,7 +135,7 @@ export class Images {
       });
     } catch (error) {
       if (signal.aborted) throw error;
-      // Throws if the engine is unavailable, and not the registry.
+      // Throws if it is the engine that is unavailable, rather than the registry.
       if (isEngineError(error, "away")) await this.#engine.ping();
       if (!isLocalBuild) {
         this.#recordCheck(task, true);
@@ -147,7 +147,7 @@ export class Images {
     onStatus({});
   }
 
-  /** The outcome of the last pull for the task's version of its service. */
+  /** Returns the outcome of the last pull for the task's version of its service. */
   #lastCheck({ serviceId, spec }: TaskItem): "succeeded" | "failed" | undefined {
     const check = this.#checks.get(serviceId);
     if (check === undefined || !isSame(check.spec, spec)) return undefined;

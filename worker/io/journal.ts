@@ -4,33 +4,34 @@ import { replaceFile } from "../../base/io/replace-file.ts";
 
 type Entries = ReadonlyMap<string, unknown>;
 
-/** An entry as it is in the file. */
+/** An entry as stored in the file. */
 interface Stored {
   readonly value: unknown;
   readonly bytes: number;
 }
 
-/** Follows the lines of one save. Lines without a commit line after them are ignored. */
+/** Terminates the lines of one save. Lines that no commit line follows are ignored. */
 const commitLine = '"commit"';
-/** Obsolete lines may take this much, in addition to the size of the current entries. */
+/** The space that obsolete lines may take in addition to the size of the current entries. */
 const slackBytes = 1024 * 1024;
 
 /**
- * A map of JSON values in an append-only file. A line is `[key, value]` for a new value, or `[key]` for a removed entry. After a power
- * loss the file contains the entries of one save, at least of the last save that has resolved. The file is rewritten when more than half
- * of it is obsolete, so the bytes written stay in proportion to the changes. Call one method at a time.
+ * A map of JSON values in an append-only file. A line is `[key, value]` for a new value, or `[key]` for a removed
+ * entry. After a power loss, the file contains a complete save that is at least as new as the last one that resolved.
+ * The file is rewritten when more than half of it is obsolete, so the bytes written stay proportional to the changes.
+ * Calls must not overlap.
  */
 export class Journal {
   readonly #path: string;
   #stored = new Map<string, Stored>();
-  /** The length of the file up to its last commit line. Undefined if the next save has to rewrite the file. */
+  /** The length of the file up to its last commit line. Undefined if the next save must rewrite the file. */
   #length: number | undefined;
 
   constructor(path: string) {
     this.#path = path;
   }
 
-  /** Returns the saved entries. Later saves continue the file. A missing or damaged file has no entries. */
+  /** Returns the saved entries. Later saves append to the file. A missing or corrupt file has no entries. */
   async load(): Promise<Entries> {
     const content = (await unlessMissing(readFile(this.#path))) ?? Buffer.alloc(0);
     let changes: Changes[number][] = [];
@@ -46,7 +47,7 @@ export class Journal {
         changes.push([line[0], line.length > 1 ? { value: line[1], bytes: end - start } : undefined]);
         continue;
       }
-      // A power loss can damage only the last save. Earlier damage would leave entries of unknown age.
+      // A power loss can corrupt only the last save. Earlier corruption would leave entries of unknown age.
       const commit = content.indexOf(`\n${commitLine}\n`, start);
       if (commit >= 0 && commit + commitLine.length + 2 < content.length) this.#forget();
       break;
@@ -54,7 +55,7 @@ export class Journal {
     return new Map([...this.#stored].map(([key, { value }]) => [key, value]));
   }
 
-  /** Resolves when these entries are on the disk. Values must not be modified afterwards. */
+  /** Resolves when these entries are on disk. The values must not be modified afterwards. */
   async save(entries: Entries): Promise<void> {
     const length = this.#length;
     const size = (await unlessMissing(stat(this.#path)))?.size ?? 0;
@@ -78,7 +79,7 @@ export class Journal {
     const content = contentOf(lines);
     const file = await open(this.#path, "a");
     try {
-      await file.truncate(at); // Removes what a crash or a failed write has left.
+      await file.truncate(at); // Removes leftovers from a crash or a failed write.
       await file.writeFile(content);
       await file.datasync();
     } finally {
@@ -90,7 +91,7 @@ export class Journal {
   async #rewrite(entries: Entries): Promise<void> {
     const { lines, changes } = difference(new Map(), entries);
     const content = contentOf(lines);
-    // After a failure it is unknown which file has the name.
+    // After a failure, the path may refer to either the old or the new file.
     this.#forget();
     await replaceFile(this.#path, content);
     this.#apply(changes);
@@ -137,7 +138,7 @@ function contentOf(lines: readonly string[]): string {
   return [...lines, commitLine, ""].join("\n");
 }
 
-/** The complete lines. `end` is the offset after the line break. */
+/** Yields the complete lines. `end` is the offset after the newline. */
 function* linesOf(content: Buffer): Iterable<{ readonly text: string; readonly start: number; readonly end: number }> {
   for (let start = 0, at = content.indexOf("\n"); at >= 0; start = at + 1, at = content.indexOf("\n", start)) {
     yield { text: content.toString("utf8", start, at), start, end: at + 1 };

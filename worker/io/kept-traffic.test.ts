@@ -27,7 +27,7 @@ async function kept(): Promise<{ readonly managers: readonly string[]; readonly 
   return { managers, applied };
 }
 
-test("containers stay connected as the worker last knew them", async () => {
+test("applies the worker's last saved assignments to the data plane", async () => {
   const disk = new Disk(stateDir, nodeId);
   await disk.load();
   disk.source(() => ({ assignments: new Map([["peer/w1", peer]]), reports: [], managers: ["m2:2377"], images: [] }));
@@ -35,11 +35,11 @@ test("containers stay connected as the worker last knew them", async () => {
   expect(await kept()).toEqual({ managers: ["m2:2377"], applied: [new Map([["peer/w1", peer]])] });
 });
 
-test("nothing is taken away where nothing is known", async () => {
+test("leaves the data plane untouched when there is no saved state", async () => {
   expect(await kept()).toEqual({ managers: [], applied: [] });
 });
 
-test("the settings of encryption are remembered without the swarm's secret", async () => {
+test("stores the encryption settings without the swarm's secret", async () => {
   const encryption = { covers: "mesh", port: 4_790, generation: 0, secret: "open sesame" } as const;
   const mesh = { meshPool: "10.200.0.0/16", dataPathPort: 4_789 };
   const self = { ...peer, ...mesh, kind: "self", hostname: "", wantedRole: "worker", encryption } as const;

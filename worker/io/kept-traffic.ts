@@ -8,7 +8,7 @@ import type { Log } from "./log.ts";
 
 export interface KeptTrafficOptions {
   readonly nodeId: NodeId;
-  /** The folder of the worker that ran last. */
+  /** The state directory of the previous worker. */
   readonly stateDir: string;
   readonly dataplane: Dataplane;
   readonly clock: Clock;
@@ -16,8 +16,8 @@ export interface KeptTrafficOptions {
 }
 
 /**
- * Connects this node's containers as its worker last knew it, without any part in the swarm. `managers` are the addresses that the worker
- * knew.
+ * Applies the worker's last saved assignments to the data plane, without contacting the swarm. Returns the manager
+ * addresses that the worker had saved.
  */
 export async function keepTraffic(
   options: KeptTrafficOptions,
@@ -27,12 +27,12 @@ export async function keepTraffic(
   const living = [...assignments].filter(([, item]) => item.kind !== "task" || !ended.has(item.id));
   const abort = new AbortController();
   const path = new DataPath({ ...options, signal: abort.signal, onChange: () => undefined });
-  // Nothing is remembered after a reboot. An empty set would wipe what containers use that the engine has started again.
+  // There is no saved state after a reboot. Applying an empty set would break containers that the engine has restarted.
   if (assignments.size > 0) path.set(new Map(living), 1);
   return {
     managers,
     stop: async () => {
-      abort.abort(new Error("this node stops"));
+      abort.abort(new Error("the node is shutting down"));
       await path.idle();
     },
   };

@@ -20,7 +20,7 @@ export interface LeaderListener {
   onAssignments(part: AssignmentPart): void;
   onReportsTaken(sequence: number): void;
   onManagers(addresses: readonly string[]): void;
-  /** The leader has been silent for so long that another may lead. */
+  /** Called when the leader has been unresponsive for so long that another manager may have taken over. */
   onDoubt(): void;
   onLogRequest(request: skein.v1.LogRequest.$Properties, client: grpc.Client): void;
   onLogCancel(id: string): void;
@@ -28,36 +28,36 @@ export interface LeaderListener {
 }
 
 export interface StreamEnd {
-  /** "refused": the manager does not lead. "silent": it sent no welcome in time. */
+  /** "refused" means that the manager is not the leader. "silent" means that it sent no welcome in time. */
   readonly kind: "refused" | "silent" | "failed";
-  /** The manager does not know this node by its certificate. */
+  /** Whether the manager rejected this node's certificate. */
   readonly isStranger?: boolean;
   readonly reason: string;
-  /** The leader's address, if the manager that refused the session named one. */
+  /** The leader's address, if the manager that rejected the session provided one. */
   readonly leaderAddress?: string;
 }
 
 export interface StreamOptions {
   readonly address: string;
-  /** The caller closes it after the stream, or uses it again. */
+  /** The caller closes or reuses the client after the stream has ended. */
   readonly client: grpc.Client;
   /** How long to wait for the manager's welcome. */
   readonly patienceMs: number;
   readonly listener: LeaderListener;
 }
 
-/** The number of unanswered heartbeats after which the leader is in doubt, and after which it is given up. */
+/** The number of missed heartbeats after which the leader is suspect, and after which the session is closed. */
 const missed = { doubt: 2, lost: 3 } as const;
 type WorkerMessage = skein.v1.WorkerMessage.$Properties;
 type ManagerMessage = skein.v1.ManagerMessage.$Properties;
 
-/** Opens a new connection to a manager, with credentials of its own. */
+/** Opens a new connection to a manager with the given credentials. */
 export function leaderClient(address: string, credentials: grpc.ChannelCredentials): grpc.Client {
   enableWindowScaling();
   return new grpc.Client(address, credentials, channelOptions);
 }
 
-/** One Session stream to one manager: opened by the constructor, over when `ended` resolves. */
+/** One Session stream to one manager. The constructor opens it, and `ended` resolves when it closes. */
 export class LeaderStream {
   readonly ended: Promise<StreamEnd>;
   readonly #client: grpc.Client;
@@ -66,7 +66,7 @@ export class LeaderStream {
   readonly #fragments = new FragmentReceiver(limits.grpcMessageBytesMax);
   /** Undefined before the welcome, and with a leader of an older version. */
   #sender: FragmentSender | undefined;
-  /** The digests that were too many for the hello. */
+  /** The bucket digests that did not fit into the hello. */
   #inventory: readonly AssignmentBucket[] | undefined;
   #welcomed = false;
   #periodMs: number | undefined;
@@ -80,32 +80,32 @@ export class LeaderStream {
     this.#client = client;
     const { path, requestSerialize, responseDeserialize } = dispatcher.session;
     this.#call = this.#client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
-    this.#beat = setTimeout(() => this.#end({ kind: "silent", reason: `${address} does not answer` }), patienceMs);
+    this.#beat = setTimeout(() => this.#end({ kind: "silent", reason: `${address} did not respond` }), patienceMs);
     this.ended = new Promise((resolve) => {
       const end = (how: StreamEnd): void => {
         clearTimeout(this.#beat);
         resolve({ ...how, ...this.#closed });
       };
       this.#call.on("error", (error: grpc.ServiceError) => end(endOf(error)));
-      this.#call.on("end", () => end({ kind: "failed", reason: `${address} ended the session` }));
+      this.#call.on("end", () => end({ kind: "failed", reason: `${address} closed the session` }));
     });
     this.#call.on("data", (message: ManagerMessage) => this.#receive(message));
   }
 
-  /** Whether two heartbeats are unanswered. The leader may still be alive: nothing else speaks against it. */
+  /** Whether two heartbeats have been missed. The leader may still be alive. */
   get isInDoubt(): boolean {
     return this.#missed >= missed.doubt;
   }
 
   /**
-   * For use after the end: the time over which all workers that lost this leader spread their search. 0 if this worker
-   * ended the session.
+   * The period over which the workers that lost this leader spread their reconnects. Read it after the stream has
+   * ended. It is 0 if this worker closed the session.
    */
   get spreadMs(): number {
     return this.#spreadMs;
   }
 
-  /** `shelves` describes the assignments that this node already has, so that the leader need not send them. */
+  /** `buckets` describes the assignments that this node already has, so that the leader can omit them. */
   hello(description: NodeDescription, dataPathAddress: string, shelves: readonly AssignmentBucket[]): void {
     const topics = Object.keys(this.#listener.topics);
     const bytes = shelves.reduce((sum, { name, digest }) => sum + name.length + digest.length, 0);
@@ -115,7 +115,7 @@ export class LeaderStream {
     this.#send({ hello: { description: bytesOf(description), dataPathAddress, topics, incremental: true, ...held } });
   }
 
-  /** Sent instead of hello, when this node can run no tasks for now. The leader confirms it with its welcome. */
+  /** Sent instead of the normal hello while this node cannot run tasks. The leader confirms it with its welcome. */
   helloUnable(reason: string): void {
     this.#send({ hello: { unable: reason } });
   }
@@ -132,12 +132,12 @@ export class LeaderStream {
     this.#end({ kind: "failed", reason });
   }
 
-  /** Ends the session with a last message, by default that this node can run no tasks for now. */
+  /** Closes the session with a final message. By default, the message reports that this node cannot run tasks. */
   leave(reason: string, lastWord: WorkerMessage = { unable: { reason } }): void {
     if (this.#closed !== undefined) return;
     this.#sender?.flush();
     this.#send(lastWord);
-    this.#call.end(); // Not cancelled, which could drop the message. The leader then ends the call.
+    this.#call.end(); // Canceling the call could drop the message, so the leader is left to close it.
     this.#hush({ kind: "failed", reason });
     this.#beat = setTimeout(() => this.#call.cancel(), farewellMs);
   }
@@ -148,16 +148,16 @@ export class LeaderStream {
     this.#call.cancel();
   }
 
-  /** From now on, messages from the leader are ignored. */
+  /** Ignores all further messages from the leader. */
   #hush(how: Pick<StreamEnd, "kind" | "reason">): void {
     this.#closed = how;
     this.#spreadMs = 0;
     clearTimeout(this.#beat);
   }
 
-  /** Sends a small message, ahead of the queued messages. */
+  /** Sends a small message ahead of the queued messages. */
   #send(message: WorkerMessage, done?: (error?: Error | null) => void): void {
-    // Messages after the end are dropped, because the next session sends the current state anyway.
+    // Messages are dropped once the stream has closed, because the next session sends the current state anyway.
     if (this.#call.writable) this.#call.write(message, done);
   }
 
@@ -167,10 +167,10 @@ export class LeaderStream {
     else this.#sender.send(dispatcher.session.requestSerialize(message), lane);
   }
 
-  /** Task reports overtake replies, which can take minutes on a slow link. */
+  /** Large replies can take minutes on a slow link, so task reports take priority over them. */
   #reply(reply: skein.v1.Reply.$Properties): void {
     const isBusy = (this.#sender?.queuedBytes("background") ?? 0) > limits.workerMessageBytesMax;
-    const error = "failed to reply: earlier replies are still waiting for the node's network link";
+    const error = "failed to reply: earlier replies are still queued on the node's network link";
     if (isBusy) this.#send({ reply: { id: reply.id ?? 0, error } });
     else this.#queue({ reply }, (reply.body?.length ?? 0) > fragmentBytes ? "background" : "main");
   }
@@ -185,7 +185,7 @@ export class LeaderStream {
         if (bytes !== undefined) this.#dispatch(dispatcher.session.responseDeserialize(bytes));
       }
     } catch (error) {
-      this.close(`a message from the leader cannot be used: ${getErrorMessage(error)}`);
+      this.close(`failed to process a message from the leader: ${getErrorMessage(error)}`);
     }
   }
 
@@ -219,7 +219,7 @@ export class LeaderStream {
     this.#inventory = undefined;
   }
 
-  /** The leader chooses the heartbeat period, and may change it with every answer. */
+  /** The leader chooses the heartbeat period, and may change it in every response. */
   #beatEvery(periodMs: number): void {
     if (!this.#welcomed) return;
     this.#periodMs = periodMs;
@@ -241,30 +241,31 @@ export class LeaderStream {
 }
 
 const periodMsMin = 50;
-/** How long the leader may take to end the call after the last message, before this worker cancels it. */
+/** How long the leader has to close the call after the final message, before this worker cancels it. */
 const farewellMs = 2_000;
 
 /**
- * The certificate of every node is also valid for the name `skein`. That name is checked, because addresses change and
- * identify nobody.
+ * Every node certificate is also valid for the name `skein`. That name is verified, because addresses change and do not
+ * identify a node.
  */
 const channelOptions: grpc.ChannelOptions = {
   "grpc.ssl_target_name_override": "skein",
   "grpc.max_receive_message_length": limits.grpcMessageBytesMax,
   "grpc.max_send_message_length": limits.grpcMessageBytesMax,
   "grpc.enable_retries": 0,
-  // Even without retries, grpc-js confirms writes of up to a megabyte before it sends them. Heartbeats would wait behind that megabyte.
+  // Even without retries, grpc-js acknowledges up to 1 MB of writes before sending them. Heartbeats would queue behind
+  // that data.
   "grpc.per_rpc_retry_buffer_size": fragmentBytes / 2,
-  // A proxy in the environment is for the internet, and does not reach the managers.
+  // An HTTP proxy in the environment is meant for internet traffic, and cannot reach the managers.
   "grpc.enable_http_proxy": 0,
-  // For log and tunnel streams, which outlive the session if the leader's machine vanishes. The session itself has
-  // heartbeats.
+  // Keepalives are for log and tunnel streams, which outlive the session if the leader's host disappears. The session
+  // itself has heartbeats.
   "grpc.keepalive_time_ms": 30_000,
   "grpc.keepalive_timeout_ms": 20_000,
-  // Skein uses neither the statistics of channelz nor service configs from DNS.
+  // Skein uses neither channelz statistics nor service configs from DNS.
   "grpc.enable_channelz": 0,
   "grpc.service_config_disable_resolution": 1,
-  // Other gRPC clients of this process do not share the connection, even to the same manager.
+  // Prevents sharing the connection with other gRPC clients in this process, even to the same manager.
   "grpc.use_local_subchannel_pool": 1,
 };
 

@@ -4,7 +4,7 @@ import type { Engine } from "../engine/engine.ts";
 import type { LeaderListener } from "./leader-stream.ts";
 import { type ContainerOf, publishLog } from "./log-publisher.ts";
 
-/** Answers the leader's log requests, which the leader can cancel by their id. */
+/** Handles the leader's log requests, which the leader can cancel by ID. */
 export class LogDesk implements Pick<LeaderListener, "onLogRequest" | "onLogCancel"> {
   readonly #engine: Engine;
   readonly #containerOf: ContainerOf;

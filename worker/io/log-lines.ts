@@ -2,12 +2,12 @@ import { limits } from "../../base/limit.ts";
 import type { LogLine } from "../engine/engine.ts";
 
 /**
- * Cuts the engine's log lines for the leader. A long line is split, because a gRPC message has a size limit. No part ends inside a UTF-8
- * character, because clients decode each part alone: the engine cuts long lines every 16 KiB, wherever that is. The bytes of each stream
- * stay the same.
+ * Splits the engine's log lines for the leader, because gRPC messages have a size limit. No part ends inside a UTF-8
+ * character, because clients decode each part separately, while the engine splits long lines at every 16 KiB. The bytes
+ * of each stream are unchanged.
  */
 export async function* splitLogLines(lines: AsyncIterable<LogLine>): AsyncGenerator<LogLine> {
-  /** For each stream, the first bytes of a character whose other bytes are in the next line. */
+  /** For each stream, the leading bytes of a character that continues in the next line. */
   const incomplete = new Map<LogLine["stream"], LogLine>();
   for await (const line of lines) {
     const start = incomplete.get(line.stream)?.text;
@@ -26,10 +26,10 @@ export async function* splitLogLines(lines: AsyncIterable<LogLine>): AsyncGenera
   yield* incomplete.values();
 }
 
-/** The bytes without an incomplete UTF-8 character at their end. */
+/** Trims an incomplete UTF-8 character from the end. */
 function withWholeCharacters(bytes: Uint8Array): Uint8Array {
   for (let count = 1; count <= 3; count += 1) {
-    // The leading ones of a character's first byte give its length. Continuation bytes have a single leading one.
+    // The number of leading 1 bits in a character's first byte is its length. Continuation bytes have exactly one.
     const ones = Math.clz32(~((bytes.at(-count) ?? 0) << 24));
     if (ones !== 1) return ones > count ? bytes.subarray(0, -count) : bytes;
   }

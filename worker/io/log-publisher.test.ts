@@ -4,7 +4,7 @@ import { aTask } from "../sample.ts";
 import { RecordingPath } from "./recording-path.ts";
 import { until, World } from "./world.ts";
 
-/* Logs while the engine, or one container, does not answer. */
+/* Log requests while the engine or a single container is unresponsive. */
 
 let engine: MemoryEngine;
 let world: World;
@@ -27,7 +27,7 @@ function ask(taskId: string): void {
   world.leader.send({ logRequest: { id: taskId, taskId, ...request } });
 }
 
-/** What the leader received for that request: its lines, and an error if it ended with one. */
+/** Returns the lines that the leader received for the request, followed by its error, if any. */
 function told(id: string): readonly string[] {
   const chunks = world.leader.chunks.filter((chunk) => chunk.id === id);
   return chunks.flatMap(({ lines, error }) => [
@@ -40,7 +40,7 @@ function told(id: string): readonly string[] {
   ]);
 }
 
-test("an engine that is only slow is waited for", async () => {
+test("waits for a slow engine", async () => {
   const logs = vi.spyOn(engine, "logs");
   engine.hangs = true;
   ask("t1");
@@ -51,7 +51,7 @@ test("an engine that is only slow is waited for", async () => {
   expect(told("t1")).toEqual(["web.1.t1"]);
 });
 
-test("a container that alone gets no answer is given up, and keeps no other waiting", async () => {
+test("times out an unresponsive container without delaying other log requests", async () => {
   engine.busy.add("web.1.t1");
   ask("t1");
   ask("t2");

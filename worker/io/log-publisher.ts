@@ -10,16 +10,15 @@ import type { Engine, LogLine, LogRequest } from "../engine/engine.ts";
 import { answers } from "./answers.ts";
 import { splitLogLines } from "./log-lines.ts";
 
-/** Returns the id of the task's container; undefined if there is none. */
+/** Returns the ID of the task's container, or undefined if there is none. */
 export type ContainerOf = (task: TaskId) => string | undefined;
 
 const chunkBytesMax = 256 * 1024;
-/** The timestamp and the field headers of a line. Most of a log of empty lines consists of them. */
+/** The size of a line's timestamp and field headers, which dominate a log of empty lines. */
 const lineOverheadBytes = 48;
 
 /**
- * Answers one LogRequest with a PublishLog call, which sends the lines as fast as the manager takes them. Never
- * rejects.
+ * Serves one LogRequest with a PublishLog call, which sends lines as fast as the manager accepts them. Never rejects.
  */
 export async function publishLog(
   { client, engine, containerOf }: { client: grpc.Client; engine: Engine; containerOf: ContainerOf },
@@ -28,7 +27,7 @@ export async function publishLog(
 ): Promise<void> {
   const { requestSerialize, responseDeserialize, path } = dispatcher.publishLog;
   const call = client.makeClientStreamRequest(path, requestSerialize, responseDeserialize, new grpc.Metadata(), () => {
-    // The answer is empty, and a failure comes as an event below.
+    // The response is empty, and errors arrive through the events below.
   });
   const over = new AbortController();
   call.on("error", () => over.abort());
@@ -37,8 +36,8 @@ export async function publishLog(
   const writer = new ChunkWriter(call, request.id ?? "", stop);
   try {
     const container = containerOf(asId(request.taskId ?? ""));
-    // Somebody has pruned the container, and its log with it. That is no error: the logs of the service's other tasks
-    // are still there.
+    // The container has been pruned along with its log. This is not an error, because the service's other tasks still
+    // have logs.
     if (container === undefined) return writer.close();
     const lines = linesOf(engine, container, { request: wanted(request), signal: stop });
     for await (const line of splitLogLines(lines)) await writer.write(line);
@@ -50,9 +49,9 @@ export async function publishLog(
 }
 
 /**
- * Reads the log, and waits while the engine is only slow. If the engine is gone, the session ends, and the leader
- * reports that. Throws if the engine answers pings but not this request, as for a container whose volume's server is
- * dead.
+ * Reads the log, retrying while the engine is slow. If the engine is down, the session closes and the leader reports
+ * that. Throws if the engine responds to pings but not to this request, for example when the server of the container's
+ * volume is down.
  */
 async function* linesOf(
   engine: Engine,
@@ -90,7 +89,7 @@ function wanted(request: skein.v1.LogRequest.$Properties): LogRequest {
   };
 }
 
-/** Sends lines that arrive at the same moment in one message. */
+/** Batches lines that arrive together into one message. */
 class ChunkWriter {
   readonly #call: grpc.ClientWritableStream<skein.v1.LogChunk.$Properties>;
   readonly #signal: AbortSignal;
@@ -134,10 +133,10 @@ class ChunkWriter {
     this.#bytes = 0;
     if (this.#call.write(chunk)) return;
     const drained = once(this.#call, "drain", { signal: this.#signal });
-    drained.catch(() => undefined); // `write` throws the error if it is waiting; otherwise nothing needs it.
+    drained.catch(() => undefined); // `write` throws the error if it is waiting. Otherwise the error is irrelevant.
     this.#drained = drained.then(() => {
       this.#drained = undefined;
     });
-    this.#drained.catch(() => undefined); // For the same reason.
+    this.#drained.catch(() => undefined); // Avoids an unhandled rejection, as above.
   }
 }

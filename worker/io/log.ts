@@ -1,4 +1,4 @@
-/** The worker's log; the daemon formats the entries. */
+/** The worker's logger. The daemon formats the entries. */
 export type Log = (
   level: "debug" | "info" | "warn" | "error",
   text: string,

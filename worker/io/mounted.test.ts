@@ -6,6 +6,6 @@ test.each([
   ["/proc/self", false],
   ["/absent/folder", false],
   ["", false],
-])("something is mounted on '%s': %s", async (folder, expected) => {
+])("detects whether '%s' is a mount point: %s", async (folder, expected) => {
   expect(await isMounted(folder)).toBe(expected);
 });

@@ -7,7 +7,10 @@ import { pathPatienceMs } from "../step.ts";
 import { RecordingPath, sampleNetwork } from "./recording-path.ts";
 import { until, World } from "./world.ts";
 
-/* `stack rm` and `stack deploy`: t1 is stopping on the old network, and t2 needs a new network of the same name. */
+/*
+ * Simulates `stack rm` followed by `stack deploy`: t1 is stopping on the old network, and t2 needs a new network with
+ * the same name.
+ */
 
 let engine: MemoryEngine;
 let world: World;
@@ -29,7 +32,7 @@ beforeEach(async () => {
 
 afterEach(() => world.close());
 
-/** Assigns t2, and lets the usual timeout expire between its attempts to create the network. */
+/** Assigns t2, and lets the normal timeout expire between its attempts to create the network. */
 async function exceedTimeout(): Promise<void> {
   const ensure = vi.spyOn(engine, "ensureNetwork");
   const untilAttempts = (count: number) =>
@@ -43,14 +46,14 @@ async function exceedTimeout(): Promise<void> {
   await untilAttempts(4);
 }
 
-test("a task waits for a container on the old network for its whole stop grace period", async () => {
+test("waits for the full stop grace period of a container on the old network", async () => {
   await exceedTimeout();
   expect(world.leader.lastOf("t2")?.state).not.toBe("rejected");
   engine.exit("web.1.t1", 0);
   await world.untilState("t2", "running");
 });
 
-test("a task is rejected for another conflict although a container is stopping", async () => {
+test("rejects a task for an unrelated conflict even while a container is stopping", async () => {
   const conflict = new EngineError(
     "conflict",
     "network blue already exists on this engine and is not managed by Skein",

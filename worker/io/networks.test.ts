@@ -4,7 +4,7 @@ import { MemoryEngine } from "../engine/memory.ts";
 import { Networks } from "./networks.ts";
 import { sampleNetwork } from "./recording-path.ts";
 
-test("a network that was removed and made anew under its name replaces the old one on the engine", async () => {
+test("replaces the engine's network when the swarm network is recreated with the same name", async () => {
   const engine = new MemoryEngine();
   const networks = new Networks(engine);
   const first = { ...sampleNetwork, options: { id: "first" } };
@@ -16,7 +16,7 @@ test("a network that was removed and made anew under its name replaces the old o
   expect(engine.calls).toContain(`remove network ${first.name}`);
 });
 
-test("a network that the engine cannot remove keeps no other from going", async () => {
+test("removes the other networks when one removal fails", async () => {
   const engine = new MemoryEngine();
   const networks = new Networks(engine);
   for (const name of ["damaged", "old"]) await networks.ensure({ ...sampleNetwork, name });

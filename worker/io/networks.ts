@@ -3,11 +3,11 @@ import type { EngineNetwork } from "../../model/network/container-networking.ts"
 import type { Engine } from "../engine/engine.ts";
 import { label } from "../naming.ts";
 
-/** Creates and removes networks on the engine, as tasks need them; one operation at a time for each network. */
+/** Creates and removes engine networks as tasks need them. Operations on the same network are serialized. */
 export class Networks {
   readonly #engine: Engine;
   readonly #tails = new Map<string, Promise<void>>();
-  /** Networks that the engine has as wanted, by name, so that `ensure` need not check them again. */
+  /** The networks that are known to be up to date, by name, so that `ensure` can skip them. */
   readonly #known = new Map<string, string>();
   #bridge: Promise<boolean> | undefined;
 
@@ -16,7 +16,7 @@ export class Networks {
   }
 
   ensure(network: EngineNetwork): Promise<void> {
-    // All fields are compared: a network that was removed and created again under its name differs only in its options.
+    // Compares all fields, because a network that was recreated with the same name differs only in its options.
     const wanted = JSON.stringify(network);
     return this.#inTurn(network.name, async () => {
       if (this.#known.get(network.name) === wanted) return;
@@ -25,7 +25,7 @@ export class Networks {
     });
   }
 
-  /** Whether the engine has its own bridge network, which a setting of the engine can turn off. */
+  /** Whether the engine has its default bridge network, which can be disabled in its configuration. */
   hasBridge(): Promise<boolean> {
     this.#bridge ??= this.#engine.hasNetwork("bridge").catch((error: unknown) => {
       this.#bridge = undefined;
@@ -41,15 +41,15 @@ export class Networks {
   }
 
   /**
-   * Removes the networks that no task wants. One that a container still uses stays until a later call. Throws the first
-   * other error, after every network has had its turn.
+   * Removes the networks that no task needs. A network that a container still uses is left for a later call. Tries
+   * every network, then throws the first other error.
    */
   async collect(isWanted: (name: string) => boolean): Promise<void> {
     const failures: unknown[] = [];
     for (const { name } of await this.#engine.networks(label.managed)) {
       if (isWanted(name)) continue;
       await this.#inTurn(name, async () => {
-        if (isWanted(name)) return; // Checked again: a task may have come while this waited for its turn.
+        if (isWanted(name)) return; // Checks again, because a task may have arrived while this operation was queued.
         this.#known.delete(name);
         await this.#engine.removeNetwork(name);
       }).catch((error: unknown) => {
@@ -62,7 +62,7 @@ export class Networks {
 
   #inTurn(name: string, job: () => Promise<void>): Promise<void> {
     const before = this.#tails.get(name) ?? Promise.resolve();
-    const turn = before.catch(() => undefined).then(job); // The error of the job before concerns only its own caller.
+    const turn = before.catch(() => undefined).then(job); // The previous job's error belongs to its own caller.
     this.#tails.set(name, turn);
     const tidy = (): void => {
       if (this.#tails.get(name) === turn) this.#tails.delete(name);

@@ -32,18 +32,18 @@ export interface PayloadFolders {
 
 const hostRoot: FileOwner = { uid: 0, gid: 0 };
 
-/** Writes secrets and configs as files for containers, in a folder for each task. Secrets are only in memory. */
+/** Writes secrets and configs as files for containers, in one directory per task. Secrets are stored only in memory. */
 export class Payloads {
   readonly #folders: PayloadFolders;
 
   constructor({ secrets, configs }: PayloadFolders) {
-    // A subfolder, in which Skein may remove everything.
+    // Uses a subdirectory, so that Skein can safely delete everything in it.
     this.#folders = { secrets: join(secrets, "tasks"), configs: join(configs, "tasks") };
   }
 
   /**
    * Writes the secrets and configs that the task references. Throws NOT_FOUND while one of them has not been assigned,
-   * INVALID on a bad template. `root` has the host's IDs of root in the container, by which the owners are shifted.
+   * and INVALID for a bad template. File owners are offset by `root`, the host UID and GID of root in the container.
    */
   async write(
     task: TaskItem,
@@ -51,7 +51,7 @@ export class Payloads {
     assignments: Assignments,
     root: FileOwner = hostRoot,
   ): Promise<readonly PayloadFile[]> {
-    // All payloads are read before the first is written, so that an error leaves no files behind.
+    // Reads everything before writing the first file, so that an error leaves no files behind.
     const wanted: (Wanted & PayloadData)[] = [];
     for (const one of wantedBy(task)) {
       wanted.push({ ...one, ...dataOf(one, task, node, assignments) });
@@ -60,7 +60,7 @@ export class Payloads {
     const files: PayloadFile[] = [];
     for (const [index, one] of wanted.entries()) {
       const folder = await this.#folderOf(one.isSecret ? "secret" : "config", task.id);
-      const source = join(folder, `${index}-${one.id}`); // A task can use a secret twice, with two modes.
+      const source = join(folder, `${index}-${one.id}`); // A task can mount the same secret twice with different modes.
       await writeFile(source, one.bytes, { mode: 0o600 });
       await chown(source, root.uid + Number(one.file.UID), root.gid + Number(one.file.GID));
       await chmod(source, one.file.Mode);
@@ -69,7 +69,7 @@ export class Payloads {
     return files;
   }
 
-  /** Writes the file that becomes the container's /etc/hosts. Returns its path, which stays the same. */
+  /** Writes the file that becomes the container's /etc/hosts, and returns its stable path. */
   async writeHosts(id: TaskId, text: string, remappedRoot?: FileOwner): Promise<string> {
     const path = join(await this.#folderOf("config", id), "hosts");
     await writeFile(path, text, { mode: 0o644 });
@@ -77,17 +77,17 @@ export class Payloads {
     return path;
   }
 
-  /** Removes the task's files, after its container is gone. */
+  /** Removes the task's files after its container has been removed. */
   async remove(id: TaskId): Promise<void> {
     const folders = Object.values(this.#folders).map((folder) => join(folder, id));
-    // Most tasks have none, and `rm` would go to great lengths to find that out.
+    // Most tasks have no files, and `rm` is much slower than an existence check.
     for (const folder of folders) if (existsSync(folder)) await rm(folder, { recursive: true, force: true });
   }
 
   /** Removes the files of all tasks that are not in `known`. */
   async keepOnly(known: ReadonlySet<string>): Promise<void> {
     for (const folder of Object.values(this.#folders)) {
-      const there = await readdir(folder).catch(() => []); // The folder does not exist yet.
+      const there = await readdir(folder).catch(() => []); // The directory does not exist yet.
       for (const name of there) if (!known.has(name)) await rm(join(folder, name), { recursive: true, force: true });
     }
   }
@@ -96,7 +96,7 @@ export class Payloads {
     const root = kind === "secret" ? this.#folders.secrets : this.#folders.configs;
     await mkdir(root, { recursive: true, mode: 0o700 });
     if (kind === "secret" && !isInMemory(root)) {
-      throw new SkeinError("PRECONDITION", { reason: `secrets need a tmpfs, and ${root} is none` });
+      throw new SkeinError("PRECONDITION", { reason: `secrets require a tmpfs, but ${root} is not on one` });
     }
     const folder = join(root, id);
     await mkdir(folder, { recursive: true, mode: 0o755 });

@@ -3,7 +3,7 @@ import type { EngineNetwork } from "../../model/network/container-networking.ts"
 import type { Assignments, TaskItem } from "../../model/task/assignment.ts";
 import type { Dataplane } from "../dataplane.ts";
 
-/** A network as overlay-net would ask for it. */
+/** A network as overlay-net would request it. */
 export const sampleNetwork: EngineNetwork = {
   name: "blue",
   driver: "skein",
@@ -16,7 +16,7 @@ export const sampleNetwork: EngineNetwork = {
 };
 
 /**
- * A data path for tests. It adds each call of `apply` to a list, such as the engine's `calls`, so that tests see the
+ * A fake data plane. It appends each `apply` call to a list, such as the engine's `calls`, so that tests can check the
  * order.
  */
 export class RecordingPath implements Dataplane {
@@ -24,9 +24,9 @@ export class RecordingPath implements Dataplane {
   /** The second network of every task. */
   gateway: EngineNetwork | undefined;
   broken = false;
-  /** The id of a task whose network is not assigned, or no longer. */
+  /** The ID of a task whose network is missing from the assignments. */
   stray: string | undefined;
-  /** Tells the worker that the node is cut off, or no longer. */
+  /** Notifies the worker that the node has lost or regained connectivity. */
   cutOff: (reason: string | undefined) => void = () => undefined;
   readonly #diary: string[];
 

@@ -20,7 +20,7 @@ beforeEach(async () => {
 });
 afterEach(() => void vi.useRealTimers());
 
-test("containers are removed a few at a time", async () => {
+test("removes containers with limited concurrency", async () => {
   const remove = engine.remove.bind(engine);
   const { promise: disk, resolve: goOn } = Promise.withResolvers<void>();
   const removals = vi.spyOn(engine, "remove").mockImplementation((id) => disk.then(() => remove(id)));
@@ -35,7 +35,7 @@ test("containers are removed a few at a time", async () => {
 test.each([
   ["takes longer than a call may", new EngineError("away", "the engine did not respond")],
   ["is under way already", new EngineError("conflict", "removal of container web.1 is already in progress")],
-])("a removal that %s is waited for", async (_, error) => {
+])("retries a removal that %s", async (_, error) => {
   engine.failNext("remove", error);
   const removed = removeContainers(engine, () => undefined);
   await vi.runAllTimersAsync();
@@ -43,17 +43,17 @@ test.each([
   expect(engine.containers.size).toBe(0);
 });
 
-test("an engine that is away is not waited for", async () => {
+test("fails immediately when the engine is unavailable", async () => {
   vi.spyOn(engine, "remove").mockImplementation(async () => {
     engine.setAway(true);
     await engine.ping();
   });
   await expect(removeContainers(engine, () => undefined)).rejects.toThrow(
-    "containers could not be removed: the engine is unavailable",
+    "failed to remove containers: the engine is unavailable",
   );
 });
 
-test("no label of its service or its image saves a task's container; one started by hand from such an image stays", async () => {
+test("removes a task's container regardless of inherited labels, but keeps a standalone container from the same image", async () => {
   const task = aTask("t1");
   const plan = { spec: task.spec, networking: { attachments: [], dns: [] }, files: [] };
   const labels = { [label.attachment]: "other", ...containerLabels(task, asId("node1")) };

@@ -8,8 +8,8 @@ import type { Log } from "./log.ts";
 import { Slots } from "./slots.ts";
 
 /**
- * Removes the containers of tasks from this machine, a few at a time. Those started by hand stay. Throws if a removal
- * fails.
+ * Removes all task containers from this host, with limited concurrency. Standalone containers are kept. Throws if a
+ * removal fails.
  */
 export async function removeContainers(engine: Engine, log: Log): Promise<void> {
   const made = await engine.list(label.managed);
@@ -22,12 +22,12 @@ export async function removeContainers(engine: Engine, log: Log): Promise<void> 
       slots.run(() => remove(engine, id)).catch((error: unknown) => failures.push(getErrorMessage(error))),
     ),
   );
-  if (failures.length > 0) throw new Error(`containers could not be removed: ${failures.join("; ")}`);
+  if (failures.length > 0) throw new Error(`failed to remove containers: ${failures.join("; ")}`);
 }
 
 /**
- * Retries, because on a slow disk a removal can take longer than the engine's time limit for an answer. The engine
- * refuses a second removal while the first goes on.
+ * Retries, because on a slow disk a removal can exceed the request timeout. The engine rejects a second removal while
+ * the first is in progress.
  */
 async function remove(engine: Engine, id: string): Promise<void> {
   const patience = AbortSignal.timeout(removalMsMax);
@@ -37,8 +37,8 @@ async function remove(engine: Engine, id: string): Promise<void> {
     } catch (error) {
       const isUnderWay = isEngineError(error, "away") || isEngineError(error, "conflict");
       if (!isUnderWay || patience.aborted) throw error;
-      await engine.ping(); // Throws if the engine answers nothing at all.
-      await wait(retryMs, patience).catch(() => undefined); // Time is up: the last try throws the reason.
+      await engine.ping(); // Throws if the engine is completely unresponsive.
+      await wait(retryMs, patience).catch(() => undefined); // On timeout, the last attempt throws its own error.
     }
   }
 }

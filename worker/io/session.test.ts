@@ -27,7 +27,7 @@ beforeEach(async () => {
 
 afterEach(() => world.close());
 
-test("a restart of the worker moves nothing, and says everything again", async () => {
+test("leaves containers untouched and resends all reports after a worker restart", async () => {
   world.leader.assign(aTask("t1"), aTask("t2", { slot: 2 }));
   const first = await world.start();
   await world.untilState("t1", "running");
@@ -43,7 +43,7 @@ test("a restart of the worker moves nothing, and says everything again", async (
   expect(engine.calls.filter((call) => !call.startsWith("apply"))).toEqual([]);
 });
 
-test("what is remembered as running is not said before the engine has been looked at", async () => {
+test("does not report a saved task as running before checking the engine", async () => {
   world.leader.assign(aTask("t1"), aTask("t2", { slot: 2 }));
   const first = await world.start();
   await world.untilState("t1", "running");
@@ -68,7 +68,7 @@ test("what is remembered as running is not said before the engine has been looke
   expect(world.leader.statesOf("t2")).toEqual(["failed"]);
 });
 
-test("without any manager, what ran runs on, what died is noticed, and nothing is started again", async () => {
+test("keeps tasks running and detects exits without a manager, but restarts nothing", async () => {
   world.leader.assign(aTask("t1"), aTask("t2", { slot: 2 }));
   const first = await world.start();
   await world.untilState("t1", "running");
@@ -91,7 +91,7 @@ test("without any manager, what ran runs on, what died is noticed, and nothing i
   expect(back.lastOf("t2")).toMatchObject({ error: "task: non-zero exit (9)", exitCode: 9 });
 });
 
-test("a manager that does not lead says who does", async () => {
+test("follows a redirect from a follower to the leader", async () => {
   const follower = await world.another();
   follower.redirect = { to: world.leader.address };
   world.leader.assign(aTask("t1"));
@@ -100,7 +100,7 @@ test("a manager that does not lead says who does", async () => {
   expect(worker.leader()).toBe(world.leader.address);
 });
 
-test("who led a moment ago is asked first, wherever it stands among the managers", async () => {
+test("dials the last known leader first, regardless of its position in the manager list", async () => {
   const followers = [await world.another(), await world.another()];
   for (const follower of followers) follower.redirect = { to: world.leader.address };
   world.leader.assign(aTask("t1"));
@@ -111,7 +111,7 @@ test("who led a moment ago is asked first, wherever it stands among the managers
   expect(followers.map(({ refusals }) => refusals)).toEqual([0, 0]);
 });
 
-test("a new leader hears of every task, and no container moves", async () => {
+test("reports every task to a new leader without touching any container", async () => {
   const next = await world.another();
   next.redirect = { to: world.leader.address };
   world.leader.assign(aTask("t1"));
@@ -126,7 +126,7 @@ test("a new leader hears of every task, and no container moves", async () => {
   expect(engine.calls).toEqual([]);
 });
 
-test("a session that breaks off is looked for again within the time that the leader has named", async () => {
+test("reconnects after a broken session within the spread period set by the leader", async () => {
   const next = await world.another();
   world.leader.spreadMs = 600;
   const worker = await world.start([world.leader.address], { ...realRandom, fraction: () => 0.5 });
@@ -136,10 +136,10 @@ test("a session that breaks off is looked for again within the time that the lea
   const before = performance.now();
   world.leader.stop();
   await until("the next session", () => worker.leader() === next.address);
-  expect(performance.now() - before).toBeGreaterThanOrEqual(300); // Even a fast machine must wait this long.
+  expect(performance.now() - before).toBeGreaterThanOrEqual(300); // Even a fast host must wait this long.
 });
 
-test("a leader that falls silent is left", async () => {
+test("closes the session when the leader stops responding", async () => {
   world.leader.heartbeatMs = 50;
   world.leader.assign(aTask("t1"));
   await world.start();
@@ -148,7 +148,7 @@ test("a leader that falls silent is left", async () => {
   await until("another session", () => world.leader.sessions > 1);
 });
 
-test("regular work is done together with heartbeats", async () => {
+test("runs periodic work together with heartbeats", async () => {
   vi.mocked(finishDueWaits).mockClear();
   world.leader.heartbeatMs = 50;
   await world.start();
@@ -156,7 +156,7 @@ test("regular work is done together with heartbeats", async () => {
   expect(vi.mocked(finishDueWaits).mock.calls.length).toBeGreaterThanOrEqual(3);
 });
 
-test.each([1, 2])("a task that runs is reported although %i other starts do not end", async (others) => {
+test.each([1, 2])("reports a running task while %i other starts hang", async (others) => {
   const { promise: held, resolve: release } = Promise.withResolvers<void>();
   const start = engine.start.bind(engine);
   const starts = vi.spyOn(engine, "start").mockImplementation(async (id) => {
@@ -172,7 +172,7 @@ test.each([1, 2])("a task that runs is reported although %i other starts do not 
   await world.untilState("t2", "running");
 });
 
-describe("a host that vanished", () => {
+describe("when a manager's host disappears", () => {
   const wires: Wire[] = [];
   const wireTo = async (to?: string): Promise<Wire> => {
     const wire = await Wire.open(to);
@@ -183,15 +183,15 @@ describe("a host that vanished", () => {
     for (const wire of wires.splice(0)) await wire.close();
   });
 
-  test("delays nobody on the way to the leader", async () => {
-    // If each attempt had to time out before the next one, this would take far longer than `until` waits.
+  test("finds the leader without waiting for the dead hosts to time out", async () => {
+    // If the attempts were sequential, this would take far longer than the timeout of `until`.
     const dead = await Promise.all(Array.from({ length: 20 }, () => wireTo()));
     const inOrder = { ...realRandom, fraction: () => 0 };
     const worker = await world.start([...dead.map(({ address }) => address), world.leader.address], inOrder);
     await until("a session", () => worker.leader() === world.leader.address);
   });
 
-  test("is left for the leader that follows, and no container moves", async () => {
+  test("switches to the next leader without touching any container", async () => {
     const wire = await wireTo(world.leader.address);
     const next = await world.another();
     next.redirect = { to: wire.address };
@@ -211,7 +211,7 @@ describe("a host that vanished", () => {
     expect(engine.calls).toEqual([]);
   });
 
-  test("is left at once when somebody says who leads, long before it would be missed", async () => {
+  test("switches to an announced leader immediately, without waiting for missed heartbeats", async () => {
     const wire = await wireTo(world.leader.address);
     world.leader.heartbeatMs = 3_600_000;
     const worker = await world.start([wire.address]);
@@ -235,7 +235,7 @@ describe("a host that vanished", () => {
   });
 });
 
-test("a node whose engine is away for long leaves, saying why, and comes back with the engine", async () => {
+test("closes the session with a reason during a long engine outage, and reconnects afterwards", async () => {
   world.leader.assign(aTask("t1"));
   const worker = await world.start();
   await world.untilState("t1", "running");
@@ -243,7 +243,7 @@ test("a node whose engine is away for long leaves, saying why, and comes back wi
   engine.exit("web.1.t1", 137);
   world.clock.passedMs = 20_000;
   await until("the farewell", () => world.leader.farewells.length > 0);
-  expect(world.leader.farewells).toEqual(["nothing can run here: the engine is unavailable"]);
+  expect(world.leader.farewells).toEqual(["the node cannot run tasks: the engine is unavailable"]);
   expect([worker.leader(), world.leader.sessions]).toEqual([undefined, 1]);
   world.leader.reports.length = 0;
   engine.setAway(false);
@@ -252,13 +252,13 @@ test("a node whose engine is away for long leaves, saying why, and comes back wi
   expect(world.leader.sessions).toBe(2);
 });
 
-test("a node that is cut off leaves, saying why, and comes back with its network", async () => {
+test("closes the session with a reason when the network is down, and reconnects afterwards", async () => {
   world.leader.assign(aTask("t1"));
   const worker = await world.start();
   await world.untilState("t1", "running");
   path.cutOff("mesh0 cannot be created");
   await until("the farewell", () => world.leader.farewells.length > 0);
-  expect(world.leader.farewells).toEqual(["nothing can run here: mesh0 cannot be created"]);
+  expect(world.leader.farewells).toEqual(["the node cannot run tasks: mesh0 cannot be created"]);
   expect([worker.leader(), world.leader.sessions]).toEqual([undefined, 1]);
   path.cutOff(undefined);
   await until("a session", () => worker.leader() !== undefined);
@@ -275,7 +275,7 @@ test.each([
   expect(world.leader.farewells).toEqual([farewell]);
 });
 
-test("a worker that stops after its engine promises nothing: it may be the machine that stops", async () => {
+test("does not announce a restart when the engine stopped first, because the host may be shutting down", async () => {
   const worker = await world.start();
   await until("a session", () => worker.leader() !== undefined);
   engine.setAway(true);
@@ -286,7 +286,7 @@ test("a worker that stops after its engine promises nothing: it may be the machi
   expect(world.leader.farewells).toEqual([]);
 });
 
-test("a node that starts without its engine says so to the leader, and begins its session with the engine", async () => {
+test("reports a missing engine at startup, and opens a session once the engine is available", async () => {
   const follower = await world.another();
   follower.redirect = { to: world.leader.address };
   world.leader.assign(aTask("t1"));
@@ -297,11 +297,11 @@ test("a node that starts without its engine says so to the leader, and begins it
   expect(worker.leader()).toBe(undefined);
   engine.setAway(false);
   await world.untilState("t1", "running");
-  expect(world.leader.farewells).toEqual(["nothing can run here: the engine is unavailable"]);
+  expect(world.leader.farewells).toEqual(["the node cannot run tasks: the engine is unavailable"]);
   expect(world.leader.sessions).toBe(2);
 });
 
-test("a leader that is only slow is kept, while others are asked", async () => {
+test("keeps the session with a slow leader while dialing other managers", async () => {
   const follower = await world.another();
   follower.redirect = { to: world.leader.address };
   world.leader.heartbeatMs = 1_000;
@@ -322,7 +322,7 @@ test("a leader that is only slow is kept, while others are asked", async () => {
   expect(world.leader.sessions).toBe(1);
 });
 
-test("while there is no leader, one connection does for many questions", async () => {
+test("reuses one connection for repeated dials while there is no leader", async () => {
   const wire = await Wire.open(world.leader.address);
   world.leader.redirect = {};
   const worker = await world.start([wire.address]);
@@ -335,7 +335,7 @@ test("while there is no leader, one connection does for many questions", async (
   await wire.close();
 });
 
-test("containers of unknown tasks go once the leader has spoken; those of others stay", async () => {
+test("removes containers of unknown tasks after the first complete set, and keeps foreign containers", async () => {
   world.leader.assign(aTask("t1"), aTask("t2", { slot: 2 }));
   const first = await world.start();
   await world.untilState("t1", "running");
@@ -360,7 +360,7 @@ test("containers of unknown tasks go once the leader has spoken; those of others
   expect(engine.calls.filter((call) => call === "create web.1.t1").length).toBe(1);
 });
 
-test("a node that leaves takes its containers and secrets along, but not what was started by hand", async () => {
+test("removes task containers and secrets on leave, but keeps standalone containers", async () => {
   const key = { File: { Name: "key", UID: "0", GID: "0", Mode: 0o400 }, SecretID: "s1", SecretName: "key" };
   world.leader.assign(taskWith("t1", { Secrets: [key] }), { kind: "secret", id: "s1", name: "key", data: "" });
   const worker = await world.start();
@@ -375,15 +375,15 @@ test("a node that leaves takes its containers and secrets along, but not what wa
   expect(await readdir(secrets)).toEqual([]);
 });
 
-test("a node whose engine does not answer has not left", async () => {
+test("fails to leave when the engine is unavailable", async () => {
   world.leader.assign(aTask("t1"));
   const worker = await world.start();
   await world.untilState("t1", "running");
   vi.spyOn(engine, "remove").mockRejectedValue(new Error("the engine is unavailable"));
-  await expect(worker.leave()).rejects.toThrow("containers could not be removed: the engine is unavailable");
+  await expect(worker.leave()).rejects.toThrow("failed to remove containers: the engine is unavailable");
 });
 
-test("what others hold alike is not sent again to a node that has it, not even after a restart", async () => {
+test("does not receive shared assignments that it already has, even after a restart", async () => {
   const peer = (id: string) => ({ kind: "peer", nodeId: asId<"node">(id), slice: 1, dataPathAddress: "" }) as const;
   world.leader.assign(peer("a"), aTask("t1"));
   const before = await world.start();
@@ -398,7 +398,7 @@ test("what others hold alike is not sent again to a node that has it, not even a
   expect(world.leader.kept).toEqual(["peer/a"]);
 });
 
-test("what is remembered of another node, or damaged, is not believed", async () => {
+test("ignores saved state that is corrupt or belongs to another node", async () => {
   for (const text of [
     "{",
     '{"version":1,"nodeId":"another","assignments":[{"kind":"task","id":"t9"}],"reports":[],"managers":[]}',
@@ -410,7 +410,7 @@ test("what is remembered of another node, or damaged, is not believed", async ()
   }
 });
 
-test("logs go to whoever asks, and end when nobody does", async () => {
+test("streams logs on request, and stops when the request is canceled", async () => {
   world.leader.assign(aTask("t1"));
   await world.start();
   await world.untilState("t1", "running");
@@ -429,13 +429,13 @@ test("logs go to whoever asks, and end when nobody does", async () => {
     ],
   );
   world.leader.send({ logCancel: { id: "l1" } });
-  // A task whose container was pruned: its log is empty, which is no error.
+  // This task's container was pruned. Its log is empty, which is not an error.
   world.leader.send({ logRequest: { ...request, id: "l2", taskId: "t9" } });
   await until("an answer", () => world.leader.chunks.some((chunk) => chunk.id === "l2"));
   expect(world.leader.chunks.at(-1)).toEqual({ id: "l2", lines: [] });
 });
 
-test("who remembers nothing leaves the data path as it is until a leader has spoken", async () => {
+test("leaves the data plane untouched until the leader sends assignments when there is no saved state", async () => {
   const worker = await world.start([]);
   await worker.stop();
   expect(engine.calls).toEqual([]);

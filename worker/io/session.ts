@@ -19,7 +19,7 @@ import type { Log } from "./log.ts";
 
 export interface SessionOptions {
   readonly managers: readonly string[];
-  /** Address of the manager that led a moment ago, if that is known. It is asked first. */
+  /** The address of the last known leader, if any. It is dialed first. */
   readonly leader?: string | undefined;
   readonly dataPathAddress: string;
   readonly random: Random;
@@ -30,26 +30,26 @@ export interface SessionOptions {
   describe(): Promise<NodeDescription>;
   /** The current assignments, to which deltas apply. */
   assignments(): Assignments;
-  /** The digests of these assignments. */
+  /** Returns the bucket digests of these assignments. */
   shelves(assignments: Assignments): readonly AssignmentBucket[];
   /** The newest report of every task. */
   currentReports(): readonly TaskReport[];
-  /** `payloadsFollow`: the leader has yet to send secrets or configs of these tasks. */
+  /** `payloadsFollow` is true if the leader has yet to send secrets or configs for these tasks. */
   onAssignments(assignments: Assignments, complete: boolean, payloadsFollow: boolean): void;
   onManagers(addresses: readonly string[]): void;
-  /** Called when a manager does not know this node by its certificate. */
+  /** Called when a manager rejects this node's certificate. */
   onStranger?(): void;
   readonly logs: Pick<LeaderListener, "onLogRequest" | "onLogCancel">;
   readonly tunnels: Pick<LeaderListener, "onTunnelRequest">;
   readonly topics?: LeaderListener["topics"];
 }
 
-/** A stream to one manager: first an attempt, and after the manager's welcome the session itself. */
+/** A stream to one manager. It becomes the session when the manager sends its welcome. */
 interface Attempt {
   readonly address: string;
   readonly client: grpc.Client;
   readonly stream: LeaderStream;
-  /** The node description that the manager got; undefined if it was told that this node can run no tasks. */
+  /** The node description sent to the manager. Undefined if the node reported that it cannot run tasks. */
   readonly description: NodeDescription | undefined;
   readonly over: AbortController;
 }
@@ -58,17 +58,17 @@ const describeMs = 20_000;
 const describeRetryMs = 500;
 const sleepMsMax = 60_000;
 /**
- * How long reports are collected before they are sent. Managers wait for the `awaited` ones. An intermediate state is
- * reported only if the task stays in it, because each report costs every manager a row. Tasks that run while
- * several others still start wait as long, and for a single other one they wait to be reported `together`, because
- * each message costs every manager an entry. A container that opens its ports within the delay `started` costs one report instead of two.
+ * How long reports are batched before they are sent. `awaited` applies to reports that managers wait for. Intermediate
+ * states use `all`, so they are only sent if the task stays in them, because each report costs every manager a write.
+ * Running tasks also use `all` while several others are starting, and `together` while one other is, because each
+ * message costs a Raft entry. A container that opens its ports within `started` needs one report instead of two.
  */
 const flushMs = { awaited: 10, started: 50, together: 500, all: 2_000 } as const;
 type Flush = keyof typeof flushMs;
 
 /**
- * Keeps this node in session with the leader, and looks for the next leader when one is lost. While the leader is in
- * doubt, the session goes on and other managers are asked; the first welcome wins.
+ * Maintains this node's session with the leader, and searches for a new leader when the session is lost. While the
+ * leader is suspect, the session stays open and other managers are dialed. The first welcome wins.
  */
 export class Session {
   readonly #options: SessionOptions;
@@ -76,23 +76,20 @@ export class Session {
   readonly #outbox = new Outbox();
   #commits = Promise.withResolvers<void>();
   readonly #attempts = new Map<string, Attempt>();
-  /**
-   * Open connections to managers that refused a session because they do not lead. They can be asked again without
-   * another handshake.
-   */
+  /** Open connections to followers that rejected a session. They can be reused without another handshake. */
   readonly #spare = new Map<string, grpc.Client>();
   #current: Attempt | undefined;
   /** The reader of the current or last session. It holds the items of an unfinished transfer. */
   #reader: AssignmentReader | undefined;
   #described: { readonly description: NodeDescription; readonly at: number } | undefined;
-  /** The description that the leader has, as JSON. */
+  /** The description last sent to the leader, as JSON. */
   #said = "";
   /** The flushes that are scheduled. */
   readonly #flushes = new Set<Flush>();
   /** The `spreadMs` of the session that was lost. */
   #spreadMs = 0;
   /**
-   * Set while this node can run no tasks: it has no session then, and looks for the leader only to tell it the reason.
+   * Set while this node cannot run tasks. It then has no session, and contacts the leader only to report the reason.
    */
   #unable: { readonly reason: string; readonly isSaid: boolean } | undefined;
   #wake: () => void = () => undefined;
@@ -103,7 +100,7 @@ export class Session {
     if (options.leader !== undefined) this.#candidates.certain(options.leader);
   }
 
-  /** Address of the leader that this node is in session with; undefined while there is none. */
+  /** The address of the current session's leader. Undefined without a session. */
   get leader(): string | undefined {
     return this.#current?.address;
   }
@@ -112,54 +109,61 @@ export class Session {
     return this.#candidates.known;
   }
 
-  /**
-   * Moves the session to `leader` at once, whatever its state. For callers that know who leads, from this node's own
-   * Raft.
-   */
+  /** Moves the session to `leader` immediately. Called when this node's own Raft reports a new leader. */
   reconsider(leader: string): void {
     if (this.#current?.address === leader) return;
-    // A hint is dialled only once, and after `swarm reconnect` no other manager can name this leader again.
+    // Adds the address to the list, because a hint is dialed only once, and after `swarm reconnect` no other manager
+    // can redirect to it.
     this.#candidates.learn([...new Set([...this.#candidates.known, leader])]);
     this.#candidates.hint(leader);
-    this.#current?.stream.close(`${leader} leads`);
+    this.#current?.stream.close(`${leader} is the leader`);
     this.#wake();
   }
 
   /**
-   * Ends the session and tells the leader why this node can run no tasks for now. No session begins before `resume`.
+   * Closes the session, and reports to the leader why this node cannot run tasks. No session starts until `resume` is
+   * called.
    */
   suspend(reason: string): void {
     if (this.#unable !== undefined) return;
     this.#unable = { reason, isSaid: this.#current !== undefined };
-    this.#options.log("error", "no session with the leader until this node can work again", { reason });
+    this.#options.log("error", "suspending the session with the leader until this node can run tasks again", {
+      reason,
+    });
     this.#current?.stream.leave(reason);
     this.#hangUp([...this.#attempts.values()], reason);
     this.#wake();
   }
 
-  /** Tells the leader that this process ends, and whether its containers go on. To be called before the signal. */
+  /**
+   * Notifies the leader that this process is exiting, and whether its containers keep running. Call it before aborting
+   * the signal.
+   */
   sayGoodbye({ containersStay }: { readonly containersStay: boolean }): void {
-    if (containersStay) this.#current?.stream.leave("this process ends", { restarting: {} });
+    if (containersStay) this.#current?.stream.leave("skeind is shutting down", { restarting: {} });
     else this.#current?.stream.leave("the node has left the swarm");
   }
 
   resume(): void {
     if (this.#unable === undefined) return;
     this.#unable = undefined;
-    this.#hangUp([...this.#attempts.values()], "this node can work again");
+    this.#hangUp([...this.#attempts.values()], "this node can run tasks again");
     this.#wake();
   }
 
-  /** Changes a part of the node's description that cannot wait for the next one. */
+  /** Updates part of the node's description immediately, without waiting for the next refresh. */
   amend(part: Partial<NodeDescription>): void {
     if (this.#described === undefined) return;
     this.#described = { ...this.#described, description: { ...this.#described.description, ...part } };
     this.#sendDescription();
   }
 
-  /** Sends the report to the leader, now or with the next session. `starting` counts the tasks whose reports are about to come. */
+  /**
+   * Sends the report to the leader, now or in the next session. `starting` is the number of tasks that are about to
+   * report.
+   */
   report(report: TaskReport, { starting = 0 }: { readonly starting?: number } = {}): void {
-    if (this.#current === undefined) return; // A session begins with the current report of every task.
+    if (this.#current === undefined) return; // Every session begins by sending the current report of every task.
     this.#outbox.add(report);
     const isStarted = report.isStarted === true;
     if (starting > 0 && (isStarted || report.state === "running")) this.#flushSoon(starting === 1 ? "together" : "all");
@@ -167,13 +171,13 @@ export class Session {
     else this.#flushSoon(isAwaited(report) ? "awaited" : "all");
   }
 
-  /** Waits until the leader has committed the task's last report. Returns at once if there is no session. */
+  /** Waits until the leader has committed the task's last report. Returns immediately if there is no session. */
   async untilCommitted(id: TaskId, signal: AbortSignal): Promise<void> {
     if (this.#outbox.has(id)) this.#flush("awaited");
     while (this.#current !== undefined && this.#outbox.has(id)) await abortable(this.#commits.promise, signal);
   }
 
-  /** Keeps the session until the signal. */
+  /** Maintains the session until the signal aborts. */
   async run(): Promise<void> {
     const { signal } = this.#options;
     const described = this.#describeFirst().then(() => this.#wake());
@@ -186,7 +190,7 @@ export class Session {
       await this.#sleep(searching ? this.#dial() : never);
     }
     const ended = [...this.#attempts.values()].map(({ stream }) => stream.ended);
-    this.#hangUp([...this.#attempts.values()], "this node stops");
+    this.#hangUp([...this.#attempts.values()], "the node is shutting down");
     this.#closeSpare();
     await Promise.all([described, ...ended]);
   }
@@ -196,7 +200,7 @@ export class Session {
     return this.#described !== undefined && (this.#current === undefined || this.#current.stream.isInDoubt);
   }
 
-  /** Dials every manager that is due; returns when to check again. */
+  /** Dials every manager that is due, and returns the time of the next check. */
   #dial(): number {
     for (;;) {
       const { dial, wakeAt } = this.#candidates.next(performance.now());
@@ -216,7 +220,7 @@ export class Session {
     const attempt: Attempt = { address, client, stream, description, over: new AbortController() };
     this.#attempts.set(address, attempt);
     if (description === undefined)
-      stream.helloUnable(assertPresent(this.#unable, "why there is nothing to describe").reason);
+      stream.helloUnable(assertPresent(this.#unable, "the reason why the node cannot run tasks").reason);
     else stream.hello(description, dataPathAddress, shelves(held));
     void stream.ended.then((end) => this.#over(attempt, end));
   }
@@ -228,7 +232,7 @@ export class Session {
     const isOurs = this.#attempts.get(address) === attempt;
     if (isOurs && kind === "refused") this.#spare.set(address, client);
     else client.close();
-    if (!isOurs) return; // This worker ended the attempt.
+    if (!isOurs) return; // This worker canceled the attempt.
     this.#attempts.delete(address);
     if (kind === "silent") this.#candidates.silent(address, performance.now());
     else this.#candidates.failed(address, performance.now());
@@ -283,12 +287,12 @@ export class Session {
       return;
     }
     const others = [...this.#attempts.values()].filter((other) => other !== attempt);
-    this.#hangUp(others, `${address} leads`);
+    this.#hangUp(others, `${address} is the leader`);
     this.#current = attempt;
     this.#reader = reader;
     this.#candidates.found(performance.now());
     this.#spreadMs = 0;
-    log("info", "session with the leader", { manager: address });
+    log("info", "established session with the leader", { manager: address });
     this.#outbox.restart(currentReports());
     this.#flush("all");
     void this.#keepDescribed(description, over.signal);
@@ -297,11 +301,11 @@ export class Session {
 
   #saidUnable(): void {
     if (this.#unable !== undefined) this.#unable = { ...this.#unable, isSaid: true };
-    this.#hangUp([...this.#attempts.values()], "the leader knows that this node can run nothing");
+    this.#hangUp([...this.#attempts.values()], "reported to the leader that this node cannot run tasks");
     this.#wake();
   }
 
-  /** Resolves at that time, or when `#wake` is called. */
+  /** Resolves at the given time, or when `#wake` is called. */
   async #sleep(until: number): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#wake = resolve;
@@ -316,8 +320,8 @@ export class Session {
   }
 
   /**
-   * Waits until the node can be described, because a session needs a description. Later the last one will do, so that
-   * no session waits for the engine.
+   * Waits for the first node description, which a session requires. Later sessions reuse the last description, so that
+   * they never wait for the engine.
    */
   async #describeFirst(): Promise<void> {
     const { signal } = this.#options;
@@ -326,7 +330,7 @@ export class Session {
     }
   }
 
-  /** Tells the leader when the node's description changes: an engine was upgraded, a label added. */
+  /** Notifies the leader when the node's description changes, for example after an engine upgrade or a new label. */
   async #keepDescribed(before: NodeDescription, signal: AbortSignal): Promise<void> {
     this.#said = JSON.stringify(before);
     while (!signal.aborted) {
@@ -346,7 +350,8 @@ export class Session {
   }
 
   /**
-   * Describes the node. While the engine does not answer, the last description counts; undefined if there is none yet.
+   * Describes the node. Falls back to the last description while the engine is unavailable, and returns undefined if
+   * there is none yet.
    */
   async #describe(): Promise<NodeDescription | undefined> {
     let description: NodeDescription | undefined;
@@ -354,9 +359,9 @@ export class Session {
       description = await this.#options.describe();
     } catch (error) {
       description = this.#described?.description;
-      this.#options.log("debug", "the node cannot be described now", { reason: getErrorMessage(error) });
+      this.#options.log("debug", "failed to describe the node", { reason: getErrorMessage(error) });
     }
-    // The time is updated after a failure, too, so that the next try waits as long.
+    // Also updates the time after a failure, so that the next attempt waits for the full interval.
     if (description !== undefined) this.#described = { description, at: performance.now() };
     return description;
   }
@@ -381,8 +386,8 @@ export class Session {
 }
 
 /**
- * Whether managers wait for this report: the task runs, has ended, or is prepared and stays so until the task that it
- * replaces is gone. DNS records wait for the report that a container has started.
+ * Whether managers wait for this report: the task is running, has terminated, or is ready and waiting for the task that
+ * it replaces. DNS records wait for the report that a container has started.
  */
 function isAwaited({ state, isStarted }: TaskReport): boolean {
   return isStarted === true || state === "ready" || taskStates[state] >= taskStates.running;

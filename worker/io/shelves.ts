@@ -3,8 +3,8 @@ import type { Assignments } from "../../model/task/assignment.ts";
 import { type AssignmentBucket, getSharedBucket, hasDedicatedBucket } from "../../model/task/assignment-bucket.ts";
 
 /**
- * The shelves of these assignments, with digests. They are computed from the items themselves, not stored: if the disk
- * or an older release has altered an item, the leader can tell.
+ * Returns the shared buckets of these assignments, with their digests. The digests are computed from the items instead
+ * of being stored, so that the leader detects an item that disk corruption or an older release has altered.
  */
 export function shelvesOf(assignments: Assignments): readonly AssignmentBucket[] {
   const known = made.get(assignments) ?? reckon(assignments);
@@ -12,7 +12,10 @@ export function shelvesOf(assignments: Assignments): readonly AssignmentBucket[]
   return known;
 }
 
-/** The digests of shared buckets, tasks, secrets and configs. The leader sends again what exceeds `inventoryLengthMax`. */
+/**
+ * Returns the digests of shared buckets, tasks, secrets and configs. The leader resends anything beyond
+ * `inventoryLengthMax`.
+ */
 export function inventoryOf(assignments: Assignments): readonly AssignmentBucket[] {
   const own = [...assignments].filter(([, item]) => hasDedicatedBucket(item));
   const buckets = own.map(([name, item]) => ({ name, digest: digestJson(item) }));
@@ -22,7 +25,7 @@ export function inventoryOf(assignments: Assignments): readonly AssignmentBucket
 /** Keeps an inventory below the size limit of a worker's message. */
 const inventoryLengthMax = 100_000;
 
-/** Cached, because a search for the leader sends the same shelves to one manager after the other. */
+/** Cached, because a search for the leader sends the same digests to several managers. */
 const made = new WeakMap<Assignments, readonly AssignmentBucket[]>();
 
 function reckon(assignments: Assignments): readonly AssignmentBucket[] {

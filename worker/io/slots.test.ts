@@ -4,7 +4,7 @@ import { Slots } from "./slots.ts";
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-test("who takes very long gives its place away, once", async () => {
+test("releases a long-running job's permit early, and only once", async () => {
   const slots = new Slots(1);
   const begun: string[] = [];
   const job = (name: string): PromiseWithResolvers<void> => {

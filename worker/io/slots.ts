@@ -1,6 +1,6 @@
 /**
- * Runs at most `count` jobs at once; the others queue. A job that takes very long is only waiting for something, so it
- * gives its slot to the next.
+ * Runs at most `count` jobs at once, and queues the rest. A very slow job is assumed to be blocked, and releases its
+ * permit early.
  */
 export class Slots {
   readonly #count: number;
@@ -36,9 +36,12 @@ export class Slots {
   #release(): void {
     const next = this.#waiting.shift();
     if (next === undefined) this.#free += 1;
-    else next(); // The slot is passed on directly, so that no other job can take it.
+    else next(); // Passes the permit on directly, so that no other job can take it.
   }
 }
 
-/** A job that takes this long does not keep the machine busy: a volume whose server is dead takes minutes. */
+/**
+ * A job that takes this long is blocked rather than busy. For example, mounting a volume from a dead server takes
+ * minutes.
+ */
 const longMs = 10_000;

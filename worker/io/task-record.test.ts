@@ -4,7 +4,7 @@ import { MemoryEngine } from "../engine/memory.ts";
 import { aTask } from "../sample.ts";
 import { TaskRecord } from "./task-record.ts";
 
-test("an answer about a container that is gone does not hide the one that was made meanwhile", async () => {
+test("ignores a stale inspection of a removed container after a new container was created", async () => {
   const engine = new MemoryEngine();
   engine.images.add("busybox:latest");
   const { spec } = aTask("t1");

@@ -14,23 +14,23 @@ import type { Log } from "./log.ts";
 
 type Facts = Omit<TaskFacts, "path">;
 
-/** The executor's record of one task: its facts, and the action in progress. */
+/** The executor's record of one task: its state and the action in progress. */
 export class TaskRecord {
   readonly id: TaskId;
   facts: Facts = { gone: false, imageReady: false, containerReady: false, reportedAt: 0 };
   /**
-   * The version of the assignments that last changed the task. The data path must have applied at least this version.
+   * The version of the assignments that last changed the task. The data plane must have applied at least this version.
    */
   version = 0;
-  /** The id of the task's container, if there is one. */
+  /** The ID of the task's container, if there is one. */
   containerId: string | undefined;
-  /** Aborts the action in progress when the task is not wanted any more. */
+  /** Aborts the action in progress when the task is no longer desired. */
   effort: AbortController | undefined;
   failures = 0;
   failingSince: MonotonicTime | undefined;
   retryAt: MonotonicTime = 0;
   readonly #looks: CoalescedJob;
-  /** The event that this node's last action causes, until it has come. */
+  /** The event that this node's last action will cause. Cleared when it arrives. */
   #expected: ContainerEvent["action"] | undefined;
   #timer: NodeJS.Timeout | undefined;
 
@@ -44,13 +44,13 @@ export class TaskRecord {
   }
 
   /**
-   * Inspects the task's container. There is one inspection at a time, so an older answer never replaces a newer one.
+   * Inspects the task's container. Inspections are serialized, so that an older response never replaces a newer one.
    */
   refresh(): Promise<void> {
     return this.#looks.request();
   }
 
-  /** Waits for a call to the engine, which causes that event. */
+  /** Awaits an engine call, and records the event that it will cause. */
   async causing(event: ContainerEvent["action"], call: Promise<void>): Promise<void> {
     this.#expected = event;
     try {
@@ -61,21 +61,21 @@ export class TaskRecord {
     }
   }
 
-  /** Whether an event only says what this node has done itself, which needs no inspection. */
+  /** Whether the event was caused by this node's own action, and so needs no inspection. */
   isExpected(event: ContainerEvent["action"]): boolean {
     const isExpected = this.#expected === event;
-    // A container that ends may be started again by somebody else.
+    // After a container exits, a user may start it again.
     if (isExpected || event === "die") this.#expected = undefined;
     return isExpected;
   }
 
-  /** The container has been made, and not been inspected yet. */
+  /** Records a container that has been created but not inspected yet. */
   made(container: ContainerStatus): void {
     this.containerId = container.id;
     this.learn({ container, containerReady: true });
   }
 
-  /** The container has been removed, which needs no inspection. One in progress is ignored. */
+  /** Records that the container has been removed. The result of any inspection in progress is ignored. */
   removed(): void {
     this.containerId = undefined;
     const { container: _, ...rest } = this.facts;
@@ -83,11 +83,11 @@ export class TaskRecord {
   }
 
   item(): TaskItem {
-    return assertPresent(this.facts.item, "the item of a task that is worked on");
+    return assertPresent(this.facts.item, "the assignment of an active task");
   }
 
   requireContainer(): string {
-    return assertPresent(this.containerId, "the container of a task that has one");
+    return assertPresent(this.containerId, "the task's container ID");
   }
 
   succeeded(): void {
@@ -114,39 +114,39 @@ export class TaskRecord {
   async #look(engine: Engine, log: Log): Promise<void> {
     const id = this.containerId;
     const status = id === undefined ? undefined : await this.#inspect(id, engine, log);
-    if (this.containerId !== id) return; // There is a new container, which its creator inspects.
+    if (this.containerId !== id) return; // The container has been replaced, and the new container is inspected separately.
     if (status === undefined) this.containerId = undefined;
     const { container: _, ...rest } = this.facts;
     this.facts = status === undefined ? rest : { ...rest, container: status };
   }
 
   /**
-   * Some containers are in the engine's list, but cannot be inspected. After a power loss the engine may be unable to
-   * describe one: if it does not run, it has ended. And for a busy one, whose volume's server is dead, no question is
-   * answered.
+   * Handles containers that the engine lists but cannot inspect. After a power loss, such a container is treated as
+   * exited unless it is running. A container that is blocked, for example on a dead volume server, makes the request
+   * time out.
    */
   async #inspect(id: string, engine: Engine, log: Log): Promise<ContainerStatus | undefined> {
     try {
       return await engine.inspect(id);
     } catch (error) {
-      // Throws again if the engine itself is away.
+      // Also throws if the engine itself is unavailable.
       const listed = (await engine.list(label.managed)).find((one) => one.id === id);
-      // A container that was connected later is not in that list, and must not lose its addresses for that.
+      // A container attached with `docker network connect` is not in that list, and must keep its addresses.
       if (this.facts.item !== undefined && getConnectedContainerId(this.facts.item.spec) === id)
         return this.facts.container ?? statusOf({ id, labels: {}, state: "created", health: "none" });
       if (listed === undefined) return undefined;
       const reason = getErrorMessage(error);
       const isBusy = isEngineError(error, "away");
       if (listed.state !== "running" && !isBusy) return { ...statusOf(listed), state: "exited", error: reason };
-      log("warn", "the engine does not say how a container is", { task: this.id, state: listed.state, reason });
+      log("warn", "failed to inspect container", { task: this.id, state: listed.state, reason });
       const { container } = this.facts;
-      // If the container has ended, the exit code is reported once it can be inspected.
+      // If the container has exited, the exit code is reported once it can be inspected.
       return container?.state === "running" ? container : { ...statusOf(listed), error: reason };
     }
   }
 }
 
-/** A container's status as far as the engine's list tells it, which is not much. */
+/** Builds a minimal container status from an entry in the engine's list. */
 export function statusOf(listed: ContainerListing): ContainerStatus {
   return {
     ...listed,
@@ -160,5 +160,5 @@ export function statusOf(listed: ContainerListing): ContainerStatus {
   };
 }
 
-/** The limit of setTimeout. For a longer wait no timer is set, because something else will happen first. */
+/** The maximum delay of setTimeout. Longer waits set no timer, because another event will come first. */
 const timerMaxMs = 2 ** 31;

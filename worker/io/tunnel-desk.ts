@@ -5,12 +5,12 @@ import { Tunnel } from "../../base/io/tunnel.ts";
 import { dispatcher } from "../../proto/rpc.ts";
 import type { LeaderListener } from "./leader-stream.ts";
 
-/** Connects managers to this node's engine, when the leader asks for it. */
+/** Opens tunnels from managers to this node's engine at the leader's request. */
 export class TunnelDesk implements Pick<LeaderListener, "onTunnelRequest"> {
   readonly #engineSocket: string;
   readonly #signal: AbortSignal;
 
-  /** The signal ends all connections. */
+  /** The signal closes all tunnels. */
   constructor(engineSocket: string, signal: AbortSignal) {
     this.#engineSocket = engineSocket;
     this.#signal = signal;
@@ -22,18 +22,18 @@ export class TunnelDesk implements Pick<LeaderListener, "onTunnelRequest"> {
       try {
         return new Tunnel(client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize), { first });
       } catch {
-        return undefined; // The session has ended meanwhile, and its client is closed.
+        return undefined; // The session has already ended, and its client is closed.
       }
     };
     const engine = addAbortSignal(this.#signal, connect({ path: this.#engineSocket, allowHalfOpen: true }));
     const refuse = ({ message }: Error): void => {
-      answer({ id, error: message })?.on("error", () => undefined); // The leader has got the error, or is gone.
+      answer({ id, error: message })?.on("error", () => undefined); // Either the leader has received the error, or it is unreachable.
     };
     engine.once("error", refuse);
     engine.once("connect", () => {
       engine.off("error", refuse);
       const tunnel = answer({ id });
-      // If one side breaks, the pipeline closes the other, and the client of the connection sees the error.
+      // If one side fails, the pipeline closes the other, and the API client sees the error.
       if (tunnel !== undefined) pipeline(engine, tunnel, engine, () => undefined);
       else engine.destroy();
     });

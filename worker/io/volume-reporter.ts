@@ -19,20 +19,20 @@ interface VolumeReporterOptions {
 }
 
 const retryMs = 1_000;
-/** The time for measuring all volumes of one request. */
+/** The timeout for measuring all volumes in one request. */
 const measureMs = 8_000;
 
 /**
  * Responds to the leader's requests about volumes. `volumes` is a long poll: the reply is sent as soon as the inventory
- * differs from the version in the request, so an idle node sends nothing. Starts to watch the engine with the first request.
+ * differs from the version in the request, so an idle node sends nothing. The first request starts watching the engine.
  */
 export class VolumeReporter {
   readonly topics: Topics = {
     volumes: (version) => this.#poll(version),
-    "volume-usage": (request) => this.#measure(request as UsageRequest), // The leader has written it.
+    "volume-usage": (request) => this.#measure(request as UsageRequest), // The cast is safe because the leader serialized the same type.
   };
   readonly #options: VolumeReporterOptions;
-  /** Undefined while the engine is unavailable, because it may return with other volumes. */
+  /** Undefined while the engine is unavailable, because it may come back with different volumes. */
   #inventory: VolumeInventory | undefined;
   #version = 0;
   #changed = Promise.withResolvers<void>();
@@ -46,10 +46,10 @@ export class VolumeReporter {
   async #poll(known: unknown): Promise<{ version: number; inventory: VolumeInventory }> {
     this.#watching ??= this.#watch();
     const poll = ++this.#polls;
-    this.#announce(); // Ends the poll of an earlier session.
+    this.#announce(); // Ends any poll from an earlier session.
     while (this.#inventory === undefined || known === this.#version) {
       await this.#changed.promise;
-      if (poll !== this.#polls) throw new Error("a newer request has replaced this request");
+      if (poll !== this.#polls) throw new Error("superseded by a newer request");
     }
     return { version: this.#version, inventory: this.#inventory };
   }
@@ -94,7 +94,7 @@ export class VolumeReporter {
     const signal = AbortSignal.any([this.#options.signal, AbortSignal.timeout(measureMs)]);
     const usage: VolumeUsage[] = [];
     const pending = names.values();
-    // Several at a time, so that one huge volume does not take the time of all others.
+    // Measures several volumes in parallel, so that one huge volume does not use up the whole timeout.
     const measureNext = async (): Promise<void> => {
       for (const name of pending) {
         const bytes = signal.aborted ? undefined : await engine.volumeStore.measure(name, signal);

@@ -9,7 +9,7 @@ import { RecordingPath } from "./recording-path.ts";
 import type { Worker } from "./worker.ts";
 import { until, World } from "./world.ts";
 
-/* Tests volumes that exist with other options than a task asks for. */
+/* Tests volumes that already exist with different options than a task requests. */
 
 let engine: MemoryEngine;
 let world: World;
@@ -34,7 +34,7 @@ function mounting(id: string, Options?: Record<string, string>, more: Partial<Ta
 
 const optionsNow = async () => (await engine.volume("data"))?.options;
 
-test("a server that has moved counts when the old task has stopped, whose container held the volume", async () => {
+test("applies a new server address after the old task has released the volume", async () => {
   world.leader.assign(mounting("t1", nfs("192.0.2.7")));
   await world.untilState("t1", "running");
   world.leader.change([mounting("t2", nfs("192.0.2.8"), { desiredState: "ready" })]);
@@ -48,7 +48,7 @@ test("a server that has moved counts when the old task has stopped, whose contai
   expect(await optionsNow()).toEqual(nfs("192.0.2.8"));
 });
 
-test("a worker that restarts meanwhile goes on with that", async () => {
+test("continues recreating the volume after a worker restart", async () => {
   world.leader.assign(mounting("t1", nfs("192.0.2.7")));
   await world.untilState("t1", "running");
   const next = mounting("t2", nfs("192.0.2.8"), { desiredState: "ready" });
@@ -63,7 +63,7 @@ test("a worker that restarts meanwhile goes on with that", async () => {
   expect(await optionsNow()).toEqual(nfs("192.0.2.8"));
 });
 
-test("a volume that nobody has any more is made anew; a plain mount takes what there is", async () => {
+test("recreates an unused volume, and reuses it for a mount without options", async () => {
   world.leader.assign(mounting("t1", nfs("192.0.2.7")));
   await world.untilState("t1", "running");
   world.leader.assign();
@@ -78,23 +78,23 @@ test("a volume that nobody has any more is made anew; a plain mount takes what t
   expect(await optionsNow()).toEqual(nfs("192.0.2.8"));
 });
 
-test("while others have it, it stays, and the task says what to do", async () => {
+test("keeps a volume that other containers use, and reports the fix in the task's error", async () => {
   world.leader.assign(mounting("t1", nfs("192.0.2.7")));
   await world.untilState("t1", "running");
   world.leader.change([mounting("t2", nfs("192.0.2.8"), { slot: 2, desiredState: "ready" })]);
   await world.untilState("t2", "rejected");
   expect(world.leader.lastOf("t2")?.error).toBe(
-    "volume data on node alpha has driver local, device=:/data, o=addr=192.0.2.7, type=nfs; the service asks for " +
+    "volume data on node alpha has driver local, device=:/data, o=addr=192.0.2.7, type=nfs, but the service requests " +
       "device=:/data, o=addr=192.0.2.8, type=nfs. It cannot change while containers have it (web.1.t1): remove them " +
-      "first, or give the service's volume another name",
+      "first, or use a different volume name in the service",
   );
-  // With the update order start-first, the old task of the same slot goes on as well.
+  // With the start-first update order, the old task in the same slot also keeps running.
   world.leader.change([mounting("t3", nfs("192.0.2.8"))]);
   await world.untilState("t3", "rejected");
   expect(world.leader.lastOf("t1")?.state).toBe("running");
 });
 
-test("a volume that may hold data is never made anew", async () => {
+test("never recreates a volume that may hold data", async () => {
   world.leader.assign(mounting("t1"));
   await world.untilState("t1", "running");
   world.leader.assign();
@@ -102,14 +102,14 @@ test("a volume that may hold data is never made anew", async () => {
   world.leader.assign(mounting("t2", nfs("192.0.2.8")));
   await world.untilState("t2", "rejected");
   expect(world.leader.lastOf("t2")?.error).toBe(
-    "volume data on node alpha has driver local, no options; the service asks for device=:/data, o=addr=192.0.2.8, " +
-      "type=nfs. It may hold data, so it stays as it is: give the service's volume another name, or remove this one with \"docker " +
+    "volume data on node alpha has driver local, no options, but the service requests device=:/data, o=addr=192.0.2.8, " +
+      'type=nfs. The volume may hold data, so it was not recreated: use a different volume name in the service, or remove this one with "docker ' +
       'volume rm data" on that node when nobody needs its data',
   );
   expect(await optionsNow()).toEqual({});
 });
 
-test("a volume is not removed while anything is mounted there, whoever has left it", async () => {
+test("does not remove a volume while its directory is still a mount point", async () => {
   world.leader.assign(mounting("t1", nfs("192.0.2.7")));
   await world.untilState("t1", "running");
   world.leader.assign();
@@ -131,7 +131,7 @@ test("rejects a task, and creates no volume, when the task was placed for anothe
   await world.untilState("t2", "running");
 });
 
-test("rejects a task while a container of the host's previous node id runs on its volume", async () => {
+test("rejects a task while a container from the host's previous node ID is using its volume", async () => {
   const volumeStoreId = await engine.volumeStore.id();
   world.leader.assign(mounting("t1", undefined, { volumeStoreId }));
   await world.untilState("t1", "running");

@@ -17,12 +17,12 @@ interface Need {
   readonly assignments: Assignments;
 }
 
-/** The volume can get its new options only when the previous task, which still runs and uses it, has stopped. */
+/** The volume cannot get its new options until the previous task, which still uses it, has stopped. */
 export class VolumeAwaited extends Error {
   override readonly name = "VolumeAwaited";
 }
 
-/** Makes sure that volumes have the options that tasks ask for, and that no data is lost over it. */
+/** Ensures that volumes have the options that tasks request, without losing data. */
 export class Volumes {
   readonly #engine: Engine;
   readonly #log: Log;
@@ -33,9 +33,9 @@ export class Volumes {
   }
 
   /**
-   * To be called before the task's container is created. Removes volumes that have other options and hold no data, so
-   * that the engine creates them again as requested. Throws PRECONDITION if a volume has to stay, VolumeAwaited if it
-   * can be removed once the previous task has stopped.
+   * Call this before creating the task's container. Removes volumes that have different options and hold no data, so
+   * that the engine recreates them as requested. Throws PRECONDITION if a volume must be kept, and VolumeInUseError if
+   * it can be removed once the previous task has stopped.
    */
   async renew({ plan, task, hostname, assignments }: Need): Promise<void> {
     if (task.volumeStoreId !== undefined) await this.#checkStore({ plan, task, hostname });
@@ -44,8 +44,9 @@ export class Volumes {
       const asked = askedOf(mount);
       const found = asked === undefined ? undefined : await this.#engine.volume(name);
       if (asked === undefined || found === undefined || suits(found, asked)) continue;
-      const differs = `volume ${name} on node ${hostname} has ${volumeText(found)}; the service asks for ${volumeText(asked)}`;
-      if (!isPointer(found)) throw refusal(`${differs}. It may hold data, so it stays as it is: ${remedy(name)}`);
+      const differs = `volume ${name} on node ${hostname} has ${volumeText(found)}, but the service requests ${volumeText(asked)}`;
+      if (!isPointer(found))
+        throw refusal(`${differs}. The volume may hold data, so it was not recreated: ${remedy(name)}`);
       const users = found.users.filter((user) => !isOver(user, assignments));
       if (users.length > 0 && task.desiredState === "ready" && users.every((user) => isBefore(user, plan))) {
         throw new VolumeAwaited(differs);
@@ -53,20 +54,23 @@ export class Volumes {
       if (users.length > 0) {
         const names = users.map((user) => user.name).join(", ");
         throw refusal(
-          `${differs}. It cannot change while containers have it (${names}): remove them first, or ${other}`,
+          `${differs}. The volume cannot be recreated while containers use it (${names}): remove them first, or ${other}`,
         );
       }
       await this.#remove(name, found);
-      this.#log("info", "a volume is made anew, with other options", { volume: name, reason: differs });
+      this.#log("info", "recreating volume with different options", { volume: name, reason: differs });
     }
   }
 
-  /** For a task that follows its data. Throws PRECONDITION if the task would start without the data, or corrupt it. */
+  /**
+   * Checks a task that is pinned to its volume data. Throws PRECONDITION if the task would start without the data, or
+   * corrupt it.
+   */
   async #checkStore({ plan, task, hostname }: Omit<Need, "assignments">): Promise<void> {
     if (task.volumeStoreId !== (await this.#engine.volumeStore.id())) {
-      throw refusal(`node ${hostname} has another Docker data directory than the one with the task's volume data`);
+      throw refusal(`the Docker data directory on node ${hostname} is not the one that holds the task's volume data`);
     }
-    // A host that lost its state and joined again still runs the containers of its previous node id.
+    // A host that lost its state and rejoined still runs the containers of its previous node ID.
     const isLeftOver = ({ state, labels }: VolumeUser): boolean =>
       state === "running" &&
       label.managed in labels &&
@@ -75,7 +79,7 @@ export class Volumes {
     for (const name of getNodeVolumeSources(plan.spec)) {
       const user = (await this.#engine.volume(name))?.users.find(isLeftOver);
       if (user === undefined) continue;
-      const cause = `volume ${name} on node ${hostname} is still used by a task of the host's previous node id`;
+      const cause = `volume ${name} on node ${hostname} is still used by a task from the host's previous node ID`;
       throw refusal(`${cause}: run "docker stop ${user.name}" on that node`);
     }
   }
@@ -83,22 +87,22 @@ export class Volumes {
   async #remove(name: string, { users, folder }: EngineVolume): Promise<void> {
     // These containers will not run again, and were kept only for their logs.
     for (const { id } of users) await this.#engine.remove(id);
-    // The engine deletes everything in the folder. After a restart it may not know that a server's files are still
-    // mounted there, and would delete those.
+    // The engine deletes everything in the directory. After a restart it may have lost track of a remote mount there,
+    // and would delete the server's files.
     if (await isMounted(folder)) {
-      throw new EngineError("conflict", `volume ${name} cannot change: something is still mounted on ${folder}`);
+      throw new EngineError("conflict", `failed to recreate volume ${name}: ${folder} is still a mount point`);
     }
     await this.#engine.removeVolume(name);
   }
 }
 
-const other = "give the service's volume another name";
+const other = "use a different volume name in the service";
 
 function remedy(name: string): string {
-  return `${other}, or remove this one with "docker volume rm ${name}" on that node when nobody needs its data`;
+  return `${other}, or run "docker volume rm ${name}" on that node if the data is no longer needed`;
 }
 
-/** Whether the container will never run again: it has ended, or its task was given up before the start. */
+/** Whether the container will never run again, because it has exited or its task was canceled before the start. */
 function isOver({ state, labels }: VolumeUser, assignments: Assignments): boolean {
   if (state === "running" || !(label.managed in labels) || !(label.taskId in labels)) return false;
   const item = assignments.get(`task/${labels[label.taskId]}`);
@@ -106,13 +110,16 @@ function isOver({ state, labels }: VolumeUser, assignments: Assignments): boolea
   return state === "exited" || !isWanted;
 }
 
-/** Whether the container is of the task that the planned one replaces: same service, same slot or node. */
+/**
+ * Whether the container belongs to the task that the planned task replaces: the same service, and the same slot or
+ * node.
+ */
 function isBefore({ labels }: VolumeUser, plan: ContainerPlan): boolean {
   const isOfService = labels[label.serviceId] === plan.labels[label.serviceId];
   return isOfService && placeIn(labels[label.taskName]) === placeIn(plan.labels[label.taskName]);
 }
 
-/** "web.1" of "web.1.id". */
+/** Strips the task ID from a task name: "web.1.id" becomes "web.1". */
 function placeIn(taskName = ""): string {
   return taskName.slice(0, taskName.lastIndexOf("."));
 }

@@ -11,7 +11,7 @@ let engine: MemoryEngine;
 let stop: AbortController;
 let ended: Promise<void>;
 let told: string[];
-/** Time during which the machine slept: the clock went on, but no timer ran. */
+/** How long the host was suspended. The clock advanced during that time, but no timers ran. */
 let sleptMs: number;
 
 beforeEach(async () => {
@@ -26,7 +26,7 @@ beforeEach(async () => {
     recordOf: (id: TaskId) => new TaskRecord(id, engine, () => undefined),
     look: ({ id }: TaskRecord) => {
       told.push(`looks at ${id}`);
-      return new Promise<void>(() => undefined); // Busy containers do not answer.
+      return new Promise<void>(() => undefined); // Busy containers do not respond.
     },
     onSynced: () => told.push("synced"),
     onLost: (reason: string) => told.push(`lost: ${reason}`),
@@ -50,14 +50,14 @@ async function pass(seconds: number): Promise<readonly string[]> {
   return [...new Set(told)];
 }
 
-test("an engine that is restarted is looked at again, and was never lost", async () => {
+test("resyncs after an engine restart without reporting the engine as lost", async () => {
   engine.setAway(true);
   expect(await pass(14)).toEqual([]);
   engine.setAway(false);
   expect(await pass(2)).toEqual(["synced"]);
 });
 
-test("an engine that hangs is lost after a while, although its events stay open", async () => {
+test("reports a hanging engine as lost, even though its event stream stays open", async () => {
   engine.hangs = true;
   expect(await pass(19)).toEqual([]);
   expect(await pass(3)).toEqual(["lost: the engine is unavailable"]);
@@ -65,7 +65,7 @@ test("an engine that hangs is lost after a while, although its events stay open"
   expect(await pass(2)).toEqual(["synced"]);
 });
 
-test("a node that slept has not lost its engine", async () => {
+test("does not report the engine as lost after the host was suspended", async () => {
   engine.hangs = true;
   sleptMs = 60_000;
   expect(await pass(5.5)).toEqual([]);
@@ -73,7 +73,7 @@ test("a node that slept has not lost its engine", async () => {
   expect(await pass(2)).toEqual(["synced"]);
 });
 
-test("a container that is looked at for long holds up no other's news", async () => {
+test("handles other containers' events while one inspection is slow", async () => {
   engine.images.add("busybox:latest");
   for (const task of [aTask("t1"), aTask("t2")]) {
     const labels = containerLabels(task, asId("node1"));
@@ -84,7 +84,7 @@ test("a container that is looked at for long holds up no other's news", async ()
   expect(told).toEqual(["synced", "looks at t1", "looks at t2"]);
 });
 
-test("a task's container is watched, although its service or its image labels it as started by hand", async () => {
+test("watches a task's container even if it inherits the standalone label from its service or image", async () => {
   engine.images.add("busybox:latest");
   const task = aTask("t1");
   const labels = { "skein.attachment": "other", ...containerLabels(task, asId("node1")) };
@@ -94,7 +94,7 @@ test("a task's container is watched, although its service or its image labels it
   expect(told).toEqual(["synced", "looks at t1"]);
 });
 
-test("a calm node checks its containers once a minute, and soon after an event", async () => {
+test("checks containers once a minute when idle, and sooner after an event", async () => {
   const checksIn = async (seconds: number) => {
     await pass(seconds);
     return told.filter((word) => word === "synced").length;

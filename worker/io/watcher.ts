@@ -16,20 +16,20 @@ import type { Log } from "./log.ts";
 import { Slots } from "./slots.ts";
 import { statusOf, type TaskRecord } from "./task-record.ts";
 
-/** The worker's tasks, and the callbacks for what the watcher finds out. */
+/** The worker's task records, and the callbacks for the watcher's findings. */
 interface Watched {
   records(): Iterable<TaskRecord>;
-  /** The task's record; undefined for an unknown task. */
+  /** Returns the task's record, or undefined for an unknown task. */
   known(id: TaskId): TaskRecord | undefined;
   /**
-   * Like `known`. But once a leader has sent the complete assignments, an unknown task gets a record, too, by which its
-   * container is removed.
+   * Returns the task's record. Once a leader has sent the complete assignments, creates a record for an unknown task,
+   * so that its container is removed.
    */
   recordOf(id: TaskId): TaskRecord | undefined;
   look(record: TaskRecord): Promise<void>;
-  /** All containers have been checked. */
+  /** Called when all containers have been checked. */
   onSynced(): void;
-  /** The engine has not answered for long. Called again and again until `onSynced`. */
+  /** Called repeatedly while the engine has been unavailable for a long time, until `onSynced`. */
   onLost(reason: string): void;
 }
 
@@ -43,31 +43,32 @@ export interface WatcherOptions {
   readonly signal: AbortSignal;
 }
 
-/** How often all containers are checked, because events of the engine may be missed without notice. */
+/** How often all containers are checked, because engine events can be dropped silently. */
 const relistMs = 15_000;
-/** Engines lose events in bursts. After this many checks without any event, only every `every`th one is made. */
+/**
+ * Engines drop events during bursts, so an idle node checks less often. After `after` checks without an event, only one
+ * in `every` checks runs.
+ */
 const calm = { after: 2, every: 4 } as const;
 const retryMs = { first: 100, max: 2_000 } as const;
-/** How often the engine is pinged, because one that hangs keeps its event stream open. */
+/** How often the engine is pinged, because a hanging engine keeps its event stream open. */
 const pulseMs = 5_000;
 /**
- * A node without its engine for this long is lost: its containers may be dead, and new tasks would wait in vain.
- * Restarting an engine takes only a few seconds, and must not count as a loss.
+ * The node is reported as down after its engine has been unavailable for this long, because its containers may be dead
+ * and new tasks could not start. An engine restart takes only a few seconds, and must not trigger this.
  */
 const lostMs = 20_000;
 
-/**
- * Finds out what happens to the containers of tasks: from the engine's events, and by checking all of them regularly.
- */
+/** Tracks the state of task containers through engine events and periodic full checks. */
 export class Watcher {
   readonly #options: WatcherOptions;
   readonly #sync = new CoalescedJob(() => this.#lookAtAll());
-  /** For inspections of containers. One that hangs does not hold up the others for long. */
+  /** Limits concurrent container inspections. A hanging inspection does not block the others for long. */
   readonly #looks = new Slots(limits.workerParallelMax);
   /** Consecutive failures. */
   #failures = 0;
   #answeredAt: number;
-  /** How many checks have been due since the last event. */
+  /** The number of checks that have been due since the last event. */
   #quietChecks = 0;
 
   constructor(options: WatcherOptions) {
@@ -75,7 +76,7 @@ export class Watcher {
     this.#answeredAt = options.clock.monotonic();
   }
 
-  /** Watches until the signal. If the engine goes away, waits until it is back. */
+  /** Watches until the signal aborts. Reconnects whenever the engine becomes unavailable. */
   async run(): Promise<void> {
     const { signal, random } = this.#options;
     while (!signal.aborted) {
@@ -94,7 +95,7 @@ export class Watcher {
     }
   }
 
-  /** Whether the engine has not answered since its last failure. */
+  /** Whether the engine has not responded since its last failure. */
   get isWaiting(): boolean {
     return this.#failures > 0;
   }
@@ -105,7 +106,7 @@ export class Watcher {
   }
 
   async #watch(signal: AbortSignal): Promise<void> {
-    // The event stream is opened before the check, so that a change in between is seen twice rather than never.
+    // The event stream is opened before the check, so that a change in between is seen twice instead of being missed.
     const events = await this.#options.engine.events(label.managed, signal);
     await this.sync();
     this.#answered();
@@ -122,8 +123,8 @@ export class Watcher {
     const reason = getErrorMessage(error);
     const isAway = isEngineError(error, "away");
     if (this.#failures === 0)
-      log("warn", isAway ? "the engine is away" : "the engine answers what we do not understand", { reason });
-    // Not at the first failure: perhaps this machine has only slept.
+      log("warn", isAway ? "Docker Engine is unavailable" : "unexpected response from Docker Engine", { reason });
+    // The first failure is not enough, because the host may only have been suspended.
     else if (clock.monotonic() - this.#answeredAt >= lostMs) watched.onLost(reason);
   }
 
@@ -140,7 +141,7 @@ export class Watcher {
     const read = async (): Promise<void> => {
       for await (const { containerId, action, labels } of events) {
         this.#quietChecks = 0;
-        // A container that is gone needs nobody any more.
+        // A destroyed container needs no new record.
         const record = this.#recordFor(labels, action === "destroy");
         if (record === undefined || (record.containerId ?? containerId) !== containerId) continue;
         if (record.isExpected(action)) continue;
@@ -171,8 +172,7 @@ export class Watcher {
       seen.add(record);
       const { container } = record.facts;
       record.containerId ??= listed.id;
-      // For a container that was not started yet, the list says all there is to know. And while a start hangs,
-      // `inspect` gets no answer.
+      // The list entry fully describes a container that has not been started, and `inspect` blocks while a start hangs.
       if (container === undefined && listed.state === "created") record.learn({ container: statusOf(listed) });
       else if (!isSettled(container, listed)) changed.add(record);
     }

@@ -2,8 +2,8 @@ import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
 
 /**
- * A proxy in front of a manager, for tests. It can go dead as after a power cut: no reset and no answer, but
- * connections are still accepted.
+ * A TCP proxy in front of a manager. It can simulate a power cut by dropping all data without a reset, while still
+ * accepting connections.
  */
 export class Wire {
   /** The number of connections that were forwarded. */
@@ -12,7 +12,7 @@ export class Wire {
   readonly #sockets = new Set<Socket>();
   #isDead = false;
 
-  /** Forwards to that "host:port"; without it the proxy is dead from the start. */
+  /** Forwards to the given "host:port". Without an address, the proxy drops all data from the start. */
   static async open(to?: string): Promise<Wire> {
     const wire = new Wire(to);
     wire.#server.listen(0, "127.0.0.1");
@@ -27,11 +27,11 @@ export class Wire {
 
   get address(): string {
     const address = this.#server.address();
-    if (address === null || typeof address === "string") throw new Error("a TCP server has a port");
+    if (address === null || typeof address === "string") throw new Error("expected a TCP address");
     return `127.0.0.1:${address.port}`;
   }
 
-  /** From now on no data passes, and neither side is told. */
+  /** Silently drops all data from now on. */
   vanish(): void {
     this.#isDead = true;
   }

@@ -10,7 +10,10 @@ import type { FakeLeader } from "./fake-leader.ts";
 import type { Worker } from "./worker.ts";
 import { until, World } from "./world.ts";
 
-/* A worker on the real engine that SKEIN_ENGINE_SOCKET names (image SKEIN_ENGINE_IMAGE, by default busybox:latest). */
+/*
+ * Runs a worker against the real engine at SKEIN_ENGINE_SOCKET, with the image SKEIN_ENGINE_IMAGE (default
+ * busybox:latest).
+ */
 
 const socketPath = assertPresent(
   process.env["SKEIN_ENGINE_SOCKET"],
@@ -40,7 +43,7 @@ function task(id: string, slot: number, container: Partial<ContainerSpec> = slee
   return taskWith(id, { Image: image, ...container }, slot);
 }
 
-test("ten tasks run, restart with the agent untouched, and go when they are to go", async () => {
+test("runs ten tasks, keeps them across an agent restart, and removes them on request", async () => {
   const tasks = Array.from({ length: 10 }, (_, index) => task(`ten${index}`, index + 1));
   leader.change(tasks);
   await Promise.all(tasks.map(({ id }) => world.untilState(id, "running")));
@@ -64,7 +67,7 @@ async function pidsOf(tasks: readonly TaskItem[]): Promise<readonly (number | un
   return await Promise.all(tasks.map(async ({ slot, id }) => (await engine.inspect(`web.${slot}.${id}`))?.pid));
 }
 
-test("exit codes", async () => {
+test("reports exit codes", async () => {
   leader.change([
     task("e0", 1, { Command: ["/bin/sh", "-c", "exit 0"] }),
     task("e5", 2, { Command: ["/bin/sh", "-c", "exit 5"] }),
@@ -74,7 +77,7 @@ test("exit codes", async () => {
   expect(leader.lastOf("e5")).toMatchObject({ error: "task: non-zero exit (5)", exitCode: 5 });
 });
 
-test("what the engine cannot do is said in its words", async () => {
+test("reports the engine's own error message", async () => {
   const bind = { Mounts: [{ Type: "bind", Source: "/absent/folder", Target: "/data" }] } as const;
   leader.change([
     task("noprogram", 1, { Command: ["/absent"] }),
@@ -91,7 +94,7 @@ test("what the engine cannot do is said in its words", async () => {
   expect(leader.lastOf("noimage")?.error).toMatch(/^No such image: absent.invalid\/x:1/);
 });
 
-test("running means healthy", async () => {
+test("reports a task as running only when it is healthy", async () => {
   const check = { Test: ["CMD-SHELL", "test -e /well"], Interval: 200_000_000, Retries: 50 };
   const slow = { Command: ["/bin/sh", "-c", "sleep 0.5; touch /well; exec sleep 1000"], Init: true };
   const sick = { Test: ["CMD-SHELL", "false"], Interval: 100_000_000, Retries: 1 };
@@ -102,7 +105,7 @@ test("running means healthy", async () => {
   expect(leader.lastOf("sick")?.error).toBe("task: non-zero exit (143): dockerexec: unhealthy container");
 });
 
-test("what does not want to go is killed after its grace", async () => {
+test("kills a container that ignores the stop signal after its grace period", async () => {
   const stubborn = {
     Command: ["/bin/sh", "-c", "trap '' TERM; while :; do sleep 0.1; done"],
     StopGracePeriod: 300_000_000,
@@ -114,7 +117,7 @@ test("what does not want to go is killed after its grace", async () => {
   expect(leader.lastOf("stubborn")?.exitCode).toBe(137);
 });
 
-test("secrets are readable inside, and logs come out", async () => {
+test("mounts readable secrets, and streams logs", async () => {
   const file = { Name: "key", UID: "0", GID: "0", Mode: 0o444 };
   const reader = {
     Command: ["/bin/sh", "-c", "cat /run/secrets/key /etc/app.conf; echo; exec sleep 1000"],
@@ -138,7 +141,7 @@ test("secrets are readable inside, and logs come out", async () => {
   leader.send({ logCancel: { id: "l1" } });
 });
 
-test("labels, owners and modes come to the container; secrets, and configs that speak of them, lie in memory only", async () => {
+test("applies labels, owners and modes, and keeps secrets and configs that include them in memory only", async () => {
   const look =
     "stat -c '%u:%g %a %n' $FILES; stat -f -c %T /run/secrets/key /etc/app; cat /etc/app; echo; exec sleep 1000";
   const secret = { Name: "key", UID: "1000", GID: "100", Mode: 0o400 };

@@ -25,7 +25,7 @@ beforeEach(async () => {
 
 afterEach(() => world.close());
 
-test("what is assigned runs, and the leader hears of it", async () => {
+test("runs assigned tasks and reports them to the leader", async () => {
   world.leader.assign(aTask("t1"), taskWith("t2", { Env: ["SLOT={{.Task.Slot}}"] }));
   await world.start();
   await world.untilState("t1", "running");
@@ -52,7 +52,7 @@ test("what is assigned runs, and the leader hears of it", async () => {
   expect(order).not.toContain(-1);
 });
 
-test("Docker's socket is ours in a container that has it mounted, unless it wants the engine's own", async () => {
+test("replaces a mounted Docker socket with Skein's, unless the task opts out", async () => {
   const bind = (Source: string) => ({ Type: "bind", Source, Target: Source }) as const;
   const Mounts = ["/var/run/docker.sock", "/run/docker.sock", "/var/run"].map(bind);
   const Labels = { "skein.docker-socket": "engine" };
@@ -69,7 +69,7 @@ test("Docker's socket is ours in a container that has it mounted, unless it want
   expect(mounted("web.1.t2")).toEqual(Mounts);
 });
 
-test("a task that is to go leaves the data path first, is asked, and is removed with its row", async () => {
+test("removes a task from the data plane before signaling it, and removes its container when it is unassigned", async () => {
   world.leader.assign(aTask("t1"));
   await world.start();
   await world.untilState("t1", "running");
@@ -82,7 +82,7 @@ test("a task that is to go leaves the data path first, is asked, and is removed 
   await until("the container is gone", () => engine.containers.size === 0);
 });
 
-test("a container is inspected when it has started and when it has ended, and images are asked for once", async () => {
+test("inspects a container only on start and exit, and looks up its image once", async () => {
   const [inspect, imageId] = [vi.spyOn(engine, "inspect"), vi.spyOn(engine, "imageId")];
   world.leader.assign(aTask("t1"), aTask("t2", { slot: 2 }));
   await world.start();
@@ -97,7 +97,7 @@ test("a container is inspected when it has started and when it has ended, and im
   expect(inspect).toHaveBeenCalledTimes(4);
 });
 
-test.each([-3_600_000, 3_600_000])("a clock set by %i ms changes nothing about a task's time to stop", async (ms) => {
+test.each([-3_600_000, 3_600_000])("keeps the stop grace period when the clock is changed by %i ms", async (ms) => {
   const stubborn = taskWith("t1", { Command: ["stubborn"] });
   world.leader.assign(stubborn, aTask("t2", { slot: 2 }));
   await world.start();
@@ -115,7 +115,7 @@ test.each([-3_600_000, 3_600_000])("a clock set by %i ms changes nothing about a
   await world.untilState("t1", "shutdown");
 });
 
-test("a task waits, prepared, until it is to run", async () => {
+test("keeps a prepared task ready until it is told to run", async () => {
   world.leader.assign(aTask("t1", { desiredState: "ready" }));
   await world.start();
   await world.untilState("t1", "ready");
@@ -124,7 +124,7 @@ test("a task waits, prepared, until it is to run", async () => {
   await world.untilState("t1", "running");
 });
 
-test("beside the one that runs, the next is prepared with the image that it names: pulled, made, not started", async () => {
+test("pulls the image and creates the container of a replacement task while the old task is running", async () => {
   const digest = "busybox:latest@sha256:b";
   engine.registry.add(digest);
   world.leader.assign(aTask("t1"));
@@ -149,7 +149,7 @@ describe("a task that publishes a port", () => {
 
   beforeEach(async () => {
     world.processes = join(world.stateDir, "proc");
-    // The pid that the engine in memory gives its first container.
+    // The PID that the in-memory engine assigns to its first container.
     sockets = join(world.processes, "1001/net");
     await mkdir(sockets, { recursive: true });
     await writeFile(join(sockets, "tcp"), "");
@@ -158,7 +158,7 @@ describe("a task that publishes a port", () => {
     await until("it has started", () => engine.calls.includes("start web.1.t1"));
   });
 
-  test("runs when it listens there", async () => {
+  test("is reported as running once it listens on the port", async () => {
     world.leader.change([aTask("t2", { slot: 2 })]);
     await world.untilState("t2", "running");
     await world.untilState("t1", "starting");
@@ -171,28 +171,28 @@ describe("a task that publishes a port", () => {
     expect(world.leader.lastOf("t1")?.state).toBe("starting");
   });
 
-  test("runs after a while if it never listens", async () => {
+  test("is reported as running after a timeout if it never listens", async () => {
     await world.untilState("t1", "starting");
     world.clock.passedMs = listenMs;
     await world.untilState("t1", "running");
   });
 
-  test("has failed if it ends before, without having run", async () => {
+  test("fails without reaching the running state if it exits before listening", async () => {
     await world.untilState("t1", "starting");
-    await rm(sockets, { recursive: true }); // The kernel forgets the process before the engine says so.
+    await rm(sockets, { recursive: true }); // The process disappears from /proc before the engine reports the exit.
     engine.exit("web.1.t1", 3);
     await world.untilState("t1", "failed");
     expect(world.leader.statesOf("t1")).not.toContain("running");
   });
 
-  test("is stopped at once when it is to go", async () => {
+  test("is stopped immediately when it is shut down before listening", async () => {
     world.leader.change([aTask("t1", { ports, desiredState: "shutdown" })]);
     await world.untilState("t1", "shutdown");
     expect(world.leader.statesOf("t1")).not.toContain("running");
   });
 });
 
-test("an exit is reported; the dead task is not started again", async () => {
+test("reports an exit, and does not restart the task", async () => {
   world.leader.assign(aTask("t1"));
   await world.start();
   await world.untilState("t1", "running");
@@ -202,7 +202,7 @@ test("an exit is reported; the dead task is not started again", async () => {
   expect(engine.calls.filter((call) => call.startsWith("start"))).toEqual(["start web.1.t1"]);
 });
 
-test("running means healthy, and unhealthy means failed", async () => {
+test("reports a healthy task as running, and an unhealthy task as failed", async () => {
   world.leader.assign(taskWith("t1", { Healthcheck: { Test: ["CMD", "true"] } }));
   await world.start();
   await world.untilState("t1", "starting");
@@ -214,14 +214,14 @@ test("running means healthy, and unhealthy means failed", async () => {
   expect(world.leader.lastOf("t1")?.error).toBe("task: non-zero exit (143): dockerexec: unhealthy container");
 });
 
-test("an image that cannot be had is a rejection with the reason", async () => {
+test("rejects a task with the reason when its image cannot be pulled", async () => {
   world.leader.assign(taskWith("t1", { Image: "absent:1" }));
   await world.start();
   await world.untilState("t1", "rejected");
   expect(world.leader.lastOf("t1")?.error).toBe("No such image: absent:1 (pull: pull access denied for absent:1)");
 });
 
-test("an image that is not here is pulled once", async () => {
+test("pulls a missing image once", async () => {
   engine.registry.add("remote:1");
   world.leader.assign(taskWith("t1", { Image: "remote:1" }), { ...taskWith("t2", { Image: "remote:1" }), slot: 2 });
   await world.start();
@@ -230,7 +230,7 @@ test("an image that is not here is pulled once", async () => {
   expect(engine.calls.filter((call) => call.startsWith("pull"))).toEqual(["pull remote:1"]);
 });
 
-test("which images came for tasks is remembered, whoever asks after a restart", async () => {
+test("remembers the images pulled for tasks across a restart", async () => {
   engine.registry.add("remote:1");
   world.leader.assign(aTask("t1"), { ...taskWith("t2", { Image: "remote:1" }), slot: 2 });
   const images = async (): Promise<readonly string[]> => {
@@ -245,7 +245,7 @@ test("which images came for tasks is remembered, whoever asks after a restart", 
   }
 });
 
-test("what the engine refuses is a rejection before the start and a failure at it", async () => {
+test("rejects a task on an engine error before the start, and fails it on an error at the start", async () => {
   engine.failNext("create", new EngineError("refused", 'invalid mount config for type "bind"'));
   world.leader.assign(aTask("t1"));
   await world.start();
@@ -257,14 +257,14 @@ test("what the engine refuses is a rejection before the start and a failure at i
   expect(world.leader.lastOf("t2")?.error).toBe("starting container failed: no such program");
 });
 
-test("a template that says nothing sensible is a rejection", async () => {
+test("rejects a task with an invalid template", async () => {
   world.leader.assign(taskWith("t1", { Env: ["A={{.Nothing}}"] }));
   await world.start();
   await world.untilState("t1", "rejected");
   expect(world.leader.lastOf("t1")?.error).toContain("expanding Env A failed");
 });
 
-test("nothing is created while the data path is broken", async () => {
+test("creates no container while the data plane is broken", async () => {
   path.broken = true;
   world.leader.assign(aTask("t1"));
   await world.start();
@@ -274,7 +274,7 @@ test("nothing is created while the data path is broken", async () => {
   await world.untilState("t1", "running");
 });
 
-test("networks come with the first task that needs them", async () => {
+test("creates a network for the first task that needs it", async () => {
   path.network = sampleNetwork;
   world.leader.assign(aTask("t1"), aTask("t2", { slot: 2 }));
   await world.start();
@@ -283,7 +283,7 @@ test("networks come with the first task that needs them", async () => {
   expect(engine.calls.filter((call) => call.includes("network"))).toEqual(["network blue"]);
 });
 
-test("a container that was left half made gets its other leg before it starts", async () => {
+test("connects a partly created container to its second network before starting it", async () => {
   path.broken = true;
   world.leader.assign(aTask("t1"));
   const interrupted = await world.start();
@@ -300,7 +300,7 @@ test("a container that was left half made gets its other leg before it starts", 
   expect(made).toEqual(["create web.1.t1", "connect web.1.t1 gateway", "start web.1.t1"]);
 });
 
-test("secrets are files in memory and configs files, for the time of the task", async () => {
+test("writes secrets to memory and configs to disk, for the lifetime of the task", async () => {
   const file = { Name: "key", UID: "0", GID: "0", Mode: 0o440 };
   const task = taskWith("t1", {
     Secrets: [{ File: file, SecretID: "s1", SecretName: "key" }],
@@ -325,7 +325,7 @@ test("secrets are files in memory and configs files, for the time of the task", 
   expect(engine.containers.size).toBe(0);
 });
 
-test("a config that speaks of a secret is expanded for the task, in memory", async () => {
+test("expands a config template that includes a secret, and keeps it in memory", async () => {
   const file = { Name: "key", UID: "0", GID: "0", Mode: 0o400 };
   const task = taskWith("t1", {
     Secrets: [{ File: file, SecretID: "s1", SecretName: "key" }],
@@ -343,7 +343,7 @@ test("a config that speaks of a secret is expanded for the task, in memory", asy
   expect(await readFile(join(world.secretsDir, "tasks", "t1", "1-c1"), "utf8")).toBe("t1: opensesame");
 });
 
-test("a container that is started by hand gets its networks once its place on them has come", async () => {
+test("returns a standalone container's networks once its attachment has been assigned", async () => {
   path.network = sampleNetwork;
   const worker = await world.start();
   const asked = worker.attachedTask(asId("t1"), undefined, AbortSignal.timeout(10_000));
@@ -358,7 +358,7 @@ test("a container that is started by hand gets its networks once its place on th
   await expect(other).rejects.toThrow("nobody waits for it");
 });
 
-test("a network that no task needs any more is removed", async () => {
+test("removes a network that no task needs", async () => {
   path.network = sampleNetwork;
   world.leader.assign(aTask("t1"));
   const first = await world.start();
@@ -368,11 +368,11 @@ test("a network that no task needs any more is removed", async () => {
   world.leader.change([], ["task/t1"]);
   await until("the container is gone", () => engine.containers.size === 0);
   await first.stop();
-  await world.start(); // Makes the worker clean up now instead of later.
+  await world.start(); // Triggers the worker's cleanup immediately.
   await until("the network is gone", async () => (await engine.networks(label.managed)).length === 0);
 });
 
-test("the data path hears nothing of a task that has ended, whose address another may have, not even after a restart", async () => {
+test("hides a terminated task from the data plane, even after a restart, because its address may be reused", async () => {
   world.leader.assign(aTask("t1"));
   const first = await world.start();
   await world.untilState("t1", "running");
@@ -387,7 +387,7 @@ test("the data path hears nothing of a task that has ended, whose address anothe
   expect(applied()).toEqual(["apply t1=running", "apply t2=running", "apply t2=running"]);
 });
 
-test("a task that has ended keeps neither networks nor others' secrets on the node, even if its own network is gone", async () => {
+test("cleans up unused networks and secrets even if a terminated task's network is gone", async () => {
   path.network = sampleNetwork;
   world.leader.assign(aTask("t1"));
   const first = await world.start();
@@ -403,12 +403,12 @@ test("a task that has ended keeps neither networks nor others' secrets on the no
   expect(await secrets()).toEqual(["t2"]);
   world.leader.change([], ["task/t2", "secret/s1"]);
   await first.stop();
-  await world.start(); // Makes the worker clean up now instead of later.
+  await world.start(); // Triggers the worker's cleanup immediately.
   await until("the secret is gone", async () => (await secrets()).length === 0);
   await until("the network is gone", async () => (await engine.networks(label.managed)).length === 0);
 });
 
-test("a pull does not keep a task that is not wanted any more", async () => {
+test("cancels a pull when its task is no longer desired", async () => {
   engine.pullsHang = true;
   engine.registry.add("remote:1");
   world.leader.assign(taskWith("t1", { Image: "remote:1" }));

@@ -39,35 +39,35 @@ import { Watcher } from "./watcher.ts";
 export interface WorkerOptions {
   readonly nodeId: NodeId;
   readonly stateDir: string;
-  /** skeind's whole state directory, whose free space is monitored; `stateDir` if absent. */
+  /** skeind's top-level state directory, whose free space is monitored. Defaults to `stateDir`. */
   readonly daemonStateDir?: string;
   readonly engine: Engine;
-  /** The engine's unix socket, through which managers reach its containers. */
+  /** The engine's Unix socket, through which managers reach its containers. */
   readonly engineSocket: string;
-  /** Skein's own unix socket for clients on this node. */
+  /** Skein's API socket on this node. */
   readonly socket: string;
   readonly dataplane: Dataplane;
-  /** Underlay address of this node's data path. */
+  /** This node's data path address on the underlay network. */
   readonly dataPathAddress: string;
   readonly folders: PayloadFolders;
-  /** Where the kernel describes processes; "/proc" if absent. */
+  /** The procfs mount point. Defaults to "/proc". */
   readonly processes?: string;
   readonly openPorts?: OpenPorts;
   readonly readSandbox?: ReadSandbox;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
-  /** Where to look for the leader at first, besides the managers that this node remembers from earlier leaders. */
+  /** The initial manager addresses to dial, in addition to the addresses saved from earlier sessions. */
   managers(): readonly string[];
-  /** Address of the manager that led a moment ago, if that is known. */
+  /** The address of the last known leader, if any. */
   readonly leader?: string | undefined;
   credentials(): grpc.ChannelCredentials;
   describe(): Promise<NodeDescription>;
-  /** Called with all assignments when a leader has sent some. They include the node's wanted role. */
+  /** Called with the full assignments after each update from the leader. They include the node's desired role. */
   onAssignments?(assignments: Assignments): void;
-  /** Called when a manager does not know this node by its certificate. */
+  /** Called when a manager rejects this node's certificate. */
   onStranger?(): void;
-  /** An unexpected error has ended a part of the worker, so the process should end. */
+  /** Called when part of the worker has failed unexpectedly and the process should exit. */
   onFatal(error: unknown): void;
 }
 
@@ -76,32 +76,33 @@ const reportWaitMs = 3_000;
 
 export interface Worker {
   assignments(): Assignments;
-  /** Address of the leader that this node is in session with. */
+  /** Returns the address of the current session's leader. */
   leader(): string | undefined;
   managers(): readonly string[];
   /**
-   * How to connect the container that a user starts by hand for this task. Waits until its networks are ready. Throws
-   * the signal's reason. With `awaited`, it also waits until this node has received that change of the task.
+   * Returns the network settings for the standalone container that this task represents. Waits until its networks are
+   * ready and, with `awaited`, until this node has received that change to the task. Throws the signal's abort reason.
    */
   attachedTask(id: TaskId, awaited: AwaitedChange | undefined, signal: AbortSignal): Promise<AttachedTask>;
-  /** The same for the task that stands for a container, if there is one. */
+  /** Like `attachedTask`, but finds the task by its container. Returns undefined if there is none. */
   attachmentOf(container: StandaloneContainer, signal: AbortSignal): Promise<AttachedTask | undefined>;
   /** Reports the current state of a standalone container, and waits briefly for the leader's commit. Never rejects. */
   reportContainer(container: StandaloneContainer): Promise<void>;
-  /** The host-mode ports of running containers, by container id. */
+  /** Returns the host-mode ports of running containers, by container ID. */
   hostPorts(): ReadonlyMap<string, readonly PortConfig[]>;
-  /** Moves the session to `leader` at once, for callers that know who leads. */
+  /** Moves the session to `leader` immediately. */
   reconsider(leader: string): void;
-  /** Ends the session and every watch. Touches no container. */
+  /** Closes the session and stops all watchers. Containers are not affected. */
   stop(): Promise<void>;
   /**
-   * Stops, and removes the swarm's containers, secrets and configs from this machine; the data path removes the
-   * networks. Throws if a container stays, as it does while the engine is away: then this node has not left.
+   * Stops the worker, and removes the swarm's containers, secrets and configs from this host. The data plane removes
+   * the networks. Throws if a container cannot be removed, for example while the engine is unavailable. The node has
+   * not left in that case.
    */
   leave(): Promise<void>;
 }
 
-/** Starts a node's worker. It goes on with the tasks that it remembers at once, with or without a manager. */
+/** Starts a node's worker. It resumes its saved tasks immediately, with or without a manager. */
 export async function createWorker(options: WorkerOptions): Promise<Worker> {
   const disk = new Disk(options.stateDir, options.nodeId);
   const remembered = await disk.load();
@@ -131,16 +132,17 @@ class Running implements Worker {
   #assignments: Assignments = new Map();
   #version = 0;
   /**
-   * Whether a leader has sent a complete set since this process started. Only then an unknown task is an unwanted one.
+   * Whether a leader has sent a complete set since this process started. Until then, an unknown task may still be
+   * desired.
    */
   #complete = false;
   /** The leader has announced secrets or configs that have not arrived yet. */
   #payloadsFollow = false;
   #described: Promise<NodeDescription> | undefined;
   #saving: NodeJS.Timeout | undefined;
-  /** Resolves with the next report, assignment set or change of the data path, and is then replaced by a new promise. */
+  /** Resolves on the next report, assignment set or data plane change, and is then replaced by a new promise. */
   #news = Promise.withResolvers<void>();
-  /** Why tidying up failed last. */
+  /** The error of the last failed cleanup. */
   #untidy: string | undefined;
   #stopped: Promise<void> | undefined;
   #ended: Promise<unknown> = Promise.resolve();
@@ -226,8 +228,8 @@ class Running implements Worker {
       }),
       assignments: () => this.#assignments,
       shelves: inventoryOf,
-      // A remembered task may have ended while this process was down. If it were reported as running, the leader would
-      // stop its replacement elsewhere.
+      // A saved task may have exited while this process was down. If it were reported as running, the leader would stop
+      // its replacement on another node.
       currentReports: () => (this.#executor.isOpen ? this.#reports() : []),
       onAssignments: (assignments, complete, payloadsFollow) => {
         this.#payloadsFollow = payloadsFollow;
@@ -261,10 +263,10 @@ class Running implements Worker {
   }
 
   restore(assignments: Assignments, reports: readonly TaskReport[]): void {
-    // A node that remembers nothing waits for a leader's assignments: an empty set would wipe a data path that
-    // containers are using.
+    // Without saved state, waits for the leader's assignments. An empty set would wipe a data plane that containers are
+    // using.
     if (assignments.size === 0) return;
-    // The reports come first, because they tell which tasks have ended, and the data path gets only the others.
+    // Restores the reports first, because they show which tasks have terminated and must be hidden from the data plane.
     for (const report of reports) if (assignments.has(`task/${report.taskId}`)) this.#executor.remember(report);
     this.#take(assignments);
   }
@@ -275,8 +277,8 @@ class Running implements Worker {
     };
     const runs = [this.#watcher.run(), this.#session.run(), this.#imageCleaner.run(this.#abort.signal)];
     this.#ended = Promise.all(runs.map((run) => run.catch(crash)));
-    this.#endpointMonitor.run(this.#abort.signal).catch(crash); // Not awaited at the stop, because the engine can hang.
-    this.#diskMonitor.run(this.#abort.signal).catch(crash); // Not awaited at the stop, because statfs can hang.
+    this.#endpointMonitor.run(this.#abort.signal).catch(crash); // Not awaited on stop, because the engine can hang.
+    this.#diskMonitor.run(this.#abort.signal).catch(crash); // Not awaited on stop, because statfs can hang.
   }
 
   assignments(): Assignments {
@@ -356,16 +358,16 @@ class Running implements Worker {
   }
 
   #stop(how: { readonly containersStay: boolean }): Promise<void> {
-    // If the engine is away, too, the whole machine is probably shutting down. Then no restart is announced, so that
-    // the leader soon takes the node for down.
+    // If the engine is also unavailable, the host is probably shutting down. No restart is announced then, so that the
+    // leader marks the node as down sooner.
     if (this.#stopped === undefined && !(how.containersStay && this.#watcher.isWaiting)) this.#session.sayGoodbye(how);
-    // Only once, because by the second call another worker may own the folder.
+    // Runs only once, because another worker may own the directory by the second call.
     this.#stopped ??= this.#halt().then(() => this.#logSaveFailure(this.#disk.close()));
     return this.#stopped;
   }
 
   async #halt(): Promise<void> {
-    this.#abort.abort(new Error("this node stops"));
+    this.#abort.abort(new Error("the node is shutting down"));
     await Promise.all([this.#ended, this.#recording, this.#executor.idle(), this.#dataPath.idle(), this.#logs.idle()]);
     clearTimeout(this.#saving);
   }
@@ -377,7 +379,7 @@ class Running implements Worker {
     this.#announce();
     this.#save();
     this.#options.onAssignments?.(assignments);
-    // Now it is known which containers belong to no task, and they can be removed.
+    // The first complete set identifies orphaned containers, which can now be removed.
     if (first) this.#quietly(this.#watcher.sync());
   }
 
@@ -385,15 +387,15 @@ class Running implements Worker {
     while (this.#payloadsFollow && !hasPayloads(task, this.#assignments)) await abortable(this.#news.promise, signal);
   }
 
-  /** The only place where assignments change: the data path gets them first, then the tasks. */
+  /** The only place where assignments change. They go to the data plane first, then to the tasks. */
   #take(assignments: Assignments): void {
     const before = this.#assignments;
     const { after, news, dropped } = compared(before, assignments);
-    // Nothing has changed, as usual after a reconnect. The data path retries by itself.
+    // Nothing has changed, which is typical after a reconnect. The data plane retries automatically.
     if (news.length === 0 && dropped.length === 0) return;
     this.#assignments = after;
     this.#version += 1;
-    // Ended tasks are left out, because a running task may have their address by now.
+    // Terminated tasks are omitted, because a running task may have reused their address.
     this.#dataPath.set(this.#living(), this.#version);
     for (const item of news) if (item.kind === "task") this.#changed(item);
     for (const item of dropped) if (item.kind === "task") this.#dropped(item);
@@ -434,7 +436,7 @@ class Running implements Worker {
         const isFirst = !this.#executor.isOpen;
         this.#executor.open();
         if (isFirst) for (const report of this.#reports()) this.#session.report(report);
-        this.#fitness.found("engine"); // Only after the check: earlier reports may be out of date.
+        this.#fitness.found("engine"); // Only after the check, because earlier reports may be stale.
         this.#quietly(this.#tidy());
         this.#recording ??= this.#usage.run().catch((error: unknown) => this.#options.onFatal(error));
       },
@@ -450,10 +452,10 @@ class Running implements Worker {
     return record;
   }
 
-  /** Removes networks and files that no task needs any more. */
+  /** Removes networks and files that no task needs. */
   async #tidy(): Promise<void> {
     if (!this.#complete) return;
-    await this.#openPorts(); // What could not be done when the ports were published.
+    await this.#openPorts(); // Retries any connections that failed when the ports were published.
     await this.#actions.payloads.keepOnly(new Set(this.#executor.records.keys()));
     const wanted = (): ReadonlySet<string> | undefined => this.#actions.wantedNetworks(this.#living());
     if (wanted() !== undefined) await this.#actions.networks.collect((name) => wanted()?.has(name) ?? true);
@@ -465,8 +467,8 @@ class Running implements Worker {
   }
 
   /**
-   * The assignments without the tasks that have ended on this node. Those stay assigned for a while, but need nothing
-   * any more.
+   * Returns the assignments without the tasks that have terminated on this node. Such tasks stay assigned for a while,
+   * but need no resources.
    */
   #living(): Assignments {
     const hasEnded = (id: TaskId): boolean => {
@@ -496,8 +498,8 @@ class Running implements Worker {
   }
 
   /**
-   * The node description for templates. It is requested only once: the fields that templates use do not change while a
-   * node is up, and the request costs an engine more than a create.
+   * Returns the node description for templates. It is fetched only once, because the fields that templates use never
+   * change while the node is up, and the request costs the engine more than a create.
    */
   #describeOnce(): Promise<NodeDescription> {
     this.#described ??= this.#options.describe().catch((error: unknown) => {
@@ -507,7 +509,7 @@ class Running implements Worker {
     return this.#described;
   }
 
-  /** Saves after `saveMs`, not at once, because ten tasks that start together pass through dozens of states. */
+  /** Saves after a delay of `saveMs`, because ten tasks that start together pass through dozens of states. */
   #save(): void {
     this.#saving ??= setTimeout(() => {
       this.#saving = undefined;
@@ -517,29 +519,32 @@ class Running implements Worker {
 
   async #logSaveFailure(saving: Promise<void>): Promise<void> {
     await saving.catch((error: unknown) => {
-      // A full disk must prevent neither traffic nor a restart or a leave; the next change tries again.
+      // A full disk must not block traffic, a restart or a leave. The next change retries the save.
       this.#options.log("error", "failed to save worker state", { reason: getErrorMessage(error) });
     });
   }
 
-  /** Only logs errors, for work that is repeated later anyway. */
+  /** Runs work in the background and only logs its errors, because it is repeated later anyway. */
   #quietly(work: Promise<void>): void {
     work.catch((error: unknown) => {
       const reason = getErrorMessage(error);
       if (isEngineError(error, "away") || reason === this.#untidy) return;
-      this.#untidy = reason; // Logged once: it is tried several times a minute.
-      this.#options.log("warn", "tidying up failed", { reason });
+      this.#untidy = reason; // Logged only once, because the cleanup runs several times a minute.
+      this.#options.log("warn", "cleanup failed", { reason });
     });
   }
 }
 
-/** The delay of a save. A crash loses what happened in this time, but the engine and the leader know that, too. */
+/**
+ * The delay before a save. A crash loses the changes made in this time, but they can be recovered from the engine and
+ * the leader.
+ */
 const saveMs = 1_000;
-/** The share of the engine's disk above which unneeded images are removed, unless the swarm sets another. */
+/** The default fraction of the engine's disk above which unused images are removed. */
 const imageLimit = 0.85;
 
 interface Comparison {
-  /** The new assignments, but with the old objects where nothing has changed. */
+  /** The new assignments, reusing the old objects for unchanged items. */
   readonly after: Assignments;
   readonly news: readonly AssignmentItem[];
   readonly dropped: readonly AssignmentItem[];

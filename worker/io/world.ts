@@ -13,17 +13,17 @@ import { createWorker, type Worker } from "./worker.ts";
 
 const patienceMs = 20_000;
 
-/** What a worker needs around it in tests: folders, an engine, a data path and a leader. */
+/** A test harness for a worker: its directories, an engine, a data plane and a leader. */
 export class World {
   readonly stateDir: string;
   readonly socket = "/run/skein/skein.sock";
-  /** A folder on a tmpfs. */
+  /** A directory on a tmpfs. */
   readonly secretsDir: string;
   readonly leader: FakeLeader;
   readonly clock = new MovingClock();
   /** The warnings that the worker has logged. */
   readonly warnings: string[] = [];
-  /** A folder instead of /proc, for an engine whose containers have no processes. */
+  /** A directory that replaces /proc, for an engine whose containers have no processes. */
   processes: string | undefined;
   readonly #engine: Engine;
   readonly #dataplane: Dataplane;
@@ -56,19 +56,19 @@ export class World {
     return join(this.stateDir, "worker.json");
   }
 
-  /** The file that has the state while the worker runs. */
+  /** The file that holds the state while the worker is running. */
   get journal(): string {
     return join(this.stateDir, "worker.journal");
   }
 
-  /** Starts another manager, on that port or on any free one. */
+  /** Starts another manager on the given port, or on any free port. */
   async another(port = 0): Promise<FakeLeader> {
     const leader = await new FakeLeader().start(port);
     this.#leaders.push(leader);
     return leader;
   }
 
-  /** Starts the worker, or starts it again after its stop. */
+  /** Starts the worker, or restarts it after a stop. */
   async start(
     managers: readonly string[] = [this.leader.address],
     random: Random = realRandom,
@@ -101,7 +101,7 @@ export class World {
     return worker;
   }
 
-  /** Waits until the newest report of the task has that state. */
+  /** Waits until the task's latest report has the given state. */
   untilState(task: string, state: string, leader = this.leader): Promise<void> {
     return until(`${task} ${state}`, () => leader.lastOf(task)?.state === state);
   }
@@ -113,11 +113,11 @@ export class World {
   }
 }
 
-/** The machine's clock, except that a test can move it. */
+/** The real clock, with offsets that a test can change. */
 class MovingClock implements Clock {
-  /** How much time has passed in addition to the real time. */
+  /** Simulated elapsed time, added to both clocks. */
   passedMs = 0;
-  /** By how much somebody has set the wall clock. */
+  /** A simulated change to the wall clock. */
   setByMs = 0;
 
   now(): number {
@@ -129,11 +129,11 @@ class MovingClock implements Clock {
   }
 }
 
-/** Waits until the condition holds. After the time limit, throws an error that names `what`. */
+/** Waits until the condition holds. On timeout, throws an error that includes the description. */
 export async function until(what: string, condition: () => boolean | Promise<boolean>): Promise<void> {
   const deadline = Date.now() + patienceMs;
   while (!(await condition())) {
-    if (Date.now() > deadline) throw new Error(`not in time: ${what}`);
+    if (Date.now() > deadline) throw new Error(`timed out waiting for: ${what}`);
     await new Promise((resolve) => setTimeout(resolve, 5));
   }
 }

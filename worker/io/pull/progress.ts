@@ -12,7 +12,7 @@ const downloadedStatuses = ["Verifying Checksum", "Download complete", "Extracti
 const completeStatuses = ["Pull complete", "Already exists"];
 const layerStatuses = [...pendingStatuses, ...downloadedStatuses, ...completeStatuses];
 
-/** Sums up the engine's per-layer events for a task's status message. */
+/** Summarizes the engine's per-layer events for a task's status message. */
 export class PullProgress {
   readonly #layers = new Map<string, Layer>();
 

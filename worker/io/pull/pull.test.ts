@@ -14,7 +14,7 @@ interface ScriptedPull extends PullRequest {
   fail(message: string): void;
 }
 
-/** An engine whose pulls last until the test ends them. */
+/** An engine whose pulls run until the test completes them. */
 class ScriptedEngine extends MemoryEngine {
   readonly pulls: ScriptedPull[] = [];
 
@@ -63,7 +63,7 @@ async function startTask(Image = image, ForceUpdate = 0) {
 }
 
 describe("an image that is not on the node", () => {
-  test("is pulled without a time limit while the pull makes progress", async () => {
+  test("is pulled without a timeout while the pull makes progress", async () => {
     const task = await startTask();
     for (let step = 1; step <= 100; step += 1) {
       engine.pulls[0]?.download(step * 1e6);
@@ -116,7 +116,7 @@ describe("an image that is not on the node", () => {
     expect([task.outcome, task.statuses.at(-1)]).toEqual(["ready", {}]);
   });
 
-  test("rejects the task after any other error", async () => {
+  test("causes the task to be rejected on any other pull error", async () => {
     const task = await startTask();
     engine.pulls[0]?.fail("manifest for app:429 not found");
     await pass();
@@ -149,7 +149,7 @@ describe("an image that is not on the node", () => {
 describe("a tag that is cached on the node", () => {
   beforeEach(() => void engine.images.add(image));
 
-  test("waits for a slow registry", async () => {
+  test("is refreshed even if the registry is slow", async () => {
     const task = await startTask();
     await pass(45_000);
     engine.pulls[0]?.download(1);

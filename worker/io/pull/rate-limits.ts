@@ -4,18 +4,20 @@ import { getErrorMessage } from "../../../base/error.ts";
 const backoffMs = { first: 10_000, max: 5 * 60_000 } as const;
 
 export interface Backoff {
-  /** In the time of `performance.now()`. */
+  /** A `performance.now()` timestamp. */
   readonly until: number;
   readonly delayMs: number;
   /** The registry's error. */
   readonly reason: string;
 }
 
-/** Exponential backoff after HTTP 429. A key stands for a registry and an account, because limits cover all images. */
+/**
+ * Exponential backoff after HTTP 429. A key identifies a registry and an account, because rate limits cover all images.
+ */
 export class RateLimits {
   readonly #backoffs = new Map<string, Backoff>();
 
-  /** Returns the backoff while no pull may be started. */
+  /** Returns the current backoff, during which no pull may start. */
   active(key: string): Backoff | undefined {
     const backoff = this.#backoffs.get(key);
     return backoff !== undefined && performance.now() < backoff.until ? backoff : undefined;
@@ -36,7 +38,7 @@ export class RateLimits {
   }
 }
 
-/** The engine passes on neither the registry's status code nor its Retry-After header, only a message. */
+/** Matches the message, because the engine passes on neither the registry's status code nor its Retry-After header. */
 export function isRateLimit(error: unknown): boolean {
   return /toomanyrequests|too many requests|(?:HTTP|status(?: code)?:?) 429\b/i.test(getErrorMessage(error));
 }

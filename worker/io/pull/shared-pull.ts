@@ -10,7 +10,7 @@ export class PullTimeout extends Error {
 
 export interface SharedPullOptions {
   run(request: Omit<PullRequest, "registryAuth">): Promise<void>;
-  /** The pull is cancelled after this time without progress. There is no other time limit. */
+  /** The pull is canceled after this time without progress. There is no other timeout. */
   readonly stallMs: number;
 }
 
@@ -23,7 +23,7 @@ export interface Waiter {
 
 /** Each report is a Raft write for each waiting task. Short pulls cause none, and long pulls at most one per second. */
 const reportMs = { first: 3_000, min: 10_000, perWaiter: 1_000 } as const;
-/** A cancelled pull loses its layers, so it continues for this long in case a replacement task needs the same image. */
+/** A canceled pull loses its layers, so it continues for this long in case a replacement task needs the same image. */
 const abandonMs = 60_000;
 
 /** A pull that any number of tasks wait for. */
@@ -49,7 +49,7 @@ export class SharedPull {
     });
   }
 
-  /** Whether the registry has responded. From then on, the tag is resolved. */
+  /** Whether the registry has responded, which means that the tag has been resolved. */
   get hasResponse(): boolean {
     return this.#hasResponse;
   }

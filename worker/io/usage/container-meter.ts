@@ -1,22 +1,22 @@
 import { readdirSync, readlinkSync } from "node:fs";
 import { kernelText, numberIn, type Reading, ticksPerSecond, trafficIn } from "./kernel-files.ts";
 
-/** Where the kernel shows processes and everything else: "/proc" and "/sys". */
+/** The procfs and sysfs mount points, normally "/proc" and "/sys". */
 export interface KernelFolders {
   readonly proc: string;
   readonly sys: string;
 }
 
-/** Reads what one container uses from its control groups. Asking the engine would cost many times as much. */
+/** Reads one container's resource usage from its cgroups, which is much cheaper than querying the engine. */
 export interface ContainerMeter {
-  /** In seconds since the machine started. */
+  /** In seconds since boot. */
   readonly startedAt: number;
-  /** Undefined once the container has ended. */
+  /** Returns undefined once the container has exited. */
   read(): Reading | undefined;
   oomKills(): number;
 }
 
-/** What differs between the two versions of control groups. */
+/** The files and formats that differ between cgroup v1 and v2. */
 const versions = {
   1: {
     cpu: { file: "cpuacct.usage", pattern: /^(\d+)/, perSecond: 1e9 },
@@ -34,7 +34,7 @@ const versions = {
   },
 } as const;
 
-/** Undefined if the process is not the container's any more. */
+/** Returns undefined if the process no longer belongs to the container. */
 export function containerMeter({ proc, sys }: KernelFolders, id: string, pid: number): ContainerMeter | undefined {
   const groups = groupsIn(kernelText(`${proc}/${pid}/cgroup`), id);
   if (groups.size === 0) return undefined;
@@ -43,7 +43,7 @@ export function containerMeter({ proc, sys }: KernelFolders, id: string, pid: nu
   const directoryOf = (controller: string): string =>
     `${sys}/fs/cgroup${isUnified ? groups.get("") : `/${controller}${groups.get(controller)}`}`;
   const text = (controller: string, file: string): string => kernelText(`${directoryOf(controller)}/${file}`);
-  // On the host's network a container would count all of the machine's traffic as its own.
+  // A container on the host network would otherwise be charged with all of the host's traffic.
   const hasOwnNetwork = networkOf(`${proc}/${pid}`) !== networkOf(`${proc}/self`);
   const ofProcesses = processesDiskUse(proc);
   return {
@@ -51,7 +51,7 @@ export function containerMeter({ proc, sys }: KernelFolders, id: string, pid: nu
     oomKills: () => numberIn(text("memory", oom), /^oom_kill (\d+)/m),
     read() {
       const disks = text("blkio", io.file);
-      // With version 1, newer kernels count nothing for disks that nobody throttles.
+      // With cgroup v1, newer kernels keep no I/O statistics for unthrottled disks.
       const disk = disks.startsWith("Total")
         ? ofProcesses(text("blkio", "cgroup.procs"))
         : { read: sumIn(disks, io.read), written: sumIn(disks, io.written) };
@@ -61,7 +61,7 @@ export function containerMeter({ proc, sys }: KernelFolders, id: string, pid: nu
         charged === ""
           ? residentBytes(proc, directoryOf("cpuacct"))
           : Number(charged) - numberIn(text("memory", "memory.stat"), cache);
-      // Read last: if the group is still there, so it was for the other files.
+      // Read last, because if the cgroup still exists now, it also existed for the earlier reads.
       const time = text("cpuacct", cpu.file);
       if (time === "") return undefined;
       const seconds = numberIn(time, cpu.pattern) / cpu.perSecond;
@@ -72,8 +72,8 @@ export function containerMeter({ proc, sys }: KernelFolders, id: string, pid: nu
 }
 
 /**
- * Returns a function that counts what these processes and their ended children have read and written. Its counters do not fall
- * when a process of `docker exec` ends, which is no other one's child.
+ * Returns a function that sums the disk I/O of these processes and their exited children. The counters do not decrease
+ * when a `docker exec` process exits, even though it has no parent in the container.
  */
 function processesDiskUse(proc: string): (pids: string) => { readonly read: number; readonly written: number } {
   const counted = { read: 0, written: 0 };
@@ -89,8 +89,9 @@ function processesDiskUse(proc: string): (pids: string) => { readonly read: numb
 }
 
 /**
- * The resident set sizes of all processes in a cgroup and below it, for kernels without the memory controller. Pages that processes share are
- * counted for each process; the exact figure in smaps_rollup would take a walk through all page tables.
+ * Sums the resident set sizes of all processes in a cgroup and its descendants, for kernels without the memory
+ * controller. Shared pages are counted once per process, because the exact value in smaps_rollup requires walking all
+ * page tables.
  */
 function residentBytes(proc: string, group: string): number {
   const pids = kernelText(`${group}/cgroup.procs`).match(/\d+/g) ?? [];
@@ -106,7 +107,10 @@ function subgroupsOf(group: string): readonly string[] {
   }
 }
 
-/** The container's group for each controller, "" being version 2. A process such as systemd moves to a group below it. */
+/**
+ * Returns the container's cgroup for each controller. The empty key is cgroup v2. A process such as systemd may move to
+ * a child cgroup.
+ */
 function groupsIn(text: string, id: string): ReadonlyMap<string, string> {
   const groups = new Map<string, string>();
   for (const [, controllers = "", path = ""] of text.matchAll(/^\d+:([^:]*):(.*)$/gm)) {
@@ -121,7 +125,7 @@ function networkOf(process: string): string | undefined {
   try {
     return readlinkSync(`${process}/ns/net`);
   } catch {
-    return undefined; // The process has just ended.
+    return undefined; // The process has just exited.
   }
 }
 

@@ -7,7 +7,7 @@ import { diskSpaceOf, isExhausted } from "./disk-space.ts";
 export interface DiskMonitorOptions {
   /** skeind's state directory. */
   readonly stateDir: string;
-  /** Where the engine keeps images and containers. */
+  /** Returns the directory where the engine stores images and containers. */
   readonly engineDirectory: () => Promise<string>;
   readonly spaceOf?: typeof diskSpaceOf;
   /** Called when a disk has become full, or has space again. */
@@ -16,7 +16,7 @@ export interface DiskMonitorOptions {
 }
 
 const periodMs = 3_000;
-/** The engine's directory rarely changes, and asking for it costs far more than a statfs. */
+/** The engine's directory rarely changes, and querying it costs far more than a statfs. */
 const checksPerEngineRequest = 20;
 
 /** Detects disks on which no task could start, because they have no space or no inodes left. */
@@ -30,16 +30,16 @@ export class DiskMonitor {
     this.#options = options;
   }
 
-  /** The part of the node's description that lists those disks. */
+  /** The node description field that lists the exhausted disks. */
   get described(): Pick<NodeDescription, "exhaustedDisks"> {
     return this.#exhausted.length > 0 ? { exhaustedDisks: this.#exhausted } : {};
   }
 
-  /** Checks the disks every few seconds, until the signal. */
+  /** Checks the disks every few seconds until the signal aborts. */
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       await this.check();
-      await waitCoalesced(periodMs, signal).catch(() => undefined); // Rejects only on the signal, which ends the loop.
+      await waitCoalesced(periodMs, signal).catch(() => undefined); // Rejects only when the signal aborts, which ends the loop.
     }
   }
 
@@ -57,8 +57,8 @@ export class DiskMonitor {
     if (exhausted.join() === this.#exhausted.join()) return;
     this.#exhausted = exhausted;
     if (exhausted.length > 0)
-      log("error", "disk full: this node takes no new tasks", { directories: exhausted.join(", ") });
-    else log("info", "disk space is available again: this node takes new tasks", {});
+      log("error", "disk full: this node will not accept new tasks", { directories: exhausted.join(", ") });
+    else log("info", "disk space is available again: this node accepts new tasks", {});
     onChange(exhausted);
   }
 
@@ -67,7 +67,7 @@ export class DiskMonitor {
     try {
       return isExhausted(await spaceOf(directory), this.#exhausted.includes(directory));
     } catch (error) {
-      // For example, skeind runs in a container that does not see the engine's directory. The node must stay usable.
+      // For example, skeind may run in a container without access to the engine's directory. The node must stay usable.
       const isFirst = this.#checks === 1;
       if (isFirst) log("debug", "failed to measure free disk space", { directory, reason: getErrorMessage(error) });
       return false;

@@ -1,16 +1,16 @@
 import { statfs } from "node:fs/promises";
 
 export interface DiskSpace {
-  /** In bytes, as `df` counts: space that is reserved for root is neither used nor part of the size. */
+  /** In bytes, as in `df`. Space reserved for root is excluded from both the usage and the size. */
   readonly used: number;
   readonly size: number;
-  /** The share of the inodes that is in use. */
+  /** The fraction of inodes in use. */
   readonly inodes: number;
   /** Absent on file systems without a fixed number of inodes. */
   readonly freeInodes?: number;
 }
 
-/** Of the disk that has this folder. */
+/** Returns the usage of the file system that contains the directory. */
 export async function diskSpaceOf(folder: string): Promise<DiskSpace> {
   const { bsize, blocks, bfree, bavail, files, ffree } = await statfs(folder);
   const used = (blocks - bfree) * bsize;
@@ -21,17 +21,20 @@ export async function diskSpaceOf(folder: string): Promise<DiskSpace> {
   };
 }
 
-/** A full disk stays so until it is clearly emptier, because each change is written to Raft and may send an alert. */
+/** Uses hysteresis, because each change is written to Raft and may send an alert. */
 export function isFull({ used, size, inodes }: DiskSpace, wasFull: boolean): boolean {
   return Math.max(used / size, inodes) >= (wasFull ? 0.88 : 0.9);
 }
 
-/** A container and the next files of the Raft log need about this much. A disk below 2.5 GiB needs only its `share` free. */
+/**
+ * A container and the next Raft log files need about this much space. A disk below 2.5 GiB only needs the fraction
+ * `share` free.
+ */
 const reserve = { bytes: 128 * 1024 * 1024, inodes: 1_000, share: 0.05 } as const;
 
 /**
- * Whether too little is left to start a task. The limits are absolute, because 1 % of a large disk is plenty. An exhausted
- * disk needs twice the reserve to recover, so that the node does not flap.
+ * Whether there is too little space to start a task. The limits are absolute, because 1% of a large disk is plenty. An
+ * exhausted disk needs twice the reserve to recover, so that the node does not flap.
  */
 export function isExhausted({ used, size, inodes, freeInodes }: DiskSpace, wasExhausted: boolean): boolean {
   const factor = wasExhausted ? 2 : 1;

@@ -1,18 +1,18 @@
 import { readFileSync } from "node:fs";
 import type { Counters } from "../../../model/usage/usage.ts";
 
-/** Counters and bytes in use at one moment. */
+/** The counters and memory usage at one point in time. */
 export interface Reading {
   readonly counters: Counters;
   readonly memory: number;
 }
 
-/** The unit of times under /proc. */
+/** The unit of time values in /proc. */
 export const ticksPerSecond = 100;
 
 /**
- * "" if the process has just ended, or the kernel lacks the controller. Read synchronously, because the kernel answers from
- * memory, and handing the work to another thread costs more than doing it.
+ * Returns an empty string if the process has just exited or the kernel lacks the controller. Reads synchronously,
+ * because these files are in memory and using the thread pool would cost more than the read.
  */
 export function kernelText(path: string): string {
   try {
@@ -22,12 +22,12 @@ export function kernelText(path: string): string {
   }
 }
 
-/** The number in the pattern's first group, or 0. */
+/** Returns the number in the pattern's first group, or 0. */
 export function numberIn(text: string, pattern: RegExp): number {
   return Number(pattern.exec(text)?.[1] ?? 0);
 }
 
-/** The bytes of the chosen interfaces in a `net/dev` file. */
+/** Sums the byte counters of the selected interfaces in a `net/dev` file. */
 export function trafficIn(text: string, isChosen: (name: string) => boolean): Pick<Counters, "received" | "sent"> {
   const traffic = { received: 0, sent: 0 };
   for (const match of text.matchAll(/^ *(\S+): *(\d+)(?: +\d+){7} +(\d+)/gm)) {

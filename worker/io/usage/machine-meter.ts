@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import type { KernelFolders } from "./container-meter.ts";
 import { kernelText, numberIn, type Reading, ticksPerSecond, trafficIn } from "./kernel-files.ts";
 
-/** What the whole machine uses. */
+/** Reads the resource usage of the whole host. */
 export function readMachine(folders: KernelFolders): Reading {
   const { proc } = folders;
   const [line = ""] = kernelText(`${proc}/stat`).split("\n", 1);
@@ -21,8 +21,8 @@ export function readMachine(folders: KernelFolders): Reading {
 }
 
 /**
- * Only network cards count, because bridges, bonds and tunnels carry the same bytes again. A machine that is itself a
- * container has none: there the default route's interface counts.
+ * Counts only physical NICs, because bridges, bonds and tunnels carry the same bytes again. If the host is itself a
+ * container and has no NIC, counts the default route's interface.
  */
 function trafficOf({ proc, sys }: KernelFolders): ReturnType<typeof trafficIn> {
   const interfaces = kernelText(`${proc}/net/dev`);

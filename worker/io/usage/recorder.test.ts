@@ -35,7 +35,7 @@ function write(files: Readonly<Record<string, string>>): void {
 const traffic = (bytes: number): string =>
   ["lo", "eth0", "eth1"].map((name) => `  ${name}: ${bytes} 1 0 0 0 0 0 0  ${bytes * 2} 1 0 0 0 0 0 0`).join("\n");
 
-/** The machine's files, so many seconds after its start. */
+/** Returns the host's kernel files at `seconds` after boot. */
 const machine = (seconds: number) => ({
   "proc/uptime": `${seconds}.00 1.00`,
   "proc/stat": `cpu  ${seconds * 100} 0 ${seconds * 50} ${seconds * 250} ${seconds} 0 0 0 0 0`,
@@ -78,7 +78,7 @@ function newRecorder(signal = new AbortController().signal): UsageRecorder {
   });
 }
 
-/** Samples each of these states of the kernel, a minute apart. */
+/** Samples each of these kernel states, one minute apart. */
 async function recorded(states: readonly Record<string, string>[], recorder = newRecorder()): Promise<UsageRecorder> {
   for (const files of states) {
     now += minuteMs;
@@ -98,37 +98,34 @@ async function lastMinute(recorder: UsageRecorder, task: string): Promise<Usage 
 
 const twoMinutes = (version: 1 | 2) => [600, 660].map((at) => ({ ...machine(at), ...groups[version](at) }));
 
-test.each([1, 2] as const)(
-  "a minute of a task and of its machine, with control groups of version %i",
-  async (version) => {
-    const recorder = await recorded(twoMinutes(version));
-    expect(await lastMinute(recorder, "t1")).toEqual({
-      cpu: 0.5,
-      memory: 200,
-      disk: 0,
-      read: 2,
-      written: 3,
-      received: 20,
-      sent: 40,
-    });
-    expect(await lastMinute(recorder, "")).toEqual({
-      cpu: 1.5,
-      memory: 1_020,
-      disk: 50,
-      read: 0,
-      written: 1_020,
-      received: 100,
-      sent: 200,
-    });
-  },
-);
+test.each([1, 2] as const)("records one minute of task and host usage with cgroup v%i", async (version) => {
+  const recorder = await recorded(twoMinutes(version));
+  expect(await lastMinute(recorder, "t1")).toEqual({
+    cpu: 0.5,
+    memory: 200,
+    disk: 0,
+    read: 2,
+    written: 3,
+    received: 20,
+    sent: 40,
+  });
+  expect(await lastMinute(recorder, "")).toEqual({
+    cpu: 1.5,
+    memory: 1_020,
+    disk: 50,
+    read: 0,
+    written: 1_020,
+    received: 100,
+    sent: 200,
+  });
+});
 
-test("a task on the host's network is not charged with the machine's traffic", async () => {
+test("does not charge a host-network task with the host's traffic", async () => {
   inNetwork("7", "self");
   expect(await lastMinute(await recorded(twoMinutes(2)), "t1")).toMatchObject({ cpu: 0.5, received: 0 });
 });
 
-test("where the kernel counts no disks for a group, its processes' own counters are read", async () => {
+test("falls back to per-process counters when the cgroup has no disk statistics", async () => {
   const states = twoMinutes(1).map((files, minute) => ({
     ...files,
     "sys/fs/cgroup/blkio/docker/c0ffee/blkio.throttle.io_service_bytes_recursive": "Total 0",
@@ -138,29 +135,29 @@ test("where the kernel counts no disks for a group, its processes' own counters 
   expect(await lastMinute(await recorded(states), "t1")).toMatchObject({ read: 0, written: 10 });
 });
 
-test("a new task counts from its start", async () => {
+test("measures a new task from its start", async () => {
   const recorder = await recorded([machine(0), { ...machine(60), ...groups[2](30) }]);
   expect(await lastMinute(recorder, "t1")).toMatchObject({ cpu: 0.5 });
 });
 
-test("an old task that is seen for the first time makes no peak", async () => {
+test("records no spike for a long-running task that is sampled for the first time", async () => {
   const recorder = await recorded([machine(600), { ...machine(660), ...groups[2](630) }]);
   expect(await lastMinute(recorder, "t1")).toBeUndefined();
 });
 
-test("another process with the container's former pid is not measured", async () => {
+test("ignores another process that has reused the container's PID", async () => {
   const other = { "proc/7/cgroup": "0::/other", "sys/fs/cgroup/other/cpu.stat": "usage_usec 1" };
   const recorder = await recorded(twoMinutes(2).map((files) => ({ ...files, ...other })));
   expect(await lastMinute(recorder, "t1")).toBeUndefined();
 });
 
-test("the history outlasts a restart, and a damaged file is replaced", async () => {
+test("keeps the history across a restart, and replaces a corrupt file", async () => {
   write({ "usage.json": '[{"task":' });
   await (await recorded(twoMinutes(2), newRecorder(AbortSignal.abort()))).run();
   expect(await lastMinute(newRecorder(), "t1")).toMatchObject({ cpu: 0.5 });
 });
 
-test("a disk is full from 90 % of space or inodes, and until it is clearly emptier", async () => {
+test("reports a disk as full at 90% of its space or inodes, with hysteresis", async () => {
   const recorder = newRecorder();
   const said: unknown[] = [];
   for (const change of [{ used: 89 }, { used: 90 }, { used: 89 }, { used: 87 }, { inodes: 0.95 }]) {

@@ -17,7 +17,7 @@ export interface RecorderOptions {
   readonly stateDir: string;
   readonly kernel: KernelFolders;
   readonly running: () => readonly RunningTask[];
-  /** Where the engine keeps images and containers. */
+  /** Returns the directory where the engine stores images and containers. */
   readonly engineFolder: () => Promise<string>;
   readonly spaceOf?: typeof diskSpaceOf;
   readonly clock: Clock;
@@ -25,12 +25,18 @@ export interface RecorderOptions {
   readonly signal: AbortSignal;
 }
 
-/** A crash loses at most so many minutes here. The leader's copy still has them. */
+/** A crash loses at most this many minutes of local history. The leader's copy still has them. */
 const saveMinutes = 30;
-/** The current use is the mean since the former question, if that lies between these times; otherwise of the next second. */
+/**
+ * Current usage is the average since the previous request, if its age is in this range. Otherwise it is measured over
+ * the next second.
+ */
 const currentMs = { least: 1_000, most: 20_000 } as const;
 
-/** Measures this machine and its tasks at the end of each minute, keeps a day of it, and answers the leader's questions. */
+/**
+ * Samples this host and its tasks at the end of each minute, keeps one day of history, and serves the leader's usage
+ * requests.
+ */
 export class UsageRecorder {
   readonly topics: Topics = {
     usage: () => this.#current(),
@@ -54,24 +60,25 @@ export class UsageRecorder {
     this.#loaded = this.#load();
   }
 
-  /** Runs until the signal, and then saves. To be called once the running tasks are known. */
+  /** Runs until the signal aborts, and then saves. Call it once the running tasks are known. */
   async run(): Promise<void> {
     const { clock, signal } = this.#options;
     while (!signal.aborted) {
       await this.sample();
       if (this.#unsaved >= saveMinutes) await this.#save();
-      // A little late, because timers and the clock drift apart. It rejects on the signal, which ends the loop.
+      // Wakes slightly late, because timers drift against the clock. Rejects when the signal aborts, which ends the
+      // loop.
       await wait(minuteMs - (clock.now() % minuteMs) + 250, signal).catch(() => undefined);
     }
     if (this.#unsaved > 0) await this.#save();
   }
 
-  /** Records what was used since the former call. */
+  /** Records the usage since the previous call. */
   async sample(): Promise<void> {
     await this.#loaded;
     const before = this.#snapshot;
     this.#snapshot = await this.#take();
-    // Not waited for: neither an engine nor a disk that hangs may keep this node from stopping.
+    // Not awaited, because a hanging engine or disk must not block shutdown.
     void this.#checkDisks();
     if (before === undefined) return;
     const { machine, tasks } = usageBetween(before, this.#snapshot);
@@ -83,7 +90,7 @@ export class UsageRecorder {
     this.#unsaved += 1;
   }
 
-  /** What the node's description says about its disks. */
+  /** The node description field that lists the full disks. */
   get described(): Pick<NodeDescription, "fullDisks"> {
     return this.#fullDisks.length > 0 ? { fullDisks: this.#fullDisks } : {};
   }
@@ -140,7 +147,7 @@ export class UsageRecorder {
         .map(({ folder }) => folder);
     };
     this.#disksChecked ??= check()
-      .catch((error: unknown) => log("debug", "the disks cannot be measured now", { reason: getErrorMessage(error) }))
+      .catch((error: unknown) => log("debug", "failed to measure disk usage", { reason: getErrorMessage(error) }))
       .finally(() => {
         this.#disksChecked = undefined;
       });
@@ -149,17 +156,17 @@ export class UsageRecorder {
 
   async #load(): Promise<void> {
     try {
-      const series = JSON.parse(await readFile(this.#path, "utf8")) as PackedSeries[]; // This class wrote it.
+      const series = JSON.parse(await readFile(this.#path, "utf8")) as PackedSeries[]; // The cast is safe because this class wrote the file.
       this.#history.merge(this.#options.clock.now(), series);
     } catch {
-      // Without the file, or with a damaged one, the history begins now.
+      // If the file is missing or corrupt, the history starts empty.
     }
   }
 
   async #save(): Promise<void> {
     this.#unsaved = 0;
     await replaceFile(this.#path, JSON.stringify(this.#history.pack(0))).catch((error: unknown) => {
-      this.#options.log("warn", "the history of use could not be saved", { reason: getErrorMessage(error) });
+      this.#options.log("warn", "failed to save the resource usage history", { reason: getErrorMessage(error) });
     });
   }
 }

@@ -24,18 +24,18 @@ interface TaskReading extends RunningTask, Reading {
   readonly meter: ContainerMeter;
 }
 
-/** The machine and its tasks at one moment. */
+/** The usage counters of the host and its tasks at one point in time. */
 export interface Snapshot {
-  /** In seconds since the machine started, which no setting of the clock changes. */
+  /** In seconds since boot, so it is unaffected by clock changes. */
   readonly uptime: number;
   readonly machine: Reading;
   readonly tasks: ReadonlyMap<string, TaskReading>;
 }
 
-/** After so many tasks other work gets its turn, such as containers' questions for names. */
+/** Yields to the event loop after this many tasks, so that other work such as DNS queries is not delayed. */
 const tasksAtOnce = 32;
 
-/** `before` saves looking for the control groups again. */
+/** Reuses the cgroup paths from the `before` snapshot. */
 export async function takeSnapshot(
   folders: KernelFolders,
   running: readonly RunningTask[],
@@ -62,13 +62,16 @@ interface Between {
   readonly tasks: readonly (TaskReading & { readonly usage: Usage })[];
 }
 
-/** What was used between two snapshots. A task that only the second has is left out, unless it is new. */
+/**
+ * Returns the usage between two snapshots. A task that is only in the second snapshot is omitted, unless it has just
+ * started.
+ */
 export function usageBetween(before: Snapshot, after: Snapshot): Between {
   const seconds = after.uptime - before.uptime;
   const tasks = [...after.tasks.values()].flatMap((task) => {
     const known = before.tasks.get(task.task);
     if (known?.pid === task.pid) return { ...task, usage: usageOf(known.counters, task, seconds) };
-    // A container runs for a moment before the worker learns of it.
+    // A container runs briefly before the worker detects it.
     const age = after.uptime - task.meter.startedAt;
     return age <= 2 * seconds ? { ...task, usage: usageOf(zero, task, Math.max(age, 1)) } : [];
   });
@@ -76,7 +79,7 @@ export function usageBetween(before: Snapshot, after: Snapshot): Between {
 }
 
 function usageOf(before: Counters, { counters, memory }: Reading, seconds: number): Usage {
-  // A sum falls when an interface or a disk is removed.
+  // A counter decreases when an interface or a disk is removed.
   const rate = (name: keyof Counters): number =>
     seconds > 0 ? Math.max(0, counters[name] - before[name]) / seconds : 0;
   return {
