@@ -4,17 +4,17 @@ import { replyMark } from "./reply-mark.ts";
 import { allocateSlice, foreignBlocks, freeGatewayHost, isSlice, sliceGateway, sliceSubnet } from "./slice.ts";
 import { allocateVni, ingressVni, meshVni } from "./vni.ts";
 
-test("VNIs start above those of ingress and mesh, and gaps are used", () => {
+test("allocates VNIs above the ingress and mesh VNIs and reuses gaps", () => {
   expect(allocateVni(new Set())).toBe(4_097);
   expect(allocateVni(new Set([meshVni, ingressVni, 4_097, 4_099]))).toBe(4_098);
 });
 
-describe("slices", () => {
+describe("node indexes", () => {
   const meshPool = "10.200.0.0/16";
   const upTo = (last: number) => new Set(Array.from({ length: last }, (_, index) => index + 1));
   const allocate = (taken: ReadonlySet<number>) => allocateSlice((slice) => taken.has(slice));
 
-  test("one after the other without gaps, and few looks each", () => {
+  test("allocates consecutive indexes with few lookups each", () => {
     expect([0, 1, 2, 3, 7, 254, 255, 300, 8_000].map((last) => allocate(upTo(last)))).toEqual([
       1, 2, 3, 4, 8, 255, 256, 301, 8_001,
     ]);
@@ -26,15 +26,15 @@ describe("slices", () => {
     expect(looks).toBeLessThan(30);
   });
 
-  test("gaps are filled, at the latest when nothing else is left", () => {
+  test("reuses freed indexes, at the latest when no others are left", () => {
     expect(allocate(new Set([1, 2, 4]))).toBe(3);
     const nearlyAll = upTo(8_191);
     nearlyAll.delete(77);
     expect(allocate(nearlyAll)).toBe(77);
-    expect(() => allocate(upTo(8_191))).toThrow("the mesh has room for 8191 nodes");
+    expect(() => allocate(upTo(8_191))).toThrow("the routing mesh is full: it supports at most 8191 nodes");
   });
 
-  test("a slice is a /24 whose .1 is the node; beyond the pool the next /16 follows", () => {
+  test("maps each index to a /24 with the node at .1, and continues in the next /16 when the pool is full", () => {
     expect(sliceSubnet(meshPool, 254)).toBe("10.200.254.0/24");
     expect(sliceGateway(meshPool, 3)).toBe("10.200.3.1");
     expect(sliceSubnet(meshPool, 8_191)).toBe("10.231.255.0/24");
@@ -42,18 +42,18 @@ describe("slices", () => {
     expect(routes.map((route) => isSlice(route, meshPool))).toEqual([true, true, false, false, false, false]);
   });
 
-  test("blocks that networks reach into are left out", () => {
+  test("skips blocks that overlap a network", () => {
     expect([...foreignBlocks(meshPool, ["10.201.4.0/24", "10.0.0.0/24", "10.210.0.0/15"])]).toEqual([1, 10, 11]);
   });
 
-  test("each of them has a mark of its own, under the same three bits", () => {
+  test("gives each index a unique reply mark with the same three tag bits", () => {
     const marks = [...upTo(8_191)].map((slice) => Number(replyMark(slice)));
     expect(new Set(marks).size).toBe(8_191);
     expect(marks.every((mark) => mark >>> 29 === 2 && (mark & 0xffff) === 0)).toBe(true);
     expect(replyMark(254)).toBe("0x5cfe0000");
   });
 
-  test("tasks get .2 to .254", () => {
+  test("allocates task addresses from .2 to .254", () => {
     const next = (used: Iterable<number>, nextHost: number) => {
       const taken = new Set(used);
       return freeGatewayHost((host) => taken.has(host), nextHost);
@@ -66,7 +66,7 @@ describe("slices", () => {
 });
 
 describe("published ports", () => {
-  test("each protocol has its own range", () => {
+  test("allocates ports separately for each protocol", () => {
     expect(allocatePort("tcp", (key) => key === "tcp/30000" || key === "udp/30001")).toBe(30_001);
     expect(allocatePort("udp", (key) => key === "tcp/30000")).toBe(dynamicPorts.first);
     expect(() => allocatePort("tcp", () => true)).toThrow("no free tcp port is left");

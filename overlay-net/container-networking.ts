@@ -12,29 +12,30 @@ import { sliceGateway, sliceSubnet } from "./slice.ts";
 /** The name of Skein's Docker network driver, and of its IPAM driver. */
 export const driverName = "skein";
 const gatewayNetworkName = "skein_gateway";
-/** The MTU option of Docker's own drivers. With 0 the driver chooses the MTU. */
+/** The MTU option used by Docker's built-in drivers. 0 lets the driver choose the MTU. */
 export const mtuOption = "com.docker.network.driver.mtu";
 /** Keys of the options and labels that Skein sets on the engine's networks. */
 export const networkOption = { network: "skein.network", vni: "skein.vni", slice: "skein.slice" } as const;
-/** Driver options that Skein sets on a container's connection to a network. */
+/** Driver options that Skein sets on a container's endpoints. */
 export const endpointOption = {
-  /** The task's mesh address, on the network that leads outside. */
+  /** The task's mesh address. Set on the network that provides the default route. */
   mesh: "skein.mesh-address",
-  /** What the interface's name begins with; the engine adds a number. */
+  /** The interface name prefix. The engine appends a number. */
   prefix: "skein.interface",
 } as const;
 /**
- * The first network's interface is eth0, because programs announce themselves by its address. Engines number the interfaces of one prefix in
- * an order of their own, so the others have another prefix.
+ * The first network's interface must be eth0, because applications advertise its address. The engine numbers interfaces
+ * with the same prefix in an unpredictable order, so the other networks use a different prefix.
  */
 const interfacePrefix = { first: "eth", other: "eth1" } as const;
 
 /**
- * Resolver options for containers. They make a client repeat a query after one second instead of the usual five, if Skein's resolver missed
- * it during a restart. musl (Alpine) takes the first `timeout` and divides it by the attempts; other C libraries take the last one.
+ * Resolver options that make a container retry a DNS query after one second instead of five, in case the query was lost
+ * while skeind restarted. musl (Alpine) uses the first `timeout` and divides it by the attempts; other C libraries use
+ * the last `timeout`.
  */
 const dnsOptions = ["timeout:5", "timeout:1", "attempts:5"] as const;
-/** Network names that Docker Engine reserves, and Skein's own. */
+/** Network names reserved by Docker Engine or Skein. */
 const reserved: ReadonlySet<string> = new Set([
   "bridge",
   "host",
@@ -45,14 +46,15 @@ const reserved: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * What the engine must know to connect a task's container: its networks in the user's order, and the DNS server. Its way outside is the first
- * network that is not internal, or else the gateway network. Without a network of the user's, a task that publishes no port is on the engine's
- * own bridge, as with Docker's services. Networks of the engine's drivers come first, and lead outside, as in Swarm.
+ * Returns the network configuration for a task's container: its networks in the user's order, and the DNS server. The
+ * default route uses the first non-internal network, or the gateway network if there is none. As in Docker, a task with
+ * no networks and no published ports uses the engine's default bridge. As in Swarm, networks with built-in engine
+ * drivers come first and provide the default route.
  */
 export function containerNetworking(task: TaskItem, assignments: Assignments): ContainerNetworking {
   const self = assignments.get("self");
   if (self?.kind !== "self")
-    throw new SkeinError("UNAVAILABLE", { reason: "this node has not learnt its part of the mesh yet" });
+    throw new SkeinError("UNAVAILABLE", { reason: "this node has not been assigned a mesh subnet yet" });
   const attached = task.attachments.map(
     (attachment): AttachedNetwork => ({
       attachment,
@@ -63,7 +65,7 @@ export function containerNetworking(task: TaskItem, assignments: Assignments): C
   const others = attached.filter(({ network }) => network.vni !== 0);
   if (locals.length === 0) return overlayNetworking(task, others, self);
   const attachments = locals.map((one) => localAttachment(one, task, others));
-  // The task is on the host's network, or has none: no further network can be added.
+  // The `host` and `none` networks cannot be combined with other networks.
   if (locals.some(({ network }) => network.name === "host" || network.name === "none")) return { attachments, dns: [] };
   const options = {
     [endpointOption.prefix]: interfacePrefix.other,
@@ -84,7 +86,7 @@ export function containerNetworking(task: TaskItem, assignments: Assignments): C
 function overlayNetworking(task: TaskItem, attached: readonly AttachedNetwork[], self: SelfItem): ContainerNetworking {
   const mesh = bareAddress(task.gatewayAddress);
   const gateway = { network: gatewayNetworkOf(task, self), address: mesh };
-  // A container that was started by hand may have been created with Skein's DNS server, and then always needs a way there.
+  // A standalone container may have been created with Skein's DNS server, so it always needs a route to that server.
   if (attached.length === 0 && task.ports.length === 0 && task.spec.Runtime !== "attachment")
     return { attachments: [enginesBridge], dns: [], gateway };
   const open = attached.filter(({ network }) => !network.internal);
@@ -111,7 +113,10 @@ function overlayNetworking(task: TaskItem, attached: readonly AttachedNetwork[],
   };
 }
 
-/** The engine network that contains an address of this node's containers; undefined if that network is not assigned to this node. */
+/**
+ * Returns the engine network that contains a local container's address, or undefined if that network is not assigned to
+ * this node.
+ */
 export function engineNetworkAt(address: string, assignments: Assignments): EngineNetwork | undefined {
   const networks = [...assignments.values()].flatMap((item) => {
     if (item.kind === "self") return [gatewayNetwork(item)];
@@ -127,7 +132,7 @@ interface AttachedNetwork {
   readonly network: NetworkItem;
 }
 
-/** An overlay network as the engine of this node must create it. */
+/** Returns the engine network definition for an overlay network. */
 function overlayNetwork(network: NetworkItem): EngineNetwork {
   const own = { [networkOption.network]: network.id, [networkOption.vni]: `${getVni(network)}` };
   return {
@@ -144,8 +149,9 @@ function overlayNetwork(network: NetworkItem): EngineNetwork {
 }
 
 /**
- * The gateway network for a task's container. Docker Engine itself resolves the names of all containers that share a network. Names of task
- * containers contain an id, but a container started by hand may be named like a service elsewhere, so it gets a gateway network of its own.
+ * Returns the gateway network for a task's container. Docker Engine resolves the names of all containers that share a
+ * network. Task container names contain a unique id, but a standalone container's name could shadow a service, so each
+ * standalone container gets a dedicated gateway network.
  */
 function gatewayNetworkOf(task: TaskItem, self: SelfItem): EngineNetwork {
   const shared = gatewayNetwork(self);
@@ -153,7 +159,7 @@ function gatewayNetworkOf(task: TaskItem, self: SelfItem): EngineNetwork {
   return { ...shared, name: `${shared.name}_${task.id}`, labels: { ...shared.labels, [attachmentLabel]: task.id } };
 }
 
-/** The network of this node's gateway endpoints, as the engine must create it. */
+/** Returns the engine network definition for this node's shared gateway network. */
 function gatewayNetwork(self: Pick<SelfItem, "meshPool" | "slice">): EngineNetwork {
   const own = { [networkOption.slice]: `${self.slice}` };
   return {
@@ -172,7 +178,7 @@ function engineName({ id, name }: NetworkItem): string {
   return reserved.has(name) ? `${name}_${id}` : name;
 }
 
-/** A connection to a network of one of the engine's drivers. `overlays` are the task's other networks. */
+/** Returns the attachment for a network with a built-in engine driver. `overlays` are the task's other networks. */
 function localAttachment(
   { attachment, network }: AttachedNetwork,
   task: TaskItem,
@@ -182,7 +188,8 @@ function localAttachment(
   const common = { address: bareAddress(attachment.address), ...(driverOptions !== undefined && { driverOptions }) };
   const { id, name, local, options, subnet, gateway, internal } = network;
   if (local === undefined) return { ...common, network: predefinedNetwork(name) };
-  // The engine answers before Skein's resolver, so it must not know a name that stands for a virtual IP.
+  // The engine's DNS server responds before Skein's resolver, so it must not have aliases for names that resolve to a
+  // virtual IP.
   const balanced = overlays.flatMap((one) => [task.serviceName, ...one.attachment.aliases]);
   const labels = { ...network.labels, [networkOption.network]: id };
   return {

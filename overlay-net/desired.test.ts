@@ -10,7 +10,10 @@ import { hostRules } from "./host-rules.ts";
 import { meshPeers, meshSetup } from "./mesh-links.ts";
 import { vipRules, virtualServices } from "./vip-rules.ts";
 
-/* One small cluster as node 1 of three sees it, for all pure functions that turn assignments into kernel state. */
+/*
+ * A three-node cluster as seen by node 1. Shared by the tests of the pure functions that turn assignments into kernel
+ * state.
+ */
 
 const app = asId<"network">("n-app");
 const back = asId<"network">("n-back");
@@ -122,8 +125,8 @@ const items: readonly AssignmentItem[] = [
 const assignments = setOf(items);
 const desired = desiredFrom(assignments);
 
-describe("desired", () => {
-  test("without the node itself there is nothing to do yet", () => {
+describe("desired state", () => {
+  test("returns undefined until the node's self item is assigned", () => {
     expect(desiredOf(setOf(items.slice(1)), 1_500)).toBeUndefined();
     const nowhere = items.map(
       (item): AssignmentItem => (item.kind === "self" ? { ...item, dataPathAddress: "" } : item),
@@ -131,16 +134,16 @@ describe("desired", () => {
     expect(desiredOf(setOf(nowhere), 1_500)).toBeUndefined();
   });
 
-  test("own items are not remote", () => {
+  test("excludes the node's own items from peers and remote endpoints", () => {
     expect(desired.peers.map((peer) => peer.nodeId)).toEqual(["n2", "n3"]);
     expect(desired.networks.get(app)?.remotes).toEqual([{ address: "10.0.1.11", dataPathAddress: "192.0.2.2" }]);
   });
 
-  test("the MTU is what fits through the tunnel, or what the network asks for", () => {
+  test("uses the network's MTU option, or else the largest MTU that fits the tunnel", () => {
     expect([app, back].map((id) => desiredFrom(assignments, 9_000).networks.get(id)?.mtu)).toEqual([8_950, 1_300]);
   });
 
-  test("what has no address is left out, and not written into a rule", () => {
+  test("omits items without an address instead of writing them into rules", () => {
     const blank = items.map((item): AssignmentItem => {
       if (item.kind === "peer") return { ...item, dataPathAddress: "" };
       if (item.kind === "task") return { ...item, gatewayAddress: "" };
@@ -154,7 +157,7 @@ describe("desired", () => {
     });
   });
 
-  test("only a task whose networks are all internal is confined", () => {
+  test("confines a task only if all of its networks are internal", () => {
     expect(desired.tasks.map((task) => task.confined)).toEqual([false, true]);
   });
 });
@@ -162,7 +165,7 @@ describe("desired", () => {
 describe("host rules", () => {
   const rules = hostRules(desired);
 
-  test("a published port is balanced over its tasks' gateway addresses", () => {
+  test("balances a published port across its tasks' mesh addresses", () => {
     expect(rules).toContain(
       "chain port-tcp-8080 { meta l4proto tcp " +
         "dnat ip addr . port to numgen random mod 2 map { 0 : 10.200.1.10 . 80, 1 : 10.200.2.10 . 80 }; }",
@@ -170,7 +173,7 @@ describe("host rules", () => {
     expect(rules).toContain("add element ip skein published { tcp . 8080 : goto port-tcp-8080 }");
   });
 
-  test("one that is answered on some addresses leaves the others as they are", () => {
+  test("leaves other addresses untouched when a port is published on specific addresses", () => {
     const on = ["127.0.0.1", "10.0.0.0/8", "10.1.0.0/16"];
     const some = items.map((item): AssignmentItem => (item.kind === "port" ? { ...item, on } : item));
     expect(hostRules(desiredFrom(setOf(some)))).toContain(
@@ -179,15 +182,15 @@ describe("host rules", () => {
     );
   });
 
-  test("one without ready tasks is left to whoever listens, that is to a refusal", () => {
+  test("adds no rule for a port without ready tasks, so that the host refuses connections", () => {
     expect(rules).not.toContain("port-udp-53");
   });
 
-  test("every other node has a mark and its MAC", () => {
+  test("maps each peer's MAC address to its reply mark", () => {
     expect(rules).toContain("elements = { 02:ee:00:00:00:02 : 0x5c020000, 02:ee:00:00:00:fe : 0x5cfe0000 };");
   });
 
-  test("beyond 256 nodes, marks, MACs and the blocks of the mesh follow", () => {
+  test("extends marks, MAC addresses and mesh blocks beyond 256 nodes", () => {
     const peers = [
       ...desired.peers,
       { kind: "peer", nodeId: asId<"node">("n4"), slice: 1_027, dataPathAddress: "192.0.2.4" } as const,
@@ -199,14 +202,14 @@ describe("host rules", () => {
     expect(rules).toContain("ip daddr 10.200.0.0/16 iifname");
   });
 
-  test("local tasks: calling themselves, confined, and beside each other on a network", () => {
+  test("builds the hairpin, confined and shared-network sets for local tasks", () => {
     expect(rules).toContain("elements = { 10.200.1.10 . 10.200.1.10, 10.200.1.11 . 10.200.1.11 };");
     expect(rules).toContain("set confined { type ipv4_addr; elements = { 10.200.1.11 }; }");
     expect(rules).toContain("set on-4098 { type ipv4_addr; elements = { 10.200.1.10, 10.200.1.11 }; }");
     expect(rules).not.toContain("on-4097");
   });
 
-  test("no braces are left open, whatever is assigned", () => {
+  test("generates balanced braces for any assignments", () => {
     for (const some of [items, items.slice(0, 1), items.slice(0, 4)]) {
       const text = hostRules(desiredFrom(setOf(some)));
       expect(text.split("{").length).toBe(text.split("}").length);
@@ -216,7 +219,7 @@ describe("host rules", () => {
 });
 
 describe("rules inside a container", () => {
-  test("services of its networks only; an empty one is refused", () => {
+  test("includes only services on the container's networks, and rejects traffic to a service without backends", () => {
     const rules = vipRules(virtualServices(desired.networks, [app]));
     expect(rules).toContain("dnat to numgen random mod 2 map { 0 : 10.0.1.10, 1 : 10.0.1.11 };");
     expect(rules).toContain("add element ip skein services { 10.0.1.100 : goto to-10-0-1-100 }");
@@ -224,7 +227,7 @@ describe("rules inside a container", () => {
     expect(vipRules(virtualServices(desired.networks, [back]))).not.toContain("10.0.1.");
   });
 
-  test("a single backend needs no dice", () => {
+  test("omits random selection for a single backend", () => {
     const single = items.map(
       (item): AssignmentItem => (item.kind === "service" ? { ...item, backends: item.backends.slice(0, 1) } : item),
     );
@@ -272,7 +275,7 @@ describe("mesh", () => {
     { do: "replaceRoute", to: "10.200.254.0/24", via: "10.200.254.1", link: "mesh0" },
   ];
 
-  test("from nothing, then nothing more", () => {
+  test("sets up the mesh from scratch and then makes no further changes", () => {
     expect(meshSetup(desired, 1_450, nothing)).toEqual([
       { do: "addVxlan", link: "mesh0", mac: "02:ee:00:00:00:01", mtu: 1_450, ...vxlan },
       { do: "addAddress", link: "mesh0", address: "10.200.1.1/32" },
@@ -284,12 +287,12 @@ describe("mesh", () => {
     expect(meshSetup(desired, 1_450, built)).toEqual([]);
   });
 
-  test("what a network manager took away comes back, the link's state first", () => {
+  test("restores what a network manager removed, starting with the link state", () => {
     const left = { ...built, link: { ...built.link, isUp: false }, routes: [], rules: [], replyRoutes: [] };
     expect(meshSetup(desired, 1_450, left)).toEqual([up, ...toOthers, ...replyRouting]);
   });
 
-  test("a node that left loses its route; another slice's leftovers go", () => {
+  test("removes the route of a departed node and leftovers from a previous node index", () => {
     const observed = {
       ...built,
       routes: [...built.routes, { ...route, to: "10.200.9.0/24", via: "10.200.9.1" }],
@@ -301,7 +304,7 @@ describe("mesh", () => {
     ]);
   });
 
-  test("removes the reply rule and table of a node that left, and no other program's", () => {
+  test("removes a departed node's reply rule and table without touching other programs' rules", () => {
     const left = { ...route, to: "default", via: "10.200.9.1", table: 50_770_009 };
     const rules = [...built.rules, { ...peerRule, table: left.table }, { ...peerRule, table: 100 }];
     expect(meshSetup(desired, 1_450, { ...built, rules, replyRoutes: [...built.replyRoutes, left] })).toEqual([
@@ -310,12 +313,12 @@ describe("mesh", () => {
     ]);
   });
 
-  test("makes each peer a neighbour with a tunnel", () => {
+  test("adds a neighbour entry and a tunnel for each peer", () => {
     expect(meshPeers(desired)[1]).toEqual({ address: "10.200.254.1", mac: "02:ee:00:00:00:fe", tunnel: "192.0.2.3" });
   });
 });
 
-describe("names", () => {
+describe("DNS names", () => {
   const zone = zoneOf(desired);
   const ask = (name: string, client = "10.200.1.10") => addressesOf(zone, client, name);
 
@@ -333,20 +336,20 @@ describe("names", () => {
     expect(ask(name)).toEqual(addresses);
   });
 
-  test("who asks decides", () => {
+  test("resolves names according to the client's networks", () => {
     expect(ask("web", "10.200.1.11")).toBeUndefined();
     expect(ask("rr", "10.200.1.11")).toEqual(["10.0.2.30"]);
     expect(ask("rr", "10.200.1.99")).toBeUndefined();
   });
 
-  test("backwards", () => {
+  test("resolves reverse lookups", () => {
     expect(pointerOf(zone, "10.200.1.10", "100.1.0.10.in-addr.arpa")).toBe("web.app");
     expect(pointerOf(zone, "10.200.1.10", "11.1.0.10.in-addr.arpa.")).toBe("web.2.t-web2.app");
     expect(pointerOf(zone, "10.200.1.11", "100.1.0.10.in-addr.arpa")).toBeUndefined();
   });
 });
 
-test("who may have others ask outside: tasks with a network that leads there, and no nameservers of their own", () => {
+test("forwards external queries only for tasks with a non-internal network and no custom nameservers", () => {
   const ContainerSpec = { ...job.spec.ContainerSpec, DNSConfig: { Nameservers: ["9.9.9.9"] } };
   const named = {
     ...web1,
@@ -362,8 +365,8 @@ test("who may have others ask outside: tasks with a network that leads there, an
   expect(zone.self).toBe("10.200.1.1");
 });
 
-describe("what the engine is told", () => {
-  test("overlay attachments in the task's order, the gateway attachment last, one resolver", () => {
+describe("container network configuration", () => {
+  test("lists overlay attachments in task order, then the gateway attachment, with one resolver", () => {
     const { attachments, dns } = containerNetworking(web1, assignments);
     expect(attachments.map(({ network, address }) => [network.name, address, network.internal])).toEqual([
       ["back", "10.0.2.10", true],
@@ -380,7 +383,7 @@ describe("what the engine is told", () => {
     expect(dns).toEqual(["10.200.1.1"]);
   });
 
-  test("the user's first network is eth0, and the first that is not internal leads outside", () => {
+  test("makes the first network eth0 and routes egress through the first non-internal network", () => {
     const given = web1.attachments.map((attachment) =>
       attachment.networkId === app ? { ...attachment, driverOptions: { a: "b" } } : attachment,
     );
@@ -391,7 +394,7 @@ describe("what the engine is told", () => {
     ]);
   });
 
-  test("a task on internal networks alone has the gateway network as well, after them", () => {
+  test("appends the gateway network when a task has only internal networks", () => {
     expect(containerNetworking(job, assignments).attachments[1]).toMatchObject({
       network: { name: "skein_gateway", subnet: "10.200.1.0/24", options: { "skein.slice": "1" } },
       address: "10.200.1.11",
@@ -399,7 +402,7 @@ describe("what the engine is told", () => {
     });
   });
 
-  test("names of a container started by hand are not told to tasks of other networks: it shares no gateway network", () => {
+  test("gives a standalone container its own gateway network so that its name does not leak to other networks", () => {
     const byHand = { ...job, spec: { ...job.spec, Runtime: "attachment" as const } };
     const gatewayOf = (task: typeof job) => containerNetworking(task, assignments).attachments.at(-1);
     const [shared, own] = [gatewayOf(job), gatewayOf(byHand)];
@@ -410,7 +413,7 @@ describe("what the engine is told", () => {
     });
   });
 
-  test("without a network of the user's, a task that publishes nothing is on the engine's own bridge", () => {
+  test("uses the default bridge for a task with no networks and no published ports", () => {
     const alone = { ...web1, attachments: [] };
     expect(containerNetworking(alone, assignments)).toMatchObject({
       attachments: [{ network: { name: "bridge", driver: "bridge" }, address: "" }],
@@ -424,12 +427,12 @@ describe("what the engine is told", () => {
     });
   });
 
-  test("a network that an engine has by that name already gets another one there", () => {
+  test("renames a network whose name is reserved by the engine", () => {
     expect(renamed("bridge")).toBe("bridge_n-back");
     expect(renamed("skein_gateway")).toBe("skein_gateway_n-back");
   });
 
-  test("a predefined network stands alone", () => {
+  test("attaches no other networks to a task on a predefined network", () => {
     const host = items.map(
       (item): AssignmentItem => (item.kind === "network" ? { ...item, name: "host", vni: 0 } : item),
     );
@@ -440,7 +443,7 @@ describe("what the engine is told", () => {
     });
   });
 
-  test("what is not assigned yet is said so", () => {
+  test("throws when a required item is not assigned yet", () => {
     const unknown = setOf(items.filter((item) => item.kind !== "network"));
     expect(() => containerNetworking(job, unknown)).toThrow("network n-back not found");
     expect(() => containerNetworking(job, new Map())).toThrow(SkeinError);

@@ -20,7 +20,7 @@ import { type OwnRecord, ownRecordOf } from "./own-record.ts";
 import { type ReportInvalid, validItems } from "./valid-items.ts";
 import { overlayMtu, tunnelAddress, type VxlanSender } from "./wireguard.ts";
 
-/** What this node's kernel and resolver should hold, computed from the assignments alone. */
+/** The desired state of this node's kernel and resolver, computed only from the assignments. */
 export interface Desired {
   readonly self: VxlanSender;
   readonly peers: readonly PeerItem[];
@@ -39,37 +39,40 @@ export interface DesiredNetwork {
   readonly mtu: number;
   readonly remotes: readonly RemoteEndpoint[];
   readonly services: readonly ServiceItem[];
-  /** Set for a dual-stack network. Only one that is not internal is routed by the host. */
+  /** Set for a dual-stack network. The host routes its traffic unless the network is internal. */
   readonly ipv6?: { readonly addressing: Addressing; readonly isRouted: boolean };
 }
 
-/** A task on another node, and the node address that frames for the task are sent to. */
+/** A task on another node, and the underlay address to which its frames are sent. */
 export interface RemoteEndpoint {
   readonly address: string;
   readonly ipv6Address?: string;
   readonly dataPathAddress: string;
 }
 
-/** The part of a local task's assignment that the data path needs. */
+/** The fields of a local task's assignment that the data plane needs. */
 interface LocalTask {
   readonly id: TaskId;
   readonly gatewayAddress: string;
   readonly networks: readonly NetworkId[];
-  /** All networks of the task are internal: it may answer on published ports and resolve names, but open no connection to the outside. */
+  /**
+   * All of the task's networks are internal. The task may serve published ports and resolve names, but cannot open
+   * outbound connections.
+   */
   readonly confined: boolean;
-  /** The task is also on a network of one of the engine's drivers, which has routes of its own. */
+  /** The task is also on a network with a built-in engine driver, which adds its own routes. */
   readonly hasOtherRoutes?: true;
-  /** The service sets DNS servers of its own, for names that the cluster does not know. */
+  /** The service configures custom DNS servers for external names. */
   readonly hasNameservers: boolean;
   readonly ownRecord?: OwnRecord | undefined;
 }
 
-/** Bytes that VXLAN adds to a packet, by the family of the nodes' addresses. */
+/** VXLAN overhead in bytes, by underlay address family. */
 const vxlanOverhead = { 4: 50, 6: 70 } as const;
 
 /**
- * Computes the desired state from the leader's assignments; undefined until they tell this node its own data path address. `underlayMtu` is
- * the MTU of the interface with that address. Items that are left out are reported to `reportInvalid`.
+ * Computes the desired state from the assignments. Returns undefined until they include this node's data path address.
+ * `underlayMtu` is the MTU of the interface with that address. Invalid items are skipped and passed to `reportInvalid`.
  */
 export function desiredOf(
   assignments: Assignments,
@@ -93,12 +96,12 @@ export function desiredOf(
   };
 }
 
-/** The MTU inside the VXLAN: of the mesh, and of every overlay network that sets none. */
+/** Returns the MTU inside the VXLAN. It applies to the mesh and to overlay networks without an MTU option. */
 export function innerMtu(underlayMtu: number, self: Pick<SelfItem, "dataPathAddress">): number {
   return underlayMtu - vxlanOverhead[familyOf(self.dataPathAddress)];
 }
 
-/** The endpoints, those on encrypted networks with their node's address inside WireGuard. */
+/** Returns the endpoint items. Endpoints on encrypted networks use their node's WireGuard tunnel address. */
 function endpointsOf(items: readonly AssignmentItem[]): readonly EndpointItem[] {
   const encrypted = new Set(ofKind(items, "network").flatMap((item) => (isEncrypted(item) ? item.id : [])));
   if (encrypted.size === 0) return ofKind(items, "endpoint");

@@ -11,7 +11,7 @@ const many = Array.from({ length: 10_000 }, (_, index) => `10.1.${index >> 8}.${
 const addresses = new Map([
   ["web", ["10.0.1.100"]],
   ["tasks.web", ["10.0.1.10", "10.0.1.11"]],
-  ["some", many.slice(0, 31)], // One address more than fits into a datagram with this name.
+  ["some", many.slice(0, 31)], // One more address than fits in a UDP response for this name.
   ["many", many],
 ]);
 const pointers = new Map([["10.0.1.100", "web.app"]]);
@@ -31,20 +31,20 @@ const zone: Zone = {
   networks: new Map([[app, { name: "app", addresses, pointers, ipv6 }]]),
 };
 
-describe("answers", () => {
-  test("take turns", () => {
+describe("DNS responses", () => {
+  test("rotate the address order", () => {
     const first = (turn: number) => say("tasks.web", "A", { protocol: "udp", turn }).answers?.[0];
     expect([first(0), first(1)]).toMatchObject([{ data: "10.0.1.10" }, { data: "10.0.1.11", ttl: 5 }]);
   });
 
-  test("of IPv6 take more room, and have reverse names of their own", () => {
+  test("account for the larger IPv6 records and support IPv6 reverse lookups", () => {
     expect(say("some", "AAAA")).toMatchObject({ flag_tc: true, answers: { length: 17 } });
     const { answers = [] } = say("some.app", "AAAA", { protocol: "tcp", turn: 0 });
     expect([answers.length, answers[0]]).toMatchObject([18, { type: "AAAA", data: "fd00::1" }]);
     expect(say(`A.1.${"0.".repeat(28)}d.f.ip6.arpa`, "PTR").answers).toMatchObject([{ data: "web.app" }]);
   });
 
-  test("keep the question, and say nothing wrong about other record types", () => {
+  test("echo the question and are empty for other record types", () => {
     expect(say("100.1.0.10.in-addr.arpa", "PTR").answers).toMatchObject([{ type: "PTR", data: "web.app", ttl: 5 }]);
     const empty = say("Web", "AAAA");
     expect(empty).toMatchObject({ id: 7, type: "response", answers: [], questions: [{ name: "Web", type: "AAAA" }] });
@@ -68,12 +68,12 @@ describe("answers", () => {
     expect(decode(Buffer.from(message))).toMatchObject({ flag_tc: true, answers: { length } });
   });
 
-  test.each([1, 2])("have different subsets when a client sends every %d. query", (stride) => {
+  test.each([1, 2])("return different subsets to a client that sends one in every %d queries", (stride) => {
     const answers = Array.from({ length: 50 }, (_, at) => say("many", "A", { protocol: "udp", turn: at * stride }));
     expect(new Set(answers.flatMap(({ answers = [] }) => answers.map((one) => JSON.stringify(one)))).size).toBe(1_500);
   });
 
-  test("have as many records as a message holds over TCP", () => {
+  test("contain as many records as fit in a TCP message", () => {
     const sizes = (["some", "many"] as const).map(
       (name) => say(name, "A", { protocol: "tcp", turn: 0 }).answers?.length,
     );
@@ -81,7 +81,7 @@ describe("answers", () => {
   });
 });
 
-describe("what the cluster does not know", () => {
+describe("external names", () => {
   test.each([
     ["a task is asked for outside", "10.200.1.10", undefined],
     ["the node itself, too", "10.200.1.1", undefined],
@@ -94,11 +94,11 @@ describe("what the cluster does not know", () => {
     expect(refusalOf(zone, client, () => false)?.code).toBe(code);
   });
 
-  test("a container of an internal network that has the engine's bridge as well may ask", () => {
+  test("forwards queries from a container on an internal network that is also on the default bridge", () => {
     expect(refusalOf(zone, "10.200.1.11", (client) => client === "10.200.1.11")).toBeUndefined();
   });
 
-  test("internal networks know their own names, and others none", () => {
+  test("resolves cluster names but no external names on internal networks", () => {
     const ask = (client: string) => answerOf(zone, client, { name: "web", type: 1 });
     expect([ask("10.200.1.11")?.addresses, ask("10.200.1.99")]).toEqual([["10.0.1.100"], undefined]);
   });

@@ -3,7 +3,7 @@ import { headerBytes, isQuery, type Question, recordTypes } from "./dns-message.
 import { addressesOf, pointerOf, type Zone } from "./dns-zone.ts";
 import { addressBytes } from "./netlink/address.ts";
 
-/** The answer to a DNS question: records, or a code that says why there are none. */
+/** The result of a DNS query: records, or an error code. */
 export interface Answer {
   readonly code: keyof typeof codes;
   readonly addresses?: readonly string[];
@@ -11,7 +11,7 @@ export interface Answer {
   readonly pointer?: string;
 }
 
-/** How the answer is sent. `turn` chooses which of several addresses comes first; each answer takes the next number. */
+/** Options for encoding a response. `turn` selects the first address and is incremented for each response. */
 export interface ResponseOptions {
   readonly protocol: "udp" | "tcp";
   readonly turn: number;
@@ -21,13 +21,13 @@ const codes = { ok: 0, formatError: 1, serverFailure: 2, unknownName: 3, refused
 /** Short, so that clients soon stop using a task that is no longer ready. */
 const ttlSeconds = 5;
 const flag = { response: 0x8000, authoritative: 0x0400, truncated: 0x0200, recursionAvailable: 0x0080 } as const;
-/** The header bits that an answer copies from the query: opcode and "recursion desired". */
+/** The header bits that a response copies from the query: opcode and "recursion desired". */
 const repeatedFlags = 0x7900;
 const messageBytesMax = 65_535;
-/** Bytes of a record before its data: pointer to the question's name, type, class, TTL, data length. */
+/** The size of a record header: name pointer, type, class, TTL and data length. */
 const recordHeadBytes = 12;
 
-/** The answer from the cluster's own names, as `client` sees them; undefined for a name that the cluster does not know. */
+/** Resolves a query against the cluster names visible to `client`. Returns undefined for an unknown name. */
 export function answerOf(
   zone: Zone,
   client: string,
@@ -39,29 +39,29 @@ export function answerOf(
   }
   const addresses = addressesOf(zone, client, name, type === recordTypes.AAAA ? 6 : 4);
   if (addresses === undefined) return undefined;
-  // The name exists, but has no record of the requested type (MX, TXT, …): the answer is empty, not "no such name".
+  // The name exists but has no record of the requested type (MX, TXT, …), so the response is empty instead of NXDOMAIN.
   return type === recordTypes.A || (type === recordTypes.AAAA && addresses.length > 0)
     ? { code: "ok", addresses }
     : { code: "ok" };
 }
 
 /**
- * The answer for a client whose query must not be forwarded to the host's nameservers; undefined if it may be. `hasWayOut` tells whether a
- * container is also on a network that is not Skein's.
+ * Returns the response for a client whose external queries must not be forwarded, or undefined if forwarding is
+ * allowed. The callback reports whether a container is also on a non-Skein network.
  */
 export function refusalOf(zone: Zone, client: string, hasWayOut: (client: string) => boolean): Answer | undefined {
   if (client === zone.self) return undefined;
   const task = zone.tasks.get(client);
-  // If the service sets DNS servers, "refused" makes the engine ask those, from within the container.
+  // If the service sets DNS servers, REFUSED makes the engine query them from inside the container.
   if (task === undefined || task.hasNameservers) return { code: "refused" };
-  // A DNS query can carry data out of an internal network. The answer is not "refused", because musl (Alpine) ignores that and waits for
-  // five seconds.
+  // DNS queries could leak data from an internal network. NXDOMAIN is used because musl (Alpine) ignores REFUSED and
+  // waits five seconds.
   return task.confined && !hasWayOut(client) ? { code: "unknownName" } : undefined;
 }
 
 /**
- * Encodes the response with as many addresses as fit. An incomplete UDP response has the TC flag, so that clients that can do so repeat the
- * query over TCP.
+ * Encodes a response with as many addresses as fit. A truncated UDP response has the TC flag, so that clients can retry
+ * over TCP.
  */
 export function messageOf(
   { head, datagramMax }: Question,
@@ -91,12 +91,14 @@ export function messageOf(
   return message;
 }
 
-/** A position below `length`, far from the positions of nearby turns (Fibonacci hashing), so that successive subsets overlap little. */
+/**
+ * Maps consecutive counter values to distant positions (Fibonacci hashing), so that successive subsets overlap little.
+ */
 function scatter(turn: number, length: number): number {
   return Math.floor(((Math.imul(turn, 0x9e3779b1) >>> 0) / 2 ** 32) * length);
 }
 
-/** The "format error" for a message that is no valid question; undefined if the sender expects no answer. */
+/** Returns a FORMERR response for a malformed query, or undefined if the message is not a query. */
 export function formatErrorOf(message: Uint8Array): Uint8Array | undefined {
   if (!isQuery(message)) return undefined;
   const complaint = Uint8Array.from(message.subarray(0, headerBytes));
@@ -111,7 +113,7 @@ interface Header {
   readonly answers: number;
 }
 
-/** Turns the header of a question into the header of its answer. */
+/** Converts a query header into a response header in place. */
 function setHeader({ buffer }: Uint8Array, { code, more, questions, answers }: Header): void {
   const view = new DataView(buffer);
   const own = flag.response | flag.recursionAvailable | (code === "ok" ? flag.authoritative : 0);

@@ -1,16 +1,16 @@
 /**
- * Splits a TCP stream into DNS messages, each of which follows its length in two bytes. Copies every byte once, however the stream is cut
- * into chunks.
+ * Splits a TCP stream into DNS messages, each prefixed with a two-byte length. Every byte is copied only once,
+ * regardless of chunk boundaries.
  */
 export class FrameReader {
   #isLength = true;
-  /** The length or message that is being received, and how many bytes of it have arrived. */
+  /** The length prefix or message currently being received, and the number of bytes received so far. */
   #part = new Uint8Array(2);
   #filled = 0;
 
   /**
-   * The messages that are complete with this chunk. The caller must iterate to the end, because the rest of the chunk is read along the
-   * way.
+   * Yields the messages that this chunk completes. The caller must iterate to the end, because the chunk is consumed
+   * lazily.
    */
   *take(chunk: Uint8Array): Generator<Uint8Array, void> {
     for (let at = 0; at < chunk.length || this.#filled === this.#part.length; ) {
@@ -28,7 +28,7 @@ export class FrameReader {
   }
 }
 
-/** Puts the length before a message, for a TCP stream. */
+/** Adds the two-byte length prefix used for DNS over TCP. */
 export function framed(message: Uint8Array): Uint8Array {
   const bytes = new Uint8Array(2 + message.length);
   new DataView(bytes.buffer).setUint16(0, message.length);

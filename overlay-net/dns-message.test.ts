@@ -5,14 +5,14 @@ import { formatErrorOf, messageOf } from "./dns-answer.ts";
 import { FrameReader, framed } from "./dns-frames.ts";
 import { isAnswerTo, type Question, questionOf } from "./dns-message.ts";
 
-/* The package dns-packet must be able to read our messages, and we those of dns-packet. */
+/* Cross-checks Skein's DNS encoding and decoding against the dns-packet package. */
 
 const label = fc.stringMatching(/^[a-zA-Z0-9_-]{1,20}$/);
 const name = fc.array(label, { minLength: 1, maxLength: 5 }).map((labels) => labels.join("."));
 const asked = fc.record({ id: fc.nat(0xffff), name, type: fc.constantFrom("A", "AAAA", "PTR", "TXT") });
 const query = asked.map(({ id, ...question }) => encode({ type: "query", id, flags: 0x0100, questions: [question] }));
 
-/** Valid messages that were damaged: changed bytes, missing ends, trailing garbage. */
+/** Valid messages corrupted by changed bytes, truncation or trailing garbage. */
 const mutated = fc
   .tuple(query, fc.array(fc.tuple(fc.nat(60), fc.nat(255)), { maxLength: 6 }), fc.nat(80), fc.uint8Array())
   .map(([message, changes, length, more]) => {
@@ -22,7 +22,7 @@ const mutated = fc
   });
 const anything = fc.oneof(fc.uint8Array({ maxLength: 600 }), mutated, query);
 
-test("questions are read as others write them", () => {
+test("parses queries encoded by dns-packet", () => {
   fc.assert(
     fc.property(asked, ({ id, ...question }) => {
       const additionals = [{ type: "OPT", name: ".", udpPayloadSize: 1_232, flags: 0, options: [] }] as never;
@@ -34,7 +34,7 @@ test("questions are read as others write them", () => {
   expect(questionOf(ask({ name: ".", type: "A" }))).toMatchObject({ name: "" });
 });
 
-test("whatever comes, the answer is one to it, or a complaint with its id, or silence", () => {
+test("handles arbitrary input with a matching response, a FORMERR with the same id, or no response", () => {
   fc.assert(
     fc.property(anything, fc.nat(200), (message, count) => {
       const question = questionOf(message);
@@ -48,7 +48,7 @@ test("whatever comes, the answer is one to it, or a complaint with its id, or si
         if (answer === undefined) continue;
         expect([...answer.subarray(0, 2)]).toEqual([...message.subarray(0, 2)]);
         expect(question === undefined || isAnswerTo(question, answer)).toBe(true);
-        expect(questionOf(answer)).toBeUndefined(); // Otherwise two resolvers could answer each other for ever.
+        expect(questionOf(answer)).toBeUndefined(); // Otherwise two resolvers could respond to each other forever.
         expect(() => decode(Buffer.from(answer))).not.toThrow();
       }
     }),
@@ -60,7 +60,7 @@ test.each([
   ["a dot within a label", [7, ..."web.app".split("").map(codeOf), 0]],
   ["bytes that are no text", [3, 0xff, 0xc3, 0x28, 0]],
   ["a zero within a label", [3, 0x77, 0, 0x62, 0]],
-])("a name with %s is nobody's, and repeated to the letter", (_, labels) => {
+])("treats a name with %s as unknown and echoes it exactly", (_, labels) => {
   const question = present(Uint8Array.from([...header, ...labels, 0, 1, 0, 1]));
   expect(["web.app", "web", "w"]).not.toContain(question.name);
   const answer = messageOf(question, { code: "unknownName" }, { protocol: "udp", turn: 0 });
@@ -75,13 +75,13 @@ test.each([
   ["no type", [1, 97, 0, 0]],
   ["no end", [3, 97]],
   ["far too much behind it", [1, 97, 0, 0, 1, 0, 1, ...Array<number>(20_000).fill(0)]],
-])("%s is a broken question, and is told so", (_, rest) => {
+])("responds with FORMERR to %s", (_, rest) => {
   const message = Uint8Array.from([...header, ...rest]);
   expect(questionOf(message)).toBeUndefined();
   expect(decode(Buffer.from(formatErrorOf(message) ?? []))).toMatchObject({ id: 7, rcode: "FORMERR", questions: [] });
 });
 
-test("pointers in a chain, and thousands of records that begin at its end, cost no time", () => {
+test("parses long compression pointer chains with thousands of records quickly", () => {
   const message = Buffer.alloc(16_000, 0);
   Buffer.from([...header, 0, 0, 1, 0, 1]).copy(message);
   message.writeUInt16BE(1_000, 10);
@@ -92,7 +92,7 @@ test("pointers in a chain, and thousands of records that begin at its end, cost 
   expect(questionOf(message)?.name).toBe("");
 });
 
-describe("answers from outside", () => {
+describe("upstream response matching", () => {
   const question = present(ask({ name: "Web.example", type: "TXT" }));
   const answer = (change: Partial<Packet>): Buffer =>
     encode({ type: "response", id: 7, questions: [{ name: "web.EXAMPLE", type: "TXT" }], ...change });
@@ -109,7 +109,7 @@ describe("answers from outside", () => {
     expect(isAnswerTo(question, answer(change as Partial<Packet>))).toBe(isOne);
   });
 
-  test("case is of no matter to names alone: 65 and 97 are different record types", () => {
+  test("ignores case only in names, so record types 65 and 97 differ", () => {
     const [own, other] = [ask({ name: "web.example", type: "TXT" }), answer({})];
     own.writeUInt16BE(65, own.length - 4);
     expect(isAnswerTo(present(own), other)).toBe(false);
@@ -119,7 +119,7 @@ describe("answers from outside", () => {
     expect(isAnswerTo(present(own), other)).toBe(true);
   });
 
-  test("whatever comes is one or not", () => {
+  test("classifies arbitrary input without throwing", () => {
     fc.assert(
       fc.property(anything, (message) => {
         expect(typeof isAnswerTo(question, message)).toBe("boolean");
@@ -128,7 +128,7 @@ describe("answers from outside", () => {
   });
 });
 
-test("messages come out of a stream as they went in, however it is cut", () => {
+test("reassembles TCP messages regardless of chunk boundaries", () => {
   const messages = fc.array(fc.uint8Array({ maxLength: 300 }), { maxLength: 8 });
   fc.assert(
     fc.property(messages, fc.array(fc.integer({ min: 1, max: 40 }), { minLength: 1 }), (sent, cuts) => {
@@ -160,6 +160,6 @@ function ask(question: { name: string; type: "A" | "TXT" }): Buffer {
 
 function present(message: Uint8Array): Question {
   const question = questionOf(message);
-  if (question === undefined) throw new Error("it is a question");
+  if (question === undefined) throw new Error("failed to parse the test query");
   return question;
 }

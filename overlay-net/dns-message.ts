@@ -1,9 +1,12 @@
 export interface Question {
-  /** The name with dots between its labels. A label that itself contains a dot is changed so that it matches no name. */
+  /** The dot-separated name. A label that contains a literal dot is altered so that it matches no name. */
   readonly name: string;
-  /** The number of the record type, as in `recordTypes`. */
+  /** The numeric record type. See `recordTypes`. */
   readonly type: number;
-  /** The message up to the end of the question, copied unchanged: clients compare it with what they sent. */
+  /**
+   * The message up to the end of the question section. It is echoed unchanged, because clients compare it with their
+   * query.
+   */
   readonly head: Uint8Array;
   /** The largest UDP datagram that the client accepts. */
   readonly datagramMax: number;
@@ -11,13 +14,13 @@ export interface Question {
 
 export const recordTypes = { A: 1, PTR: 12, AAAA: 28, OPT: 41 } as const;
 export const headerBytes = 12;
-/** Bytes of type and class after a question's name. */
+/** The size of the type and class fields that follow a question's name. */
 const typeAndClass = 4;
-/** Bytes of type, class, TTL and data length after a record's name. */
+/** The size of the type, class, TTL and data length fields that follow a record's name. */
 const recordRest = 10;
 /**
- * The longest query that is accepted, because each one is kept until its answer arrives. The longest in use carry a key of some thousand
- * bytes.
+ * Query size is limited because each query is kept in memory until its response arrives. The largest real queries carry
+ * a key of a few kilobytes.
  */
 const questionBytesMax = 16_384;
 const nameBytesMax = 255;
@@ -25,14 +28,15 @@ const labelBytesMax = 63;
 const dot = 0x2e;
 const utf8 = new TextDecoder("utf-8", { ignoreBOM: true });
 /**
- * Datagram sizes: every client accepts the least. Nothing above the most is sent, because larger datagrams are fragmented, and a small
- * query must not cause a flood.
+ * UDP payload size bounds. Every client accepts the minimum. The maximum avoids fragmentation and limits traffic
+ * amplification.
  */
 const datagramBytes = { least: 512, most: 4_096 } as const;
 
 /**
- * Parses a query; undefined for an answer, a broken message, one with several questions, or a far too long one. Compression pointers, which
- * can form long chains, are not followed: the name of a question has none, and no other name matters here.
+ * Parses a query. Returns undefined for a response, or for a malformed, oversized or multi-question message.
+ * Compression pointers can form long chains and are not followed: a question's name has none, and no other name is
+ * needed.
  */
 export function questionOf(message: Uint8Array): Question | undefined {
   const view = viewOf(message);
@@ -48,13 +52,14 @@ export function questionOf(message: Uint8Array): Question | undefined {
   };
 }
 
-/** Whether the message is a query, so that its sender may expect an answer, even if the rest is broken. */
+/** Returns whether the header marks the message as a query, even if the rest is malformed. */
 export function isQuery(message: Uint8Array): boolean {
   return message.length >= headerBytes && ((message[2] ?? 0) & 0x80) === 0;
 }
 
 /**
- * Whether a message answers that question: it has the same id and repeats the question. Some servers omit the question when they refuse.
+ * Returns whether the message is the response to this query: it has the same id and echoes the question. Some servers
+ * omit the question in error responses.
  */
 export function isAnswerTo({ head }: Pick<Question, "head">, message: Uint8Array): boolean {
   if (message.length < headerBytes || isQuery(message)) return false;
@@ -72,7 +77,10 @@ export function isAnswerTo({ head }: Pick<Question, "head">, message: Uint8Array
   );
 }
 
-/** The position after the labels that begin at `start`: of the root label, a pointer, or an invalid byte. */
+/**
+ * Returns the offset after the labels at `start`, which points to the root label, a compression pointer or an invalid
+ * byte.
+ */
 function endOfLabels(message: Uint8Array, start: number): number {
   let at = start;
   for (let length = message[at] ?? 0; length > 0 && length <= labelBytesMax; length = message[at] ?? 0)
@@ -81,13 +89,13 @@ function endOfLabels(message: Uint8Array, start: number): number {
 }
 
 function nameIn(labels: Uint8Array): string {
-  // The byte 0xff never occurs in UTF-8, so a name with it matches no name of the cluster.
+  // The byte 0xff never occurs in UTF-8, so a name that contains it cannot match a cluster name.
   const text = Uint8Array.from(labels, (byte) => (byte === dot ? 0xff : byte));
   for (let at = 0; at < labels.length; at += (labels[at] ?? 0) + 1) text[at] = dot;
   return utf8.decode(text.subarray(1));
 }
 
-/** The largest datagram that the client announces (EDNS); 0 if it announces none. */
+/** Returns the client's EDNS UDP payload size, or 0 if there is no OPT record. */
 function payloadMax(message: Uint8Array, start: number): number {
   const view = viewOf(message);
   for (let at = start; at < message.length; ) {
@@ -100,7 +108,10 @@ function payloadMax(message: Uint8Array, start: number): number {
   return 0;
 }
 
-/** The position after the record that begins at `start`, which may lie outside the message; undefined if the record has no whole head. */
+/**
+ * Returns the offset after the record at `start`, which may be beyond the message. Returns undefined if the record
+ * header is truncated.
+ */
 export function endOfRecord(message: Uint8Array, start: number): number | undefined {
   const end = endOfName(message, start) + recordRest;
   return end > message.length ? undefined : end + viewOf(message).getUint16(end - 2);

@@ -24,10 +24,10 @@ test.each([
   expect([verdictOf(message, "udp"), verdictOf(message, "tcp")]).toEqual([byUdp, byTcp]);
 });
 
-describe("a reply that is too long for the client", () => {
+describe("truncating an oversized upstream response", () => {
   const question = questionOf(encode({ type: "query", id: 7, questions: [...questions] })) as Question;
 
-  test("keeps the records that fit, and says that there are more", () => {
+  test("keeps the records that fit and sets the TC flag", () => {
     const long = reply({ answers: Array.from({ length: 200 }, (_, index) => a(index)), additionals: [a(201)] });
     const cut = fitted(long, question);
     expect(cut.length).toBeLessThanOrEqual(512);
@@ -37,7 +37,7 @@ describe("a reply that is too long for the client", () => {
     expect(fitted(long, { ...question, datagramMax: 60_000 })).toBe(long);
   });
 
-  test("is whole if only additional records are left out", () => {
+  test("leaves the TC flag clear when only additional records are dropped", () => {
     const long = reply({ answers: [a(1)], additionals: Array.from({ length: 200 }, (_, index) => a(index)) });
     expect(decode(Buffer.from(fitted(long, question)))).toMatchObject({
       flag_tc: false,
@@ -45,7 +45,7 @@ describe("a reply that is too long for the client", () => {
     });
   });
 
-  test("whatever it contains", () => {
+  test("handles arbitrary content", () => {
     const head = reply({}).subarray(0, question.head.length);
     fc.assert(
       fc.property(

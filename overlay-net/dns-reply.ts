@@ -4,22 +4,25 @@ import type { Verdict } from "./nameserver-order.ts";
 const flag = { authoritative: 0x0400, truncated: 0x0200, recursionAvailable: 0x0080 } as const;
 const unknownName = 3;
 
-/** What a nameserver's reply is worth. The C library and Docker judge alike, except that older engines also look further after a denial. */
+/**
+ * Classifies an upstream nameserver's response. The rules match the C library and Docker, except that older engines
+ * also try the next server after NXDOMAIN.
+ */
 export function verdictOf(reply: Uint8Array, protocol: "udp" | "tcp"): Verdict {
   const view = viewOf(reply);
   const [flags, answers] = [view.getUint16(2), view.getUint16(6)];
   const code = flags & 0x0f;
   if (code !== 0) return code === unknownName ? "denial" : "failure";
-  // By UDP, the client gets the truncated answer and comes again by TCP. There the answer has to be whole.
+  // Over UDP, the client receives the truncated response and retries over TCP. Over TCP, the response must be complete.
   if ((flags & flag.truncated) !== 0) return protocol === "udp" ? "answer" : "failure";
-  // Without a record, from a server that neither asks others nor is responsible for the name, it is no answer at all.
+  // An empty response from a server that is neither recursive nor authoritative counts as a failure.
   const isAnswer = answers > 0 || (flags & (flag.authoritative | flag.recursionAvailable)) !== 0;
   return isAnswer ? "answer" : "failure";
 }
 
 /**
- * The reply as it fits into the datagram that the client accepts. Some nameservers send more than they were allowed to, which engines before
- * version 24 drop. The records that fit remain, for clients that do not come again by TCP.
+ * Truncates a response to the client's UDP payload size. Some nameservers exceed that size, and engines before version
+ * 24 drop such responses. The records that fit are kept for clients that do not retry over TCP.
  */
 export function fitted(reply: Uint8Array, { head, datagramMax }: Pick<Question, "head" | "datagramMax">): Uint8Array {
   if (reply.length <= datagramMax) return reply;

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { asId } from "../base/id.ts";
 import { addressesOf, type Zone } from "./dns-zone.ts";
 
-/** A client on two networks, on which the name `db` has these addresses. */
+/** Builds a zone with a client on two networks, on which the name `db` has the given addresses. */
 function zoneWith(...addresses: readonly [first: string[], second: string[]]): Zone {
   const networks = addresses.map((list, index) => {
     const names = { name: `net${index}`, addresses: new Map([["db", list]]), pointers: new Map() };
@@ -18,16 +18,16 @@ function zoneWith(...addresses: readonly [first: string[], second: string[]]): Z
   return { self: "10.200.1.1", tasks: new Map([["client", client]]), networks: new Map(networks) };
 }
 
-test("the client's first network answers for a name that exists on both of its networks", () => {
+test("prefers the client's first network when a name exists on both networks", () => {
   expect(addressesOf(zoneWith(["10.0.1.2"], ["10.0.2.2"]), "client", "db")).toEqual(["10.0.1.2"]);
 });
 
-test("a name without running tasks does not hide the same name on another network", () => {
+test("falls back to another network when the name has no running tasks on the first", () => {
   const zone = zoneWith([], ["10.0.2.2"]);
   expect(addressesOf(zone, "client", "db")).toEqual(["10.0.2.2"]);
   expect(addressesOf(zone, "client", "db.net0")).toEqual([]);
 });
 
-test("a name without running tasks on any network exists, and has no address", () => {
+test("returns an empty answer when a name has no running tasks on any network", () => {
   expect(addressesOf(zoneWith([], []), "client", "db")).toEqual([]);
 });

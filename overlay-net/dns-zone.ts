@@ -7,11 +7,11 @@ import { findOwnAddress } from "./own-record.ts";
 import { servicesOverIpv6 } from "./services6.ts";
 import { sliceGateway } from "./slice.ts";
 
-/** All names that this node can resolve, by network, and which local task is on which networks. */
+/** The DNS names that this node can resolve, by network, and the networks of each local task. */
 export interface Zone {
-  /** The address that the node's own queries come from. */
+  /** The source address of the node's own queries. */
   readonly self: string;
-  /** The local tasks by gateway address, which their queries come from. */
+  /** The local tasks by mesh address, which is the source address of their queries. */
   readonly tasks: ReadonlyMap<string, Desired["tasks"][number]>;
   readonly networks: ReadonlyMap<NetworkId, NetworkNames>;
 }
@@ -24,7 +24,7 @@ interface NetworkNames {
   readonly pointers: ReadonlyMap<string, string>;
   /** The same names with their IPv6 addresses, on a dual-stack network. */
   readonly ipv6?: NetworkNames;
-  /** The network that the names were made from. */
+  /** The network that these names were built from. */
   readonly source?: DesiredNetwork;
 }
 
@@ -36,7 +36,9 @@ export function zoneOf({ self, tasks, networks }: Desired): Zone {
   };
 }
 
-/** The addresses of a name as `client` sees it: [] for a known name without started tasks, undefined for an unknown name. */
+/**
+ * Resolves a name for `client`. Returns [] for a known name without started tasks, and undefined for an unknown name.
+ */
 export function addressesOf(
   zone: Zone,
   client: string,
@@ -51,19 +53,19 @@ export function addressesOf(
     const own = record && network.source && findOwnAddress(record, network.source, { name: key, family: version });
     return own === undefined || listed.includes(own) ? listed : [...listed, own];
   };
-  // NAME.NETWORK, which Docker resolves as well.
+  // Docker also resolves the NAME.NETWORK form.
   const qualified = visible.filter((network) => name.endsWith(`.${network.name.toLowerCase()}`));
   const candidates = [
     ...visible.map((network) => ({ network, key: name })),
     ...qualified.map((network) => ({ network, key: name.slice(0, -network.name.length - 1) })),
   ].filter(({ network, key }) => network.addresses.has(key));
-  // One network answers for both families, because the name may be another service's on the next. As in Docker, a service without
-  // running tasks does not hide that other service.
+  // Both address families are resolved from the same network, because the name may refer to a different service on
+  // another network. As in Docker, a service without running tasks does not shadow that other service.
   const chosen = candidates.find(({ network, key }) => on(network, key, 4).length > 0) ?? candidates[0];
   return chosen && on(chosen.network, chosen.key, family);
 }
 
-/** The name for a reverse lookup of "3.1.0.10.in-addr.arpa", or of 32 digits under ip6.arpa, as `client` sees it. */
+/** Resolves a reverse lookup (in-addr.arpa or ip6.arpa) for `client`. */
 export function pointerOf(zone: Zone, client: string, asked: string): string | undefined {
   const address = reversed(asked);
   if (address === undefined) return undefined;

@@ -54,7 +54,7 @@ function desired(items: readonly AssignmentItem[], mtu = 1_500): Desired {
   );
 }
 
-test("addresses come in pairs, counted through all subnets", () => {
+test("maps IPv4 addresses to IPv6 addresses consecutively across all subnets", () => {
   const [ipv4, ipv6] = [
     ["10.9.0.255", "10.1.0.0", "10.1.0.7"],
     ["fd00::1:ff", "fd00::1:100", "fd00::1:107"],
@@ -64,7 +64,7 @@ test("addresses come in pairs, counted through all subnets", () => {
   for (const outside of ["fd00::ffff", "fd00::1:108", "fd01::1:5"]) expect(ipv4Of(network, outside)).toBeUndefined();
 });
 
-test("a node routes IPv6 only if something needs it", () => {
+test("routes IPv6 on a node only when it is needed", () => {
   expect(
     routesIpv6(
       desired([
@@ -77,12 +77,12 @@ test("a node routes IPv6 only if something needs it", () => {
   expect(routesIpv6(desired([{ ...port, ipv6: "direct", backends: [] }]))).toBe(true);
 });
 
-test("interfaces with IPv6 keep an MTU of 1280 over a smaller path", () => {
+test("keeps an MTU of 1280 on IPv6 interfaces when the path MTU is smaller", () => {
   expect(desired([network], 1_280).networks.get(network.id)?.mtu).toBe(1_280);
   expect([desired([network]), desired([port])].map((one) => meshMtuForIpv6(one, 1_230))).toEqual([1_280, 1_230]);
 });
 
-test("while a service moves to a dual-stack network, IPv6 clients get only the tasks that have moved", () => {
+test("sends IPv6 clients only to the updated tasks while a service moves to a dual-stack network", () => {
   const backends = [backend, { ...backend, address: "10.200.2.3", hasIpv6: true } as const];
   expect(hostRules6(desired([{ ...port, ipv6: "direct", backends }]))).toContain(
     "dnat to [fd73:6b65:696e::ac8:203]:80;",
@@ -99,7 +99,7 @@ test.each<[Partial<PortItem>, string, readonly string[]]>([
   [{ ipv6: "relay", on: ["127.0.0.1"] }, "fd99::1", []],
   [{ ipv6: "relay", backends: [] }, "fd99::1", []],
   [{ ipv6: "relay", protocol: "sctp" }, "fd99::1", []],
-])("a port with %j on the node %s is relayed on %j", (more, dataPathAddress, addresses) => {
+])("for a port with %j on node %s, relays on %j", (more, dataPathAddress, addresses) => {
   const relayed = relayedPorts(
     desired([
       { ...self, dataPathAddress },

@@ -3,11 +3,12 @@ import { formatAddress6, parseAddress6 } from "../base/ip/ipv6.ts";
 import { type Addressing, getIpv4Pools, ipv6MtuMin } from "../model/network/addressing.ts";
 
 /*
- * IPv6 addresses are not allocated: each follows from an IPv4 address. The addresses of a network's IPv4 subnets are numbered in a row, and
- * the n-th of them has the n-th address of the IPv6 subnet as its counterpart. So 10.0.1.5 of 10.0.1.0/24 goes with fd00:1::5.
+ * IPv6 addresses are derived from IPv4 addresses instead of being allocated. The addresses in a network's IPv4 subnets
+ * are numbered consecutively, and the nth address maps to the nth address of the IPv6 subnet. For example, 10.0.1.5 in
+ * 10.0.1.0/24 maps to fd00:1::5.
  */
 
-/** Returns the IPv6 counterpart of an IPv4 address of the network; undefined if it has none. */
+/** Returns a function that maps the network's IPv4 addresses to their IPv6 counterparts, if any. */
 export function ipv6In(network: Addressing): (address: string) => string | undefined {
   if (network.ipv6 === undefined) return () => undefined;
   const first = parseAddress6(network.ipv6.first);
@@ -23,7 +24,7 @@ export function ipv6In(network: Addressing): (address: string) => string | undef
   };
 }
 
-/** The IPv4 address whose counterpart this is, if any. */
+/** Maps an IPv6 address back to its IPv4 counterpart, if any. */
 export function ipv4Of(network: Addressing, address: string): string | undefined {
   if (network.ipv6 === undefined) return undefined;
   let index = Number(parseAddress6(address) - parseAddress6(network.ipv6.first));
@@ -35,28 +36,37 @@ export function ipv4Of(network: Addressing, address: string): string | undefined
   return undefined;
 }
 
-/** The MTU of an overlay, given what fits into the underlay. If IPv6 needs more, the VXLAN's packets are sent in fragments. */
+/**
+ * Raises an overlay's MTU to the IPv6 minimum if the network is dual-stack. VXLAN packets that then exceed the underlay
+ * MTU are fragmented.
+ */
 export function mtuForIpv6({ ipv6 }: { readonly ipv6?: object }, fitting: number): number {
   return ipv6 === undefined ? fitting : Math.max(fitting, ipv6MtuMin);
 }
 
-/** The mesh's IPv6 addresses end in its IPv4 addresses. They never leave a cluster, so all clusters have the same. */
+/**
+ * The mesh's IPv6 addresses embed its IPv4 addresses. They never leave the cluster, so all clusters use the same
+ * prefix.
+ */
 export const meshSubnet6 = "fd73:6b65:696e::/96";
 const meshBase = parseAddress6(bareAddress(meshSubnet6));
 
-/** The IPv6 counterpart of an address or subnet of the mesh. */
+/** Returns the IPv6 counterpart of a mesh address or subnet. */
 export function onMesh6(block: string): string {
   const [address = "", prefix] = block.split("/");
   const counterpart = formatAddress6(meshBase + BigInt(parseAddress(address)));
   return prefix === undefined ? counterpart : `${counterpart}/${96 + Number(prefix)}`;
 }
 
-/** Whether an address or subnet, in its canonical text, is of the mesh. */
+/** Returns whether an IPv6 address or subnet (in canonical form) belongs to the mesh. */
 export function isOnMesh6(block: string): boolean {
   return block.startsWith(bareAddress(meshSubnet6));
 }
 
-/** The next hop that stands for the node with that slice. No interface has this address: it only names a permanent neighbour entry. */
+/**
+ * Returns the IPv6 next hop for a node index. No interface has this address; it only identifies a permanent neighbour
+ * entry.
+ */
 export function nextHop6(slice: number): string {
   return `fe80::5:${slice.toString(16)}`;
 }

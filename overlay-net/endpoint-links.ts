@@ -9,7 +9,10 @@ export interface Endpoint {
   readonly mtu: number;
 }
 
-/** The changes that create a task's overlay endpoint: first in the host's namespace, then in the overlay's. */
+/**
+ * Returns the changes that create a task's overlay endpoint, first in the host namespace and then in the overlay
+ * namespace.
+ */
 export function overlayEndpointLinks({ endpointId, address, mtu }: Endpoint, namespace: string) {
   const port = linkNames.port(endpointId);
   const mac = macOf(address);
@@ -23,7 +26,7 @@ export function overlayEndpointLinks({ endpointId, address, mtu }: Endpoint, nam
   return { host: [host], namespace: overlayPortSetup({ endpointId, address }) } as const;
 }
 
-/** The changes that put an existing endpoint on its overlay's bridge. */
+/** Returns the changes that attach an existing endpoint to its overlay's bridge. */
 export function overlayPortSetup({ endpointId, address }: Omit<Endpoint, "mtu">): readonly KernelChange[] {
   const link = linkNames.port(endpointId);
   return [
@@ -33,8 +36,8 @@ export function overlayPortSetup({ endpointId, address }: Omit<Endpoint, "mtu">)
 }
 
 /**
- * The changes that create a task's gateway endpoint in the host's namespace: a routed veth pair without bridge, with a permanent neighbour
- * entry.
+ * Returns the changes that create a task's gateway endpoint in the host namespace: a routed veth pair with a permanent
+ * neighbour entry.
  */
 export function gatewayEndpointLinks({ endpointId, address, mtu }: Endpoint, slice: number): readonly KernelChange[] {
   const link = linkNames.gateway(endpointId);
@@ -52,7 +55,7 @@ export function gatewayEndpointLinks({ endpointId, address, mtu }: Endpoint, sli
   ];
 }
 
-/** The changes that route to an existing gateway endpoint. */
+/** Returns the changes that add the route to an existing gateway endpoint. */
 export function gatewayEndpointSetup({ endpointId, address }: Omit<Endpoint, "mtu">): readonly KernelChange[] {
   const link = linkNames.gateway(endpointId);
   return [

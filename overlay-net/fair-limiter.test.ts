@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { FairLimiter } from "./fair-limiter.ts";
 
-test("one client gets at most its own limit of slots", () => {
+test("enforces the per-client slot limit", () => {
   const limiter = new FairLimiter({ eachMax: 2, allMax: 10 });
   const [first] = [take(limiter, "a"), take(limiter, "a")];
   expect(take(limiter, "a")).toBeUndefined();
@@ -12,7 +12,7 @@ test("one client gets at most its own limit of slots", () => {
   expect(take(limiter, "a")).toBeDefined();
 });
 
-test("when all slots are taken, the client with the most loses its oldest, unless the shares would become no more equal", () => {
+test("evicts the busiest client's oldest slot when full, but only if that makes the shares more equal", () => {
   const limiter = new FairLimiter({ eachMax: 10, allMax: 4 });
   const greedy = ["a", "a", "a", "b"].map((client) => take(limiter, client));
   const lost = (): (boolean | undefined)[] => greedy.map((slot) => slot?.isLost);
@@ -23,7 +23,7 @@ test("when all slots are taken, the client with the most loses its oldest, unles
   expect(limiter.count).toBe(4);
 });
 
-test("in any sequence no limit is exceeded, and a client without a slot always gets one", () => {
+test("never exceeds a limit and always admits a client that has no slot", () => {
   const move = fc.record({ client: fc.constantFrom("a", "b", "c", "d"), leaves: fc.boolean() });
   fc.assert(
     fc.property(fc.array(move, { maxLength: 60 }), (moves) => {

@@ -1,17 +1,17 @@
 export interface FairLimiterOptions {
-  /** Slots for one client. */
+  /** The maximum number of slots per client. */
   readonly eachMax: number;
-  /** Slots for all clients together. */
+  /** The maximum number of slots in total. */
   readonly allMax: number;
 }
 
 /**
- * Limits how much work several clients have in progress at the same time. When all slots are taken, the client with the most slots loses
- * its oldest one to a client with fewer, so that no client can shut out the others.
+ * Limits concurrent work across clients. When all slots are taken, the busiest client loses its oldest slot to a client
+ * with fewer, so that no client can starve the others.
  */
 export class FairLimiter {
   readonly #options: FairLimiterOptions;
-  /** For each client the callbacks that revoke its slots, the oldest first. */
+  /** The revocation callbacks of each client's slots, oldest first. */
   readonly #taken = new Map<string, Set<() => void>>();
   #count = 0;
 
@@ -24,7 +24,7 @@ export class FairLimiter {
   }
 
   /**
-   * Takes a slot for a client. Returns a function that releases it, which may be called twice; undefined if there is no slot. `giveUp` is
+   * Acquires a slot and returns an idempotent release function, or undefined if no slot is available. The callback is
    * called if the slot is revoked.
    */
   acquire(client: string, giveUp: () => void): (() => void) | undefined {
@@ -33,7 +33,7 @@ export class FairLimiter {
     if (this.#count >= this.#options.allMax && !this.#makeRoom(own)) return undefined;
     const slots = this.#taken.get(client) ?? new Set();
     this.#taken.set(client, slots);
-    const end = (): void => giveUp(); // A new function for each slot, even if `giveUp` is the same.
+    const end = (): void => giveUp(); // Wrapped so that each slot has a distinct function, even if the callback is shared.
     slots.add(end);
     this.#count += 1;
     return () => this.#release(client, end);
@@ -44,7 +44,10 @@ export class FairLimiter {
     for (const [client, slots] of this.#taken) for (const end of slots) this.#end(client, end);
   }
 
-  /** Frees a slot for a client that has `own` slots. A client without any always gets one; otherwise the shares must become more equal. */
+  /**
+   * Evicts a slot for the requesting client. A client with no slots always succeeds; otherwise the eviction must make
+   * the shares more equal.
+   */
   #makeRoom(own: number): boolean {
     let [most, busiest] = [own === 0 ? 0 : own + 1, ""];
     for (const [client, { size }] of this.#taken) if (size > most) [most, busiest] = [size, client];

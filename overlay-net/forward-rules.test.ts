@@ -23,30 +23,30 @@ function forwardAfter(rules: readonly string[]): readonly string[] {
   return forward;
 }
 
-test("Skein's packets are accepted right after the administrator's rules", () => {
+test("accepts Skein's packets right after the administrator's rules", () => {
   const rules = [...docker, dockers, "-A FORWARD -j REJECT"];
   expect(forwardAfter(rules)).toEqual(["-j DOCKER-USER", "-j SKEIN-FORWARD", "-j DOCKER-FORWARD", "-j REJECT"]);
   expect(forwardingChange(rules)).toContain([":SKEIN-FORWARD - [0:0]", ...accepts].join("\n"));
 });
 
-test("nothing is changed where all is in its place", () => {
+test("changes nothing when the rules are already correct", () => {
   expect(forwardingChange([...docker, ours, dockers, ...own])).toBeUndefined();
 });
 
-test("an engine that puts its rules first moves Skein's behind the administrator's again", () => {
+test("moves Skein's jump back after DOCKER-USER when the engine inserts its rules first", () => {
   const [policy = "", chain = "", jump = ""] = docker;
   expect(forwardAfter([policy, chain, ours, jump, ...own])).toEqual(["-j DOCKER-USER", "-j SKEIN-FORWARD"]);
   const far = [policy, chain, jump, "-A FORWARD -j REJECT", ours, ours, ...own];
   expect(forwardAfter(far)).toEqual(["-j DOCKER-USER", "-j SKEIN-FORWARD", "-j REJECT"]);
 });
 
-test("after a flush the administrator's chain is asked again, too", () => {
+test("restores the jump to DOCKER-USER after a flush", () => {
   const flushed = ["-P FORWARD DROP", "-N DOCKER-USER", "-N SKEIN-FORWARD"];
   expect(forwardAfter(flushed)).toEqual(["-j DOCKER-USER", "-j SKEIN-FORWARD"]);
   expect(forwardAfter([...flushed, ours, ...accepts])[0]).toBe("-j DOCKER-USER");
 });
 
-test("the engine's bridge is served while Docker's rules are gone, and no longer", () => {
+test("accepts default bridge traffic only while Docker's rules are missing", () => {
   const bridge = "-A SKEIN-FORWARD -i docker0 ! -o br-+ -j ACCEPT";
   expect(forwardingChange([...docker, ours, ...own])).toContain(bridge);
   const filled = (forwardingChange([...docker, ours, ...own]) ?? "").split("\n");
@@ -55,7 +55,7 @@ test("the engine's bridge is served while Docker's rules are gone, and no longer
   expect(forwardingChange([...docker, ours, dockers, ...served])).not.toContain("docker0");
 });
 
-test("without Docker's chains only the policy is overruled", () => {
+test("overrides only the policy when Docker's chains do not exist", () => {
   expect(forwardAfter(["-P FORWARD DROP", "-A FORWARD -s 192.0.2.1/32 -j DROP"])).toEqual([
     "-s 192.0.2.1/32 -j DROP",
     "-j SKEIN-FORWARD",
@@ -63,7 +63,7 @@ test("without Docker's chains only the policy is overruled", () => {
   expect(forwardingChange(["-P INPUT DROP", "-P FORWARD ACCEPT"])).toBeUndefined();
 });
 
-test("rules that a former version left in the administrator's chain are taken away", () => {
+test("removes rules that an older version left in DOCKER-USER", () => {
   const former = "-A DOCKER-USER -m devgroup --src-group 0x4d -j ACCEPT";
   const users = "-A DOCKER-USER -i mesh0 -s 192.0.2.1/32 -j ACCEPT";
   const rules = [...docker, ours, ...own, former, users];
@@ -72,7 +72,7 @@ test("rules that a former version left in the administrator's chain are taken aw
   expect(forwardingRemoval(rules)).toContain("\n-D DOCKER-USER -m devgroup --src-group 0x4d -j ACCEPT\n");
 });
 
-test("removal leaves other programs' rules", () => {
+test("keeps other programs' rules on removal", () => {
   const lines = ["*filter", "-D FORWARD -j SKEIN-FORWARD", "-F SKEIN-FORWARD", "-X SKEIN-FORWARD", "COMMIT", ""];
   expect(forwardingRemoval([...docker, ours, ...own])).toBe(lines.join("\n"));
   expect(forwardingRemoval(docker)).toBeUndefined();

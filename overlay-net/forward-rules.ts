@@ -2,8 +2,9 @@ import type { IpFamily } from "../base/ip/address.ts";
 import { gatewayGroup, linkNames } from "./link-name.ts";
 
 /*
- * iptables' FORWARD chain. Docker sets its policy to DROP, and a drop in any table is final, so that Skein's packets must be accepted in that
- * same chain. DOCKER-USER, which Docker jumps to first, belongs to the administrator: Skein's chain comes right after it.
+ * Rules for the iptables FORWARD chain. Docker sets its policy to DROP, and a drop in any table is final, so Skein's
+ * packets must be accepted in that same chain. Skein's chain comes right after DOCKER-USER, which belongs to the
+ * administrator.
  */
 
 const chain = "SKEIN-FORWARD";
@@ -16,8 +17,9 @@ const accepts: readonly string[] = [
   `-m devgroup --dst-group ${group} -j ACCEPT`,
 ];
 /**
- * What the engine's own bridge needs of Docker's rules, for as long as somebody has flushed those: tasks without a network are there. Docker
- * puts its rules back only when it starts, or when firewalld reloads. Its other bridges stay apart from this one.
+ * Replacements for Docker's default bridge rules, used while those rules are flushed. Tasks without a network use that
+ * bridge, and Docker restores its rules only on startup or when firewalld reloads. Docker's other bridges remain
+ * isolated from the default bridge.
  */
 const bridgeAccepts: readonly string[] = [
   "-o docker0 -m conntrack --ctstate RELATED,ESTABLISHED,DNAT -j ACCEPT",
@@ -26,18 +28,18 @@ const bridgeAccepts: readonly string[] = [
 const [jump, userJump] = [`-A FORWARD -j ${chain}`, `-A FORWARD -j ${userChain}`];
 
 /**
- * The input of `iptables-restore --noflush` that makes the filter table forward Skein's packets; undefined if it does. `rules` is what
- * `iptables -S` prints.
+ * Returns the `iptables-restore --noflush` input that makes the filter table forward Skein's packets, or undefined if
+ * it already does. `rules` is the output of `iptables -S`.
  */
 export function forwardingChange(rules: readonly string[], family: IpFamily = 4): string | undefined {
   const forward = rules.filter((rule) => rule.startsWith("-A FORWARD "));
   const others = forward.filter((rule) => rule !== jump);
   const isOpen = rules.includes("-P FORWARD ACCEPT") && others.length === 0;
   const hasUserChain = rules.includes(`-N ${userChain}`);
-  // A firewall that was flushed has lost the jump, but perhaps not what the administrator drops there.
+  // A flush removes the jump to DOCKER-USER, but that chain may still contain the administrator's drop rules.
   const isUserSkipped = hasUserChain && !others.includes(userJump);
   const wanted = isUserSkipped ? [userJump, ...others] : others;
-  // Without Docker's chains, all rules are the administrator's, and only the policy is overruled.
+  // Without Docker's chains, all rules belong to the administrator, so only the policy is overridden.
   const at = hasUserChain ? wanted.lastIndexOf(userJump) + 1 : wanted.length;
   const isPlaced = isOpen || (!isUserSkipped && forward.length === others.length + 1 && forward[at] === jump);
   const isDockerFlushed = family === 4 && hasUserChain && !others.some((rule) => /docker0|DOCKER-FORWARD/.test(rule));
@@ -47,7 +49,7 @@ export function forwardingChange(rules: readonly string[], family: IpFamily = 4)
   const former = formerRules(rules);
   if (isPlaced && isFilled && former.length === 0) return undefined;
   return restore([
-    `:${chain} - [0:0]`, // Creates or empties it.
+    `:${chain} - [0:0]`, // Creates or flushes the chain.
     ...content,
     ...forward.filter((rule) => rule === jump).map(deletion),
     ...(isUserSkipped ? [`-I FORWARD 1 -j ${userChain}`] : []),
@@ -56,14 +58,14 @@ export function forwardingChange(rules: readonly string[], family: IpFamily = 4)
   ]);
 }
 
-/** As above, for a table that is to contain nothing of Skein's. */
+/** Returns the `iptables-restore --noflush` input that removes all of Skein's rules, or undefined if there are none. */
 export function forwardingRemoval(rules: readonly string[]): string | undefined {
   const gone = [...rules.filter((rule) => rule === jump), ...formerRules(rules)].map(deletion);
   const chains = rules.includes(`-N ${chain}`) ? [`-F ${chain}`, `-X ${chain}`] : [];
   return gone.length + chains.length === 0 ? undefined : restore([...gone, ...chains]);
 }
 
-/** Former versions of Skein accepted their packets in the administrator's chain. */
+/** Older versions of Skein put their accept rules in DOCKER-USER. */
 function formerRules(rules: readonly string[]): readonly string[] {
   return rules.filter((rule) => accepts.some((accept) => rule === `-A ${userChain} ${accept}`));
 }

@@ -18,14 +18,14 @@ const tables = { ip: script`ip skein`, ip6: script`ip6 skein` } as const;
 const group = word.number(gatewayGroup);
 
 /**
- * The nft script of the host's tables: VXLAN senders, published ports, the return path of their replies, and outgoing traffic. It replaces
- * the tables in one transaction. `attached` is described at Tunnels.
+ * Builds the nft script for the host's tables: allowed VXLAN senders, published ports, reply routing and outbound
+ * traffic. The script replaces the tables in one transaction. See Tunnels for `attached`.
  */
 export function hostRules(desired: Desired, attached: Tunnels["attached"] = []): Script {
   return hostTablesWith(desired, attached, taskSets(desired));
 }
 
-/** The part of `hostRules` that `portRulesChange` and `taskSetsChange` cannot change. */
+/** Builds the part of `hostRules` that `portRulesChange` and `taskSetsChange` cannot update incrementally. */
 export function fixedHostRules(desired: Desired, attached: Tunnels["attached"]): Script {
   const emptySets = taskSets(desired).map((set) => ({ ...set, members: [] }));
   return hostTablesWith({ ...desired, ports: [] }, attached, emptySets);
@@ -49,8 +49,8 @@ function hostTablesWith(desired: Desired, attached: Tunnels["attached"], ofTasks
 }
 
 /**
- * The nft script that changes `hostRules` from the ports `before` to `next`, which takes far less than replacing the tables. Undefined if a
- * port starts or stops being restricted to some addresses.
+ * Builds an incremental update of the published port rules, which is much faster than replacing the tables. Returns
+ * undefined if a port's address restriction is added or removed.
  */
 export function portRulesChange(before: readonly PortItem[], next: readonly PortItem[]): Script | undefined {
   const left = new Map(before.filter(isServed).map((port) => [chainOf(port), port]));
@@ -85,7 +85,7 @@ function chainsOf(port: PortItem): readonly Script[] {
   return port.on === undefined ? [chainOf(port)] : [chainOf(port), onlyChainOf(port)];
 }
 
-/** The nft script that updates the sets of local tasks. Both states must have the same `fixedHostRules`. */
+/** Builds an incremental update of the local task sets. Both states must have the same `fixedHostRules`. */
 export function taskSetsChange(before: Desired, next: Desired): Script {
   const lines = (verb: Script, from: Desired, other: Desired): readonly Script[] => {
     const others = new Map(taskSets(other).map(({ name, members }) => [name, new Set(members)]));
@@ -107,7 +107,7 @@ function taskSets(desired: Desired): readonly TaskSet[] {
   const type = script`ipv4_addr`;
   const pairs = desired.tasks.map(addressOf).map((address) => script`${address} . ${address}`);
   return [
-    // nft cannot compare two fields, so a set of pairs finds the packets that a task sends to itself.
+    // nft cannot compare two fields, so hairpin packets are matched with a set of address pairs.
     { name: script`itself`, type: script`${type} . ${type}`, members: pairs },
     { name: script`confined`, type, members: desired.tasks.filter((task) => task.confined).map(addressOf) },
     ...neighbourhoods(desired).map(({ name, addresses }) => ({ name, type, members: addresses })),
@@ -118,7 +118,7 @@ function isServed(port: PortItem): boolean {
   return port.backends.length > 0;
 }
 
-/** The subnets that the gateway addresses of all nodes' tasks are in. */
+/** Returns the subnets that contain the mesh addresses of all nodes' tasks. */
 export function meshSubnets({ self, peers }: Pick<Desired, "self" | "peers">): readonly string[] {
   const used = new Set([self, ...peers].map(({ slice }) => blockOf(slice)));
   return blocksInUse(self.meshPool, (block) => used.has(block));
@@ -129,7 +129,7 @@ export function isMeshAddress(address: string, nodes: Pick<Desired, "self" | "pe
   return meshSubnets(nodes).some((subnet) => contains(parseSubnet(subnet), parseAddress(address)));
 }
 
-/** The families and names of the tables. */
+/** The family and name of each table. */
 export const hostTables = ["ip skein"] as const;
 
 /** The nft script that removes the tables. */
@@ -146,7 +146,8 @@ function sets(desired: Desired): readonly Script[] {
   return [
     nodesByMac(desired),
     script`map published { type inet_proto . inet_service : verdict; }`,
-    // Each node with the subnet of its own tasks: there, a packet with the node's address as source would seem to come from the mesh.
+    // Pairs each node's address with its mesh subnet. Within that subnet, a packet from the node's own address would
+    // appear to come from the mesh.
     script`set own { type ipv4_addr . ipv4_addr; flags interval; ${elements(own)} }`,
   ];
 }
@@ -158,26 +159,28 @@ function filterChains(desired: Desired): readonly Script[] {
   const port = word.port(self.dataPathPort);
   const mesh = script`iifname "${linkNames.mesh}"`;
   return [
-    // Excludes VXLAN's outer packets from connection tracking. Each inner flow has an outer port of its own, so tracking would need three
-    // entries for each connection.
+    // Excludes outer VXLAN packets from connection tracking. Each inner flow uses a different outer source port, so
+    // tracking would need three entries per connection.
     script`chain untracked_in { type filter hook prerouting priority -300; udp dport ${port} notrack; }`,
     script`chain untracked_out { type filter hook output priority -300; udp dport ${port} notrack; }`,
-    // Published ports on 127.0.0.1 need route_localnet, which would otherwise open the host's loopback addresses to tasks and other nodes.
+    // Publishing ports on 127.0.0.1 requires route_localnet. This chain stops that setting from exposing the host's
+    // loopback addresses to tasks and other nodes.
     script`chain guard {`,
     script`  type filter hook prerouting priority -300;`,
     script`  iifgroup ${group} ip daddr 127.0.0.0/8 drop`,
     script`  ${mesh} ip daddr 127.0.0.0/8 drop`,
-    // Drops packets with a false source address, because the resolver identifies a task by its address.
+    // Drops packets with a spoofed source address, because the resolver identifies a task by its address.
     script`  iifgroup ${group} fib saddr . iif oif missing drop`,
     script`}`,
     ...connectionChains(4, { slice, gateway, meshPool: self.meshPool }),
-    // Tasks reach each other over shared networks or published ports, not by gateway address.
+    // Tasks may reach each other over shared networks or published ports, but not by mesh address.
     script`chain apart {`,
     script`  type filter hook forward priority 0;`,
     script`  ip daddr ${meshOf(desired)} iifname != "${linkNames.mesh}" ct state new ct status and dnat == 0 jump together`,
     script`  iifgroup ${group} ip saddr @confined ct state new goto refuse`,
     script`}`,
-    // Except for tasks that share a network: Docker Engine may resolve the name of a container on the same node to its gateway address.
+    // Tasks that share a network are exempt, because Docker Engine may resolve a local container's name to its mesh
+    // address.
     script`chain together {`,
     ...neighbourhoods(desired).map(({ name }) => script`  ip saddr @${name} ip daddr @${name} accept`),
     script`  goto refuse`,
@@ -185,7 +188,10 @@ function filterChains(desired: Desired): readonly Script[] {
   ];
 }
 
-/** The chains that mark connections from the mesh with the node that they came through, and refuse those to tasks that have ended. */
+/**
+ * Builds the chains that mark mesh connections with their ingress node and reject connections to tasks that have
+ * exited.
+ */
 export function connectionChains(
   family: IpFamily,
   { slice, gateway, meshPool }: { readonly slice: Script; readonly gateway: Script; readonly meshPool: string },
@@ -199,17 +205,19 @@ export function connectionChains(
     script`  ${mesh} ct state invalid drop`,
     script`  ${mesh} ct state new ${ip} daddr != ${slice} drop`,
     script`  ${mesh} ct state new ct mark set ether saddr map @node_by_mac`,
-    // A UDP client may turn to another node with the same socket, which is still the same conversation here.
+    // A UDP client may switch to another node while using the same socket, which is still the same conntrack entry
+    // here.
     script`  ${mesh} meta l4proto udp ct direction original ct mark set ether saddr map @node_by_mac`,
     script`  iifgroup ${group} ct direction reply ${marked} meta mark set ct mark`,
     script`}`,
-    // The mark has chosen the route, and would now route the VXLAN's outer packet back into the mesh.
+    // The mark has already selected the route. If left in place, it would route the outer VXLAN packet back into the
+    // mesh.
     script`chain unmark {`,
     script`  type filter hook postrouting priority 300;`,
     script`  meta mark and ${replyMarkMask} == ${replyMarkTag} oifname "${linkNames.mesh}" rt ${ip} nexthop != ${anyAddress(legacyHop(meshPool, family))} meta mark set meta mark and ${replyMarkRest}`,
     script`}`,
-    // Another node may still send to a task that has ended. The reply is a refusal, which goes back through the node that the client
-    // connected to, instead of silence.
+    // Another node may still send traffic to a task that has exited. Reject it through the ingress node so that the
+    // client does not have to time out.
     script`chain dead {`,
     script`  type filter hook prerouting priority -90;`,
     script`  ${ip} daddr ${slice} ${ip} daddr != ${gateway} fib daddr oif missing goto refuse`,
@@ -222,7 +230,7 @@ export function connectionChains(
   ];
 }
 
-/** The map that `connectionChains` needs. */
+/** Builds the map used by `connectionChains`. */
 export function nodesByMac({ peers }: Desired): Script {
   const marks = peers.map((peer) => script`${meshMac(peer.slice)} : ${replyMark(peer.slice)}`);
   return script`map node_by_mac { type ether_addr : mark; ${elements(marks)} }`;
@@ -232,7 +240,7 @@ function meshOnly(desired: Desired): readonly Script[] {
   const slices = desired.peers.map(({ slice }) => word.subnet(sliceSubnet(desired.self.meshPool, slice)));
   return [
     script`set others { type ipv4_addr; flags interval; ${elements(slices)} }`,
-    // The relay sends to tasks without translation. Addresses of the pool that no node has may be other machines'.
+    // The relay sends to tasks without NAT. Pool addresses that are not assigned to a node may belong to other hosts.
     ...meshOnlyChain([
       script`ip daddr @others`,
       script`ip daddr ${meshOf(desired)} ct direction original ct status dnat`,
@@ -240,7 +248,10 @@ function meshOnly(desired: Desired): readonly Script[] {
   ];
 }
 
-/** While mesh0 or its routes are missing, these requests and all replies would take the default route, in clear. */
+/**
+ * Drops mesh requests and replies that would otherwise leave unencrypted over the default route while mesh0 or its
+ * routes are missing.
+ */
 export function meshOnlyChain(requests: readonly Script[]): readonly Script[] {
   const elsewhere = script`oifname != { "${linkNames.mesh}", "lo" } oifgroup != ${group}`;
   return [
@@ -252,13 +263,13 @@ export function meshOnlyChain(requests: readonly Script[]): readonly Script[] {
   ];
 }
 
-/** The subnets of all nodes' slices, as an nft expression. */
+/** Returns the mesh subnets of all nodes as an nft expression. */
 function meshOf(desired: Desired): Script {
   const subnets = meshSubnets(desired).map(word.subnet);
   return subnets.length === 1 ? word.subnet(desired.self.meshPool) : script`{ ${joined(subnets, ", ")} }`;
 }
 
-/** For each network with several tasks on this node, the gateway addresses of those tasks. */
+/** Returns the mesh addresses of the local tasks on each network that has more than one local task. */
 function neighbourhoods({ networks, tasks }: Desired): readonly { name: Script; addresses: readonly Script[] }[] {
   const all = [...networks.values()].map((network) => ({
     name: script`on-${word.vni(network.vni)}`,
@@ -276,7 +287,7 @@ function translationChains({ self, tasks }: Desired): readonly Script[] {
     script`chain translate_out { type nat hook output priority -100; ${publish}; }`,
     script`chain masquerade_out {`,
     script`  type nat hook postrouting priority 100;`,
-    // These tasks would answer the client's own address over another interface.
+    // Without SNAT, these tasks would reply to the client over a different interface.
     ...tasks
       .filter((task) => task.hasOtherRoutes)
       .map((task) => script`  ip daddr ${addressOf(task)} snat to ${gateway}`),
@@ -289,19 +300,19 @@ function translationChains({ self, tasks }: Desired): readonly Script[] {
   ];
 }
 
-/** The line that leads a port to its chain. */
+/** Builds the map element that sends a published port to its chain. */
 export function publishedElement(table: Script, port: PortItem): Script {
   const way = script`${word.protocol(port.protocol)} . ${word.port(port.publishedPort)} : goto ${chainOf(port)}`;
   return script`add element ${table} published { ${way} }`;
 }
 
-/** The chains that translate a port to its backends, whose addresses are of that family. */
+/** Builds the DNAT chains from a published port to its backends in the given address family. */
 export function portChain(port: PortItem, family: IpFamily): readonly Script[] {
   const backends = port.backends.map(({ address, port: target }) => ({ address, port: target }));
   const translate = script`meta l4proto ${word.protocol(port.protocol)} ${balance(backends, port.isSticky)};`;
   if (port.on === undefined) return [script`chain ${chainOf(port)} { ${translate} }`];
-  // One rule for each subnet, because nft allows no overlapping subnets in a set. On other addresses the port is handled as if nobody had
-  // published it.
+  // Uses one rule per subnet, because nft does not allow overlapping subnets in a set. On other addresses, the port
+  // behaves as if it were not published.
   const only = onlyChainOf(port);
   const { ip, subnet } = familyWords[family];
   const rules = port.on

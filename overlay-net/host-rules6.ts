@@ -14,13 +14,13 @@ export const hostTable6 = script`ip6 skein-mesh`;
 const group = word.number(gatewayGroup);
 const mesh = script`"${linkNames.mesh}"`;
 
-/** Given for a machine that forwards IPv6 for Skein alone. */
+/** Set if IPv6 forwarding is enabled on the host only for Skein. */
 export interface ForwardingGuard {
-  /** The indices of the machine's bridges. Packets that only cross a bridge pass the same hook as routed ones. */
+  /** The interface indexes of the host's bridges. Bridged packets pass through the same hook as routed packets. */
   readonly bridges: readonly number[];
 }
 
-/** The nft script of the host's table for IPv6: published ports, the return path of their replies, and outgoing traffic. */
+/** Builds the nft script for the host's IPv6 table: published ports, reply routing and outbound traffic. */
 export function hostRules6(desired: Desired, guard?: ForwardingGuard): Script {
   const { self, tasks } = desired;
   const ports = directPorts(desired.ports);
@@ -40,8 +40,9 @@ export function hostRules6(desired: Desired, guard?: ForwardingGuard): Script {
     script`set itself { type ipv6_addr . ipv6_addr; ${elements(addresses.map((one) => script`${one} . ${one}`))} }`,
     script`chain guard { type filter hook prerouting priority -300; iifgroup ${group} fib saddr . iif oif missing drop; }`,
     ...connectionChains(6, { slice, gateway, meshPool: self.meshPool }),
-    // This machine may itself be the client that another node has sent here, and other nodes do not know its IPv6 addresses. The reply must
-    // go back through that node to be translated, but the kernel routes no packet away that is addressed to the machine. A copy can be.
+    // This host may itself be the client that another node forwarded here, and other nodes do not know its IPv6
+    // addresses. The reply must return through that node to reverse the NAT. The kernel never routes a locally
+    // addressed packet away, so a duplicate is sent instead.
     script`map address_by_node { type mark : ipv6_addr; ${elements(peerAddresses)} }`,
     script`chain own_replies {`,
     script`  type filter hook input priority -300;`,

@@ -25,7 +25,7 @@ export function legacyHop(meshPool: string, family: IpFamily): string {
   return family === 4 ? formatAddress(parseSubnet(meshPool).base) : nextHop6(0);
 }
 
-/** The changes that remove the rule, its route and the neighbour; none if `rules` lacks the rule. */
+/** Returns the changes that remove the rule, its route and the neighbour. Returns no changes if the rule is absent. */
 export function legacyRoutingRemoval(
   rules: readonly RuleRow[],
   meshPool: string | undefined,

@@ -10,11 +10,11 @@ export const linkNames = {
   gateway: (endpointId: string): string => `skg${endpointId.slice(0, 12)}`,
   /** The bridge port of a task's overlay endpoint. */
   port: (endpointId: string): string => `skp${endpointId.slice(0, 12)}`,
-  /** The host's side of the pair that joins an overlay's namespace to the host. */
+  /** The host end of the veth pair that connects an overlay's namespace to the host. */
   uplink: (vni: number): string => `sku${vni}`,
-  /** The other side of that pair. */
+  /** The overlay end of that veth pair. */
   exit: script`up0`,
-  /** The side that the engine moves into the container. */
+  /** The veth end that the engine moves into the container. */
   container: (endpointId: string): string => `skc${endpointId.slice(0, 12)}`,
 } as const;
 
@@ -22,12 +22,11 @@ export const linkNames = {
 export const gatewayGroup = 77;
 
 /**
- * The MAC address of an overlay's bridge on one node; locally administered, like all MACs below. It is set explicitly, because a bridge
- * that takes over the MAC of a port loses its neighbour entries.
+ * Returns the MAC address of an overlay's bridge on a node. Like all MACs here, it is locally administered. It is set
+ * explicitly, because a bridge loses its neighbour entries when it inherits a port's MAC.
  */
 export function bridgeMac(vni: number, slice: number): Script {
-  // For slices above 255 the upper byte replaces 0xff, and the first byte differs as well. The first 255 nodes of every cluster have MACs
-  // that begin with 02:ff.
+  // Node indexes up to 255 use the prefix 02:ff. Higher indexes use 06 followed by the index's high byte.
   const [first, second] = slice < 256 ? [0x02, 0xff] : [0x06, slice >>> 8];
   return mac(first, second, vni >>> 16, vni >>> 8, vni, slice);
 }
@@ -40,7 +39,7 @@ export function gatewayMac(slice: number): Script {
   return mac(0x02, 0xfe, 0, 0, slice >>> 8, slice);
 }
 
-/** The MAC address of an overlay's namespace towards the host. */
+/** Returns the MAC address of the overlay namespace's host-facing interface. */
 export function exitMac(slice: number): Script {
   return mac(0x02, 0xfd, 0, 0, slice >>> 8, slice);
 }

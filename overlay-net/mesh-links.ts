@@ -22,7 +22,7 @@ export interface ObservedMesh extends ObservedReplyRouting {
 
 const mainTable = 254;
 
-/** What the kernel's lists of the host's namespace say about the mesh. */
+/** Extracts the mesh state from the host namespace's links, routes and rules. */
 export function observedMesh(
   links: readonly Link[],
   routes: readonly RouteRow[],
@@ -40,8 +40,8 @@ export function observedMesh(
 }
 
 /**
- * The changes in the host's namespace that create what is missing: mesh0, its address, the routes to the other nodes' slices, and the return
- * path of replies.
+ * Returns the host namespace changes that create any missing mesh state: mesh0, its address, the routes to other nodes'
+ * subnets, and reply routing.
  */
 export function meshSetup({ self, peers }: Desired, mtu: number, observed: ObservedMesh): readonly KernelChange[] {
   const link = linkNames.mesh;
@@ -66,10 +66,10 @@ export function meshSetup({ self, peers }: Desired, mtu: number, observed: Obser
   return [
     ...(observed.link === undefined || isRight ? [] : [{ do: "deleteLink", link } as const]),
     ...(isRight ? resized(observed.link, mtu) : newLink),
-    // Before the routes, which need the link to be up.
+    // The link must be up before routes are added.
     ...(isRight && observed.link?.isUp ? [] : [{ do: "up", link } as const]),
     ...stale.map(({ to }) => ({ do: "deleteBlackhole", to }) as const),
-    // Packets to unused addresses of this node's slice must not leave by the default route.
+    // Packets to unused addresses in this node's mesh subnet must not leave through the default route.
     ...(observed.blackholes.some(({ to }) => to === own) ? [] : [{ do: "addBlackhole", to: own } as const]),
     ...gone.map(({ to }) => ({ do: "deleteRoute", to, link }) as const),
     ...slices
@@ -88,7 +88,7 @@ export function meshPeers({ self, peers }: Desired): readonly Peer[] {
   }));
 }
 
-/** The changes that remove the mesh, including what the removal of mesh0 leaves. */
+/** Returns the changes that remove the mesh, including state that outlives mesh0. */
 export function meshRemoval(observed: ObservedMesh, meshPool: string | undefined): readonly KernelChange[] {
   const blackholes = observed.blackholes.filter(({ to }) => meshPool !== undefined && isSlice(to, meshPool));
   return [

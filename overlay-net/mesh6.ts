@@ -11,7 +11,9 @@ import type { NeighbourRow, RuleRow } from "./netlink/observed.ts";
 import { replyRoutingSetup, replyRulesRemoval } from "./reply-routes.ts";
 import { sliceGateway, sliceSubnet } from "./slice.ts";
 
-/* IPv6 on the mesh: the same VXLAN, MACs and reply marks as for IPv4, with the counterparts of its addresses. */
+/*
+ * IPv6 on the mesh uses the same VXLAN, MAC addresses and reply marks as IPv4, with the corresponding IPv6 addresses.
+ */
 
 /** Whether this node has to route IPv6: for its own tasks, or for published ports. */
 export function routesIpv6({ networks, ports }: Pick<Desired, "networks" | "ports">): boolean {
@@ -23,7 +25,7 @@ export function meshMtuForIpv6(desired: Pick<Desired, "networks" | "ports">, fit
   return routesIpv6(desired) ? Math.max(fitting, ipv6MtuMin) : fitting;
 }
 
-/** The ports that the kernel leads to tasks over IPv6, with the IPv6 mesh addresses of those tasks. */
+/** Returns the ports that the kernel forwards directly over IPv6, with their backends' IPv6 mesh addresses. */
 export function directPorts(ports: readonly PortItem[]): readonly PortItem[] {
   return ports.flatMap((port) => {
     if (port.ipv6 !== "direct") return [];
@@ -44,7 +46,9 @@ export interface ObservedMesh6 extends ObservedMesh {
   readonly neighbours: readonly NeighbourRow[];
 }
 
-/** The changes in the host's namespace that create what is missing, and remove the ways to nodes that have left. */
+/**
+ * Returns the host namespace changes that create any missing IPv6 mesh state and remove the routes to departed nodes.
+ */
 export function meshSetup6({ self, peers }: Desired, observed: ObservedMesh6): readonly KernelChange[] {
   const macs = new Map(peers.map(({ slice }) => [nextHop6(slice), meshMac(slice)]));
   const hops = new Map(peers.map(({ slice }) => [onMesh6(sliceSubnet(self.meshPool, slice)), nextHop6(slice)]));
@@ -61,13 +65,13 @@ export function meshSetup6({ self, peers }: Desired, observed: ObservedMesh6): r
   for (const [address, mac] of macs)
     if (!neighbours.has(address)) changes.push({ do: "replaceNeighbour", link, address, mac });
   for (const [to, via] of hops) if (!routes.has(to)) changes.push({ do: "replaceRoute", to, via, link });
-  // Packets to unused addresses of the mesh must not leave by the default route.
+  // Packets to unused mesh addresses must not leave through the default route.
   if (!observed.blackholes.some(({ to }) => to === meshSubnet6)) changes.push({ do: "addBlackhole", to: meshSubnet6 });
   const replyHops = peers.map(({ slice }) => ({ slice, via: nextHop6(slice) }));
   return [...changes, ...replyRoutingSetup(replyHops, observed, 6)];
 }
 
-/** Removes what stays when IPv6 is switched off on mesh0. */
+/** Removes the state that remains after IPv6 is disabled on mesh0. */
 export function meshRemoval6(rules: readonly RuleRow[]): readonly KernelChange[] {
   return [...replyRulesRemoval(rules, 6), { do: "deleteBlackhole", to: meshSubnet6 }];
 }

@@ -4,8 +4,8 @@ import { type Script, script, word } from "./script.ts";
 const clamp = script`tcp option maxseg size set rt mtu`;
 
 /**
- * A chain for the host's tables of either family. It lowers the segment size of the tasks' TCP connections to what the routes to both ends
- * carry, because the ICMP errors that would tell a sender so are often dropped.
+ * An MSS clamping chain for the host's IPv4 and IPv6 tables. It limits the segment size of task TCP connections to the
+ * route MTU in both directions, because the ICMP errors needed for path MTU discovery are often dropped.
  */
 export const mssClamp: readonly Script[] = [
   script`chain clamp {`,

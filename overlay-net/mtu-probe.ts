@@ -6,17 +6,18 @@ import { unusedAddress } from "./reachability.ts";
 import { meshVni } from "./vni.ts";
 
 /*
- * A probe is a VXLAN packet of the mesh, made by hand so that no interface's MTU limits it. It holds a TCP SYN to an address that the peer's
- * packet rules refuse, and padding. So it takes the way of the tasks' packets, and needs no ICMP, no further port and no program at the peer.
+ * A probe is a hand-built mesh VXLAN packet, so no interface MTU limits its size. It contains a padded TCP SYN to an
+ * address that the peer's nftables rules reject. It therefore follows the same path as task traffic, and needs no ICMP,
+ * extra port or process on the peer.
  */
 
-/** What a reset repeats of its SYN. */
+/** The probe fields that the TCP reset echoes back. */
 export interface Probe {
-  /** The peer's. */
+  /** The peer's node index. */
   readonly slice: number;
-  /** The path MTU that is tried. */
+  /** The path MTU being tested. */
   readonly size: number;
-  /** Tells the probes of one search from those of others. */
+  /** Distinguishes the probes of different searches. */
   readonly nonce: number;
 }
 
@@ -41,7 +42,7 @@ export function probePacket(
   return concatenated([vxlan, ...ethernet, ip, segment, new Uint8Array(innerSize - 2 * headerLength)]);
 }
 
-/** The probe that an IPv4 packet answers; undefined if it is not TCP. */
+/** Parses the probe fields from an IPv4 response packet. Returns undefined if it is not TCP. */
 export function answeredProbe(packet: Uint8Array): Probe | undefined {
   if (packet.length < 2 * headerLength || packet[9] !== tcp) return undefined;
   const segment = viewOf(packet.subarray(headerLength));

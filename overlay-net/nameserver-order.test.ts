@@ -5,7 +5,7 @@ import { Inquiry, NameserverMemory, type Verdict } from "./nameserver-order.ts";
 type Servers = Readonly<Record<string, readonly [afterMs: number, verdict: Verdict] | undefined>>;
 const patienceMs = 3_800;
 
-/** Plays one query with a clock of its own. Returns when each nameserver was asked, and how the query ended. */
+/** Simulates one query with a fake clock. Returns when each nameserver was queried, and the outcome. */
 function play(servers: Servers, memory = new NameserverMemory(), start = 0) {
   const inquiry = new Inquiry(Object.keys(servers), memory);
   const asked: Record<string, number> = {};
@@ -35,7 +35,7 @@ function play(servers: Servers, memory = new NameserverMemory(), start = 0) {
   return { asked, best, tookMs: now - start };
 }
 
-describe("a query", () => {
+describe("nameserver selection", () => {
   test.each<[string, Servers, ReturnType<typeof play>]>([
     [
       "asks nobody else if the first answers",
@@ -82,7 +82,7 @@ describe("a query", () => {
     expect(play(servers)).toEqual(course);
   });
 
-  test("ends, having asked nobody twice, and finds what any quick nameserver knows", () => {
+  test("terminates, queries no server twice, and finds any answer that a fast nameserver has", () => {
     const reply = fc.option(
       fc.tuple(fc.integer({ min: 0, max: 5_000 }), fc.constantFrom<Verdict>("answer", "denial", "failure")),
     );
@@ -102,16 +102,16 @@ describe("a query", () => {
   });
 });
 
-describe("what is remembered", () => {
+describe("nameserver health", () => {
   const dead: Servers = { a: undefined, b: [5, "answer"] };
 
-  test("after three queries that others answered, a nameserver is asked after them, for a minute", () => {
+  test("deprioritizes a nameserver for a minute after others answered three queries first", () => {
     const memory = new NameserverMemory();
     const took = [0, 2_000, 4_000, 6_000, 64_000, 66_000].map((start) => play(dead, memory, start).tookMs);
     expect(took).toEqual([1_005, 1_005, 1_005, 5, 5, 1_005]);
   });
 
-  test("one name that takes long changes nothing, as the next one clears it", () => {
+  test("does not penalize a nameserver for a single slow query", () => {
     const memory = new NameserverMemory();
     for (let round = 0; round < 5; round += 1) {
       expect(play({ a: [2_000, "answer"], b: [5, "answer"] }, memory).tookMs).toBe(1_005);
@@ -119,13 +119,13 @@ describe("what is remembered", () => {
     }
   });
 
-  test("a denial waits once for a silent nameserver, not every time", () => {
+  test("delays NXDOMAIN for an unresponsive nameserver only once", () => {
     const memory = new NameserverMemory();
     const denied: Servers = { a: undefined, b: [5, "denial"] };
     expect([0, 5_000, 10_000].map((start) => play(denied, memory, start).tookMs)).toEqual([patienceMs, 5, 5]);
   });
 
-  test("if nobody answers, it is nobody's fault", () => {
+  test("penalizes no nameserver when none responds", () => {
     const memory = new NameserverMemory();
     for (let count = 0; count < 5; count += 1) play({ a: undefined, b: undefined }, memory);
     expect(["a", "b"].some((server) => memory.isSlow(server, patienceMs))).toBe(false);

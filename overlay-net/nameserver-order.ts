@@ -1,20 +1,29 @@
-/** What a nameserver's reply is worth. After a failure or a denial ("no such name"), another nameserver may still know the name. */
+/**
+ * The outcome of a nameserver's response. After a failure or a denial (NXDOMAIN), another nameserver may still resolve
+ * the name.
+ */
 export type Verdict = "answer" | "denial" | "failure";
 
-/** Whom to ask now, and when to look again unless a reply arrives. `isOver`: nobody is worth waiting for any longer. */
+/**
+ * The nameservers to query now, and when to check again if no response arrives. `isOver` means that no pending response
+ * is worth waiting for.
+ */
 export interface Step {
   readonly ask: readonly string[];
   readonly wakeInMs: number | undefined;
   readonly isOver: boolean;
 }
 
-/** How long a nameserver has to answer alone. A resolver that has to ask others first seldom takes longer. */
+/** How long to wait for one nameserver before also querying the next. Recursive resolution rarely takes longer. */
 const aloneMs = 1_000;
-/** After a denial, how long nameservers further down in the file may take to know better. */
+/** After NXDOMAIN, how long to wait for nameservers listed later in resolv.conf to return an answer. */
 const objectionMs = 1_000;
-/** A nameserver is slow after so many queries in a row that it left to others, and silent after one that it did not answer for so long. */
+/**
+ * A nameserver is slow after `overtakenMax` consecutive queries that other servers answered first, and silent after one
+ * query without a response for `silentMs`.
+ */
 const marks = { lateMs: 500, overtakenMax: 3, silentMs: 2_500 } as const;
-/** How long a nameserver stays marked. Then it is as good as any, because it may have been repaired. */
+/** How long a nameserver stays penalized. It is then treated normally again, because it may have recovered. */
 const markedMs = 60_000;
 
 interface Mark {
@@ -23,7 +32,9 @@ interface Mark {
   readonly until: number;
 }
 
-/** Remembers which nameservers leave queries unanswered that others answer. Times are in milliseconds, of any clock that only moves forward. */
+/**
+ * Tracks which nameservers fail to respond to queries that other nameservers answer. Times are monotonic milliseconds.
+ */
 export class NameserverMemory {
   readonly #marks = new Map<string, Mark>();
 
@@ -36,12 +47,12 @@ export class NameserverMemory {
     return this.#markOf(server, now)?.isSilent === true;
   }
 
-  /** The nameserver replied as fast as is usual. */
+  /** Records that the nameserver responded promptly. */
   clear(server: string): void {
     this.#marks.delete(server);
   }
 
-  /** Another nameserver replied, and this one had not after `waitedMs`. */
+  /** Records that another nameserver responded while this one had been pending for `waitedMs`. */
   overtaken(server: string, waitedMs: number, now: number): void {
     const before = this.#markOf(server, now);
     this.#marks.set(server, {
@@ -69,11 +80,11 @@ interface Attempt {
 }
 
 /**
- * The way of one query through the nameservers. The next one is asked as soon as those before have failed, or beside them when they take
- * long. The first answer counts. A denial counts when nobody is left who may know better.
+ * Schedules one query across the nameservers. The next server is queried when the previous servers fail, or in parallel
+ * when they are slow. The first answer wins. NXDOMAIN is final once no remaining server could override it.
  */
 export class Inquiry {
-  /** In the file's order. */
+  /** In resolv.conf order. */
   readonly #attempts: readonly Attempt[];
   readonly #memory: NameserverMemory;
   #lastAskedAt = 0;
@@ -106,16 +117,16 @@ export class Inquiry {
     if (verdict === "denial") this.#denial ??= { at: now, index };
   }
 
-  /** To be called once, when the query is over, however it ended. */
+  /** Call this once when the query finishes, regardless of the outcome. */
   end(now: number): void {
-    // If nobody replied, the fault is more likely this host's connection than all nameservers.
+    // If no server responded, this host's connection is more likely at fault than every nameserver.
     if (!this.#attempts.some(({ verdict }) => verdict === "answer" || verdict === "denial")) return;
     for (const { server, askedAt = now, verdict } of this.#attempts) {
       if (verdict === undefined && now - askedAt >= marks.lateMs) this.#memory.overtaken(server, now - askedAt, now);
     }
   }
 
-  /** The nameserver to ask now, if it is time: quick ones first, otherwise in the file's order. */
+  /** Returns the next nameserver to query, if one is due. Fast servers come first, then resolv.conf order applies. */
   #due(now: number): Attempt | undefined {
     const left = this.#attempts.filter((one) => one.askedAt === undefined);
     if (this.#denial !== undefined) return left.find((one) => this.#mayKnowBetter(one, now));
@@ -124,8 +135,8 @@ export class Inquiry {
   }
 
   /**
-   * Whether to wait for this one in spite of a denial. The first nameservers in the file may be the only ones that know a company's own
-   * names, so they get all the time there is.
+   * Returns whether to wait for this server despite an NXDOMAIN. Servers listed earlier may be the only ones that
+   * resolve internal names, so they get the full timeout.
    */
   #mayKnowBetter({ server }: Attempt, now: number): boolean {
     if (this.#denial === undefined) return true;

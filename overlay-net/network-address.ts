@@ -5,7 +5,7 @@ import type { Network } from "../model/network/network.ts";
 import { ipv4Of, ipv6In } from "./dual-stack.ts";
 import { type AllocatedAddress, allocateAddress } from "./subnet.ts";
 
-/** The next free IPv4 address, from the first subnet that has one. */
+/** Returns the next free IPv4 address from the first subnet that is not full. */
 export function nextAddress(network: Network, isTaken: (address: string) => boolean): AllocatedAddress | undefined {
   const configs = getIpamConfigs(network.spec, 4);
   const reserved = new Set(reservedAddresses(network));
@@ -18,7 +18,10 @@ export function nextAddress(network: Network, isTaken: (address: string) => bool
   return undefined;
 }
 
-/** The IPv4 addresses that nobody gets: auxiliary ones, and those whose counterparts are the IPv6 gateway or auxiliary addresses. */
+/**
+ * Returns the IPv4 addresses that are never allocated: auxiliary addresses, and the counterparts of the IPv6 gateway
+ * and IPv6 auxiliary addresses.
+ */
 export function reservedAddresses(network: Network): readonly string[] {
   const own = getIpamConfigs(network.spec, 4).flatMap(auxiliaryOf);
   if (network.ipv6 === undefined) return own;
@@ -26,21 +29,25 @@ export function reservedAddresses(network: Network): readonly string[] {
   return [...own, ...addresses.flatMap((address) => ipv4Of(network, address) ?? [])];
 }
 
-/** The pool that contains an IPv4 address, or else the first. */
+/** Returns the pool that contains an IPv4 address, falling back to the first pool. */
 export function poolAt(network: Network, address: string): Pool {
   return getIpv4Pools(network).find(({ subnet }) => contains(parseSubnet(subnet), parseAddress(address))) ?? network;
 }
 
-/** What the row of a task or service with this IPv4 address says of its IPv6 address. */
+/** Returns the `ipv6Address` field for a task or service with this IPv4 address. */
 export function ipv6AddressOf(network: Network, address: string): { readonly ipv6Address?: string } {
   const counterpart = ipv6In(network)(address);
   return counterpart === undefined ? {} : { ipv6Address: `${counterpart}/${network.ipv6?.subnet.split("/")[1]}` };
 }
 
-/** The IPv4 address that gives a container the IPv6 address that it asks for. `ip` is what it asks for of IPv4. Throws INVALID. */
+/**
+ * Returns the IPv4 address that maps to a container's requested IPv6 address. `ip` is the requested IPv4 address, if
+ * any. Throws INVALID.
+ */
 export function addressForIpv6(network: Network, ip6: string, ip: string | undefined): string {
   const { Name } = network.spec;
-  if (network.ipv6 === undefined) throw invalid(`--ip6 ${ip6}: network ${Name} has no IPv6; create it with --ipv6`);
+  if (network.ipv6 === undefined)
+    throw invalid(`--ip6 ${ip6}: IPv6 is not enabled on network ${Name}; create it with --ipv6`);
   const address = ipv4Of(network, ip6);
   const ranges = getIpv4Pools(network)
     .map(({ subnet }) => parseSubnet(subnet))
@@ -50,10 +57,12 @@ export function addressForIpv6(network: Network, ip6: string, ip: string | undef
     !ranges.some(([low, high]) => low <= parseAddress(address) && parseAddress(address) <= high)
   ) {
     const texts = ranges.map((ends) => ends.map(formatAddress).map(ipv6In(network)).join(" to "));
-    throw invalid(`--ip6 ${ip6}: network ${Name} gives out ${texts.join(", ")}; choose one of these`);
+    throw invalid(`--ip6 ${ip6}: out of range for network ${Name}; choose an address from ${texts.join(", ")}`);
   }
   if (ip !== undefined && ip !== address)
-    throw invalid(`--ip6 ${ip6} goes with --ip ${address} on network ${Name}, not with ${ip}: give only one of them`);
+    throw invalid(
+      `--ip6 ${ip6} requires --ip ${address} on network ${Name}, not ${ip}; specify only one of the two flags`,
+    );
   return address;
 }
 

@@ -9,20 +9,23 @@ import { type VxlanSender, vxlanSource } from "./wireguard.ts";
 
 export const overlayLinks: PeerLinks = { vxlan: linkNames.vxlan, bridge: linkNames.bridge };
 
-/** The changes that give an overlay's namespace its bridge and VXLAN, in the order in which they are made. */
+/** The changes that create an overlay's bridge and VXLAN, in the order in which they are applied. */
 export interface OverlaySetup {
   /** In the overlay's namespace. */
   readonly before: readonly KernelChange[];
   /**
-   * In the host's namespace, because a VXLAN keeps its UDP socket in the namespace that it is created in, and only the host has the
-   * underlay. For an encrypted network, in WireGuard's namespace.
+   * In the host's namespace, because a VXLAN keeps its UDP socket in the namespace where it was created and only the
+   * host has the underlay. Encrypted networks use the WireGuard namespace instead.
    */
   readonly host: readonly KernelChange[];
   /** In the overlay's namespace. */
   readonly after: readonly KernelChange[];
 }
 
-/** The changes that repair an overlay's namespace, given its current links; three empty lists if nothing is wrong. */
+/**
+ * Returns the changes that repair an overlay's namespace, given its current links. All lists are empty if nothing is
+ * wrong.
+ */
 export function overlaySetup(
   network: Pick<DesiredNetwork, "vni" | "mtu" | "isEncrypted">,
   self: VxlanSender,

@@ -6,9 +6,9 @@ import type { DesiredNetwork } from "./desired.ts";
 import { ipv6In } from "./dual-stack.ts";
 
 /*
- * A task's DNS record travels through the leader, and arrives some time after the container's start. Applications that resolve `tasks.NAME`
- * first thing would find no address, and many exit then. A query from a task proves that the task has started, so the resolver adds the
- * task's own address to the response.
+ * A task's DNS record is distributed by the leader, so it arrives shortly after the container starts. Applications that
+ * resolve `tasks.NAME` at startup would find no address, and many would exit. A query from a task proves that the task
+ * has started, so the resolver adds the task's own address to the response.
  */
 
 export interface OwnRecord {
@@ -16,7 +16,7 @@ export interface OwnRecord {
   readonly addresses: Readonly<Record<NetworkId, string>>;
 }
 
-/** Undefined for a task that is stopping, whose records wait for a health check, or that stands for a standalone container. */
+/** Returns undefined if the task is stopping, must pass a health check first, or represents a standalone container. */
 export function ownRecordOf({ serviceId, spec, desiredState, attachments }: TaskItem): OwnRecord | undefined {
   const [test = "NONE"] = spec.ContainerSpec.Healthcheck?.Test ?? [];
   const isStarting = desiredState === "running" || desiredState === "complete";

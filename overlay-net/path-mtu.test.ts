@@ -9,7 +9,7 @@ function found(arrives: (size: number) => boolean, most: number, before?: number
   return { mtu: burst.value, packets };
 }
 
-test("the path MTU is found to the byte, whatever it was before", () => {
+test("finds the exact path MTU regardless of the previous value", () => {
   const size = fc.integer({ min: 1_280, max: 9_000 });
   fc.assert(
     fc.property(
@@ -21,19 +21,19 @@ test("the path MTU is found to the byte, whatever it was before", () => {
   );
 });
 
-test("a path that has not changed costs one packet, a narrow one three", () => {
+test("needs one packet for an unchanged path, and three if its MTU is below the interface's", () => {
   expect(found(() => true, 1_500)).toEqual({ mtu: 1_500, packets: 1 });
   expect(found((size) => size <= 1_420, 1_500, 1_420)).toEqual({ mtu: 1_420, packets: 3 });
 });
 
-test("neither silence nor the loss of a third of all packets is taken for a narrow path", () => {
+test("does not mistake an unresponsive peer or 33% packet loss for a low MTU", () => {
   expect(found(() => false, 1_500).mtu).toBeUndefined();
   const randoms = fc.sample(fc.noBias(fc.nat(2)), { seed: 1, numRuns: 20_000 });
   const results = Array.from({ length: 1_000 }, () => found(() => randoms.pop() !== 0, 1_500).mtu);
   expect(new Set(results)).toEqual(new Set([1_500]));
 });
 
-test("all use the smallest MTU, unless one would not follow", () => {
+test("uses the smallest MTU on all nodes, unless a node is too old to support that", () => {
   expect(sharedMtu(9_000, [{ pathMtu: 1_500 }, { pathMtu: 1_420 }])).toBe(1_420);
   expect(sharedMtu(1_400, [{ pathMtu: 1_500 }, { pathMtu: Number.NaN }])).toBe(1_400);
   expect(sharedMtu(1_500, [{ pathMtu: 1 }])).toBe(576);
@@ -43,7 +43,7 @@ test("all use the smallest MTU, unless one would not follow", () => {
 test.each([
   [17, 16],
   [300, 16],
-])("of %i nodes each probes %i, and each is probed", (length, count) => {
+])("with %i nodes, each node probes %i peers and every node is probed", (length, count) => {
   const nodes = Array.from({ length }, (_, at) => ({ slice: at + 1 }));
   const probed = nodes.flatMap(({ slice }) => probedPeers(slice, nodes));
   expect([probed.length, new Set(probed).size]).toEqual([length * count, length]);

@@ -1,17 +1,17 @@
 import type { PeerItem } from "../model/task/assignment.ts";
 
-/** What every path of IPv6 carries, and every usual tunnel. Smaller sizes are not tried. */
+/** The minimum MTU of IPv6 paths and common tunnels. Smaller sizes are not probed. */
 export const pathMtuMin = 1_280;
-/** What every IPv4 host accepts. No other node's report takes this one below it. */
+/** The minimum datagram size that every IPv4 host accepts. Lower values reported by peers are raised to it. */
 const reportedMin = 576;
 const probedMax = 16;
-/** A new result needs this many bursts in which it arrived and nothing larger did. Where half of all answers are lost, one in 65,536 is wrong. */
+/** The number of bursts that must confirm a new result. At 50% packet loss, 1 in 65,536 results is wrong. */
 const confirmations = 16;
 const silencesMax = 4;
 
 /**
- * The MTU that all nodes use: the smallest that any has found. It must be the same everywhere, because an interface also drops what it
- * receives beyond its MTU. Undefined while a node of a former version would not follow.
+ * Returns the cluster-wide MTU: the smallest that any node has measured. It must be the same everywhere, because an
+ * interface also drops received packets that exceed its MTU. Returns undefined if an older node does not support this.
  */
 export function sharedMtu(own: number, peers: readonly Pick<PeerItem, "pathMtu">[]): number | undefined {
   let smallest = own;
@@ -22,7 +22,10 @@ export function sharedMtu(own: number, peers: readonly Pick<PeerItem, "pathMtu">
   return smallest;
 }
 
-/** The peers that a node probes: all of a small swarm, else the next one and others evenly spread, so that every node is probed by some. */
+/**
+ * Returns the peers to probe: all peers in a small swarm, otherwise the next node and an evenly spaced sample, so that
+ * every node is probed.
+ */
 export function probedPeers<Peer extends Pick<PeerItem, "slice">>(
   ownSlice: number,
   peers: readonly Peer[],
@@ -34,8 +37,9 @@ export function probedPeers<Peer extends Pick<PeerItem, "slice">>(
 }
 
 /**
- * Finds the largest packet that arrives at one peer, up to `most`. Yields bursts of sizes to send in that order, and takes the sizes that
- * were answered. The last of a burst is expected to arrive, which tells a narrow path from a dead one. Returns undefined for a silent peer.
+ * Searches for the largest packet size that reaches a peer, up to the interface MTU. Yields bursts of sizes to send in
+ * order, and receives the acknowledged sizes. The last size in a burst is expected to arrive, which distinguishes a low
+ * MTU from a dead path. Returns undefined for an unresponsive peer.
  */
 export function* searchMtu(
   most: number,

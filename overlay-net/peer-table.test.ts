@@ -9,7 +9,7 @@ const [one, other] = [
   { address: "10.0.1.4", mac: "02:42:0a:00:01:04", tunnel: "192.0.2.3" },
 ];
 
-test("a remote task is a neighbour on the bridge and two forwarding entries on the VXLAN", () => {
+test("adds a bridge neighbour entry and two VXLAN forwarding entries for a remote task", () => {
   expect(peerChange(nothing, [one], overlayLinks)).toEqual([
     { do: "replaceNeighbour", link: "br0", address: one.address, mac: one.mac },
     { do: "replaceTunnel", link: "vx0", mac: one.mac, to: one.tunnel },
@@ -17,7 +17,7 @@ test("a remote task is a neighbour on the bridge and two forwarding entries on t
   ]);
 });
 
-test("what moved is changed in one place, what is gone is removed, what is there stays", () => {
+test("updates moved peers, removes departed peers and leaves unchanged peers alone", () => {
   const before = tableOf([one, other], overlayLinks);
   expect(peerChange(before, [{ ...one, tunnel: "192.0.2.9" }], overlayLinks)).toEqual([
     { do: "deleteNeighbour", link: "br0", address: other.address },
@@ -27,12 +27,12 @@ test("what moved is changed in one place, what is gone is removed, what is there
   ]);
 });
 
-test("half an entry is repaired by its missing half", () => {
+test("repairs a partial entry by adding only the missing part", () => {
   const observed = { ...tableOf([one], overlayLinks), bridged: new Set<string>() };
   expect(peerChange(observed, [one], overlayLinks)).toEqual([{ do: "replaceForwarding", link: "vx0", mac: one.mac }]);
 });
 
-test("once done there is nothing to do, whatever was there before", () => {
+test("converges in one step from any initial state", () => {
   const remotes = fc.uniqueArray(
     fc.record({
       address: fc.integer({ min: 2, max: 9 }).map((host) => `10.0.1.${host}`),
@@ -51,7 +51,7 @@ test("once done there is nothing to do, whatever was there before", () => {
   );
 });
 
-test("the kernel's own entries are not taken for ours", () => {
+test("ignores entries that the kernel created", () => {
   const [bridge, vxlan, port] = ["br0", "vx0", "skp0123456789ab"].map((name, index) => ({
     ...{ name, index: index + 1, mac: `9a:00:00:00:00:0${index}`, mtu: 1_450, isUp: true, kind: "" },
   }));
@@ -65,13 +65,13 @@ test("the kernel's own entries are not taken for ours", () => {
   const neighbour = { ...row, link: 1, isStatic: false, isOfMaster: false };
   const neighbours = [
     { ...neighbour, address: one.address, mac: one.mac, isPermanent: true },
-    { ...neighbour, address: "10.0.1.9", mac: "02:42:0a:00:01:09" }, // A local task, found by asking.
+    { ...neighbour, address: "10.0.1.9", mac: "02:42:0a:00:01:09" }, // A local task, learned through ARP.
   ];
   const links = [bridge, vxlan, port].flatMap((link) => link ?? []);
   expect(observedTable({ links, neighbours, forwarding }, overlayLinks)).toEqual(tableOf([one], overlayLinks));
 });
 
-test("an overlay is set up once, and its VXLAN made anew when the node's address changes", () => {
+test("sets up an overlay once, and recreates its VXLAN when the node's address changes", () => {
   const self = {
     kind: "self",
     nodeId: "n1",
@@ -81,7 +81,7 @@ test("an overlay is set up once, and its VXLAN made anew when the node's address
     meshPool: "10.200.0.0/16",
     dataPathPort: 4_789,
     wantedRole: "worker",
-  } as unknown as Parameters<typeof overlaySetup>[1]; // The cast: ids are branded.
+  } as unknown as Parameters<typeof overlaySetup>[1]; // Cast because ids are branded types.
   const shape = { vni: 4_097, mtu: 1_450 };
   const fresh = overlaySetup(shape, self, { namespace: "/x/n-app", links: [] });
   expect(fresh.before[1]).toEqual({ do: "addBridge", link: "br0", mac: "02:ff:00:10:01:03", mtu: 1_450 });

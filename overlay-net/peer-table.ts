@@ -1,11 +1,11 @@
 import type { KernelChange } from "./netlink/change.ts";
 import type { Link, NeighbourRow } from "./netlink/observed.ts";
 
-/** A remote address as a VXLAN interface sees it: its MAC, and the node (tunnel end) that it is behind. */
+/** A remote address on a VXLAN, with its MAC address and the tunnel endpoint of its node. */
 export interface Peer {
   readonly address: string;
   readonly mac: string;
-  /** Absent if the peer is only a neighbour: a packet rule, not the VXLAN's own table, decides which node gets the frames. */
+  /** Absent if the peer needs only a neighbour entry, because an nftables rule selects the destination node. */
   readonly tunnel?: string;
 }
 
@@ -13,7 +13,7 @@ export interface Peer {
 export interface PeerTable {
   /** Address → MAC of the permanent neighbour entries. */
   readonly neighbours: ReadonlyMap<string, string>;
-  /** MAC → address of the tunnel end. */
+  /** MAC → tunnel endpoint address. */
   readonly tunnels: ReadonlyMap<string, string>;
   /** MACs that the bridge forwards to the VXLAN; empty if there is no bridge. */
   readonly bridged: ReadonlySet<string>;
@@ -22,13 +22,13 @@ export interface PeerTable {
 export interface PeerLinks {
   readonly vxlan: string;
   /**
-   * Set if the VXLAN is a port of a bridge. Then the neighbour entries belong to the bridge, and the bridge needs forwarding entries of its
-   * own.
+   * Set if the VXLAN is a bridge port. The neighbour entries then belong to the bridge, which also needs its own
+   * forwarding entries.
    */
   readonly bridge?: string;
 }
 
-/** The changes that make the observed tables contain exactly the wanted peers. Only existing entries are deleted. */
+/** Returns the changes that reconcile the observed tables with the desired peers. Only existing entries are deleted. */
 export function peerChange(observed: PeerTable, wanted: readonly Peer[], links: PeerLinks): readonly KernelChange[] {
   const next = tableOf(wanted, links);
   const link = links.vxlan;
@@ -59,14 +59,14 @@ export function tableOf(peers: readonly Peer[], links: PeerLinks): PeerTable {
   };
 }
 
-/** What the kernel lists of one network namespace. */
+/** The kernel's link, neighbour and forwarding tables for one network namespace. */
 export interface ObservedPeers {
   readonly links: readonly Link[];
   readonly neighbours: readonly NeighbourRow[];
   readonly forwarding: readonly NeighbourRow[];
 }
 
-/** The entries in the kernel's lists that are Skein's. */
+/** Extracts Skein's entries from the kernel's tables. */
 export function observedTable(
   { links, neighbours, forwarding }: ObservedPeers,
   { vxlan, bridge }: PeerLinks,

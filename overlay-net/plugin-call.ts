@@ -5,8 +5,8 @@ export interface PluginCall {
 }
 
 /**
- * The call of the Docker plugin protocol that the packet is, if it is exactly one request of the plain kind that engines send. Undefined for
- * everything else that HTTP allows, such as a request in several pieces.
+ * Parses a packet that contains exactly one simple plugin request, as engines normally send it. Returns undefined for
+ * any other HTTP, such as a request split across packets.
  */
 export function callIn(packet: Uint8Array): PluginCall | undefined {
   const text = new TextDecoder().decode(packet);
@@ -16,12 +16,12 @@ export function callIn(packet: Uint8Array): PluginCall | undefined {
   const [length, ...others] = head.matchAll(/\r\ncontent-length: *(\d+)(?=\r\n)/gi);
   if (end < 0 || path === undefined || length === undefined || others.length > 0) return undefined;
   if (/\r\n(transfer-encoding|expect|upgrade|content-encoding)\s*:/i.test(head)) return undefined;
-  // Bytes are as many as characters only in ASCII, and so is all that the engine says.
+  // The character count equals the byte count only for ASCII, which is all that the engine sends.
   const isWhole = text.length === packet.length && text.length === end + 4 + Number(length[1]);
   return isWhole ? { path, body: text.slice(end + 4) } : undefined;
 }
 
-/** The answer, after which the engine is to close the connection. */
+/** Encodes an HTTP response that asks the engine to close the connection. */
 export function replyTo(status: 200 | 500, body: string): Uint8Array {
   const content = new TextEncoder().encode(body);
   const head = [

@@ -1,6 +1,6 @@
 import { SkeinError } from "../base/error.ts";
 
-/** The range that ports are chosen from if the user names none; the same as Swarm's. */
+/** The range for automatically allocated ports. It is the same as in Swarm. */
 export const dynamicPorts = { first: 30_000, last: 32_767 } as const;
 
 /** The lowest free port of the dynamic range. `taken` is called with keys such as "tcp/8080". Throws PRECONDITION if no port is free. */

@@ -6,7 +6,10 @@ import { Reachability, slicesInUse, unusedAddress, withoutSilent } from "./reach
 const answerMs = 500;
 const hourMs = 3_600_000;
 
-/** Asks until `end`, as the prober does. Returns the moments at which the silent nodes changed: "4000: 2,3". */
+/**
+ * Probes until `end`, like the prober. Returns each change to the set of unresponsive nodes, formatted like "4000:
+ * 2,3".
+ */
 function run(nodes: Reachability, span: readonly [number, number], answers: (slice: number, now: number) => boolean) {
   const changes: string[] = [];
   const open: { readonly slice: number; readonly at: number; readonly result: "answered" | "missed" }[] = [];
@@ -37,17 +40,17 @@ function watching(...slices: readonly number[]): Reachability {
   return nodes;
 }
 
-describe("who is silent", () => {
-  test("a node that is gone, after four seconds; it counts again with its first answer", () => {
+describe("failure detection", () => {
+  test("marks a failed node unresponsive after four seconds, and restores it on its first response", () => {
     const { changes } = run(watching(2, 3), [0, 60_000], (slice, now) => slice === 2 || now >= 20_000);
     expect(changes).toEqual(["4000: 3", "20501: "]);
   });
 
-  test("nobody for a pause of three seconds", () => {
+  test("tolerates a three-second pause", () => {
     expect(run(watching(2, 3), [0, 60_000], (_, now) => now < 10_000 || now > 13_000).changes).toEqual([]);
   });
 
-  test("nobody where a tenth of all packets is lost each way", () => {
+  test("tolerates 10% packet loss in each direction", () => {
     let state = 1;
     const random = (): number => {
       state = (state * 48_271) % 2_147_483_647; // Park and Miller's generator.
@@ -57,17 +60,17 @@ describe("who is silent", () => {
     expect(run(watching(2, 3, 4, 5), [0, 4 * hourMs], isThrough).changes).toEqual([]);
   });
 
-  test("a node that is not watched any more is forgotten", () => {
+  test("drops the state of a node that is no longer watched", () => {
     const nodes = watching(2, 3);
     run(nodes, [0, 5_000], () => false);
     nodes.watch(new Set([3]), 5_000);
     expect([...nodes.silent]).toEqual([3]);
-    nodes.answered(2, 5_000); // To a question from before.
+    nodes.answered(2, 5_000); // A late response to an earlier probe.
     expect([...nodes.silent]).toEqual([3]);
   });
 });
 
-test("few questions while all answer, however many nodes there are", () => {
+test("keeps the probe rate low while all nodes respond, regardless of cluster size", () => {
   const all = (count: number) => watching(...Array.from({ length: count }, (_, index) => index + 1));
   expect(run(all(4), [0, 60_000], () => true).questions).toBeLessThanOrEqual(4 * 7);
   expect(run(all(1_000), [0, 60_000], () => true).questions).toBeLessThanOrEqual(2_000);
@@ -77,7 +80,7 @@ test("few questions while all answer, however many nodes there are", () => {
   expect(nodes.wakeAt).toBe(undefined);
 });
 
-describe("where requests go", () => {
+describe("backend filtering", () => {
   const network = asId<"network">("n-app");
   const backend = (task: string, address: string) => ({ taskId: asId<"task">(task), address, names: [task] });
   const common = { serviceId: asId<"service">("web"), mode: "ingress", protocol: "tcp" } as const;
@@ -123,18 +126,18 @@ describe("where requests go", () => {
       .join(),
   ];
 
-  test("to all tasks while all nodes answer", () => {
+  test("uses all tasks while all nodes respond", () => {
     expect(withoutSilent(desired, new Set())).toBe(desired);
   });
-  test("not to silent nodes, unless no other task is left", () => {
+  test("skips tasks on unresponsive nodes unless no other task is left", () => {
     expect(ways(withoutSilent(desired, new Set([2])))).toEqual(["t1,t3", "t2", "t1,t3"]);
     expect(ways(withoutSilent(desired, new Set([2, 3])))).toEqual(["t1", "t2", "t1"]);
   });
-  test("frames to tasks on silent nodes still find their way", () => {
+  test("keeps the forwarding entries for tasks on unresponsive nodes", () => {
     const { networks } = withoutSilent(desired, new Set([2]));
     expect(networks.get(network)?.remotes).toEqual(desired.networks.get(network)?.remotes);
   });
-  test("only nodes with tasks are asked, at an address that no task has", () => {
+  test("probes only nodes with tasks, at an address that no task uses", () => {
     expect([...slicesInUse(desired)]).toEqual([2, 3]);
     expect([unusedAddress("10.200.0.0/16", 3), unusedAddress("10.200.0.0/16", 259)]).toEqual([
       "10.200.3.255",

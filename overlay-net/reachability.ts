@@ -4,17 +4,17 @@ import type { Desired, DesiredNetwork } from "./desired.ts";
 import { sliceGateway } from "./slice.ts";
 import { tunnelAddress } from "./wireguard.ts";
 
-/** How often nodes are asked for a sign of life. */
+/** Liveness probe intervals. */
 const times = {
-  /** A node that answers. The more nodes there are, the less often each is asked, so that the work stays small. */
+  /** The interval for a responsive node. It grows with the cluster size to keep the probe rate low. */
   calmMs: 10_000,
   calmMsPerNode: 50,
-  /** A silent node, between two questions. */
+  /** The interval for an unresponsive node. */
   silentMs: 500,
 } as const;
 /**
- * A node is silent after this many unanswered questions in a row. If a tenth of all packets is lost each way, every fifth question fails:
- * eight in a row are two in a million.
+ * A node is unresponsive after this many consecutive missed probes. At 10% packet loss each way, one in five probes
+ * fails, so eight in a row has a probability of two in a million.
  */
 const missesMax = 8;
 const openQuestionsMax = 32;
@@ -25,11 +25,11 @@ interface Watched {
   isAsked: boolean;
 }
 
-/** Decides which nodes to ask for a sign of life, and which of them are silent. Nodes are known by their slices. */
+/** Schedules liveness probes and tracks which nodes are unresponsive. Nodes are identified by node index. */
 export class Reachability {
   readonly #nodes = new Map<number, Watched>();
 
-  /** Sets the nodes to watch. A new one counts as answering, and is asked at once. */
+  /** Sets the nodes to watch. A new node is assumed to be responsive and is probed immediately. */
   watch(slices: ReadonlySet<number>, now: MonotonicTime): void {
     for (const slice of this.#nodes.keys()) if (!slices.has(slice)) this.#nodes.delete(slice);
     for (const slice of slices) {
@@ -41,17 +41,17 @@ export class Reachability {
     return new Set([...this.#nodes].filter(([, { misses }]) => misses >= missesMax).map(([slice]) => slice));
   }
 
-  /** When the next question is due; undefined if that depends on the answers to open ones. */
+  /** When the next probe is due. Undefined if that depends on the results of in-flight probes. */
   get wakeAt(): MonotonicTime | undefined {
     const idle = [...this.#nodes.values()].filter(({ isAsked }) => !isAsked);
     const isFull = this.#nodes.size - idle.length >= openQuestionsMax;
     return isFull || idle.length === 0 ? undefined : Math.min(...idle.map(({ dueAt }) => dueAt));
   }
 
-  /** The nodes to ask now. The caller must tell the result of each question: `answered`, `missed` or `failed`. */
+  /** Returns the nodes to probe now. The caller must report each result with `answered`, `missed` or `failed`. */
   ask(now: MonotonicTime): readonly number[] {
     const open = [...this.#nodes.values()].filter(({ isAsked }) => isAsked).length;
-    // Nodes that are due soon are asked as well, so that the process wakes up once for all of them.
+    // Includes nodes that are due soon, so that the process wakes up once for all of them.
     const due = [...this.#nodes].filter(([, node]) => !node.isAsked && node.dueAt <= now + times.silentMs / 2);
     const next = due.sort(([, left], [, right]) => left.dueAt - right.dueAt).slice(0, openQuestionsMax - open);
     for (const [, node] of next) node.isAsked = true;
@@ -62,13 +62,13 @@ export class Reachability {
     this.#settle(slice, { misses: 0, dueAt: now + this.#calmMs });
   }
 
-  /** The node has not answered in time. It is asked again at once, or after a pause if it is silent already. */
+  /** Records a probe timeout. The node is probed again immediately, or after a delay if it is already unresponsive. */
   missed(slice: number, now: MonotonicTime): void {
     const misses = Math.min((this.#nodes.get(slice)?.misses ?? 0) + 1, missesMax);
     this.#settle(slice, { misses, dueAt: misses < missesMax ? now : now + times.silentMs });
   }
 
-  /** The question could not be sent, which says nothing about the node. */
+  /** Records that the probe could not be sent, which says nothing about the node's health. */
   failed(slice: number, now: MonotonicTime): void {
     this.#settle(slice, { dueAt: now + times.silentMs });
   }
@@ -84,14 +84,14 @@ export class Reachability {
 }
 
 /**
- * An address of a node's slice that no task ever has. A connection to it is refused by the node's packet rules (the chain "dead"), whether
- * or not any program runs there.
+ * Returns an address in a node's mesh subnet that is never given to a task. The node's nftables rules (the "dead"
+ * chain) reject connections to it, even if skeind is not running.
  */
 export function unusedAddress(meshPool: string, slice: number): string {
   return formatAddress(parseAddress(sliceGateway(meshPool, slice)) + 254);
 }
 
-/** The slices of the other nodes that this node's rules and names lead to. */
+/** Returns the indexes of the other nodes that host backends for this node's rules and DNS records. */
 export function slicesInUse(desired: Desired): ReadonlySet<number> {
   const nodes = nodesOf(desired);
   const ports = desired.ports.flatMap(({ backends }) => backends.map(({ address }) => nodes.onMesh(address)));
@@ -103,8 +103,8 @@ export function slicesInUse(desired: Desired): ReadonlySet<number> {
 }
 
 /**
- * The desired state without tasks on silent nodes, for published ports, virtual IPs and names. Where no other task is left, they stay:
- * perhaps it is this node that hears nothing.
+ * Removes the tasks on unresponsive nodes from published ports, virtual IPs and DNS. They are kept if no other task is
+ * left, because the fault may be on this node.
  */
 export function withoutSilent(desired: Desired, silent: ReadonlySet<number>): Desired {
   if (silent.size === 0) return desired;
@@ -124,11 +124,11 @@ function heard<Item extends { readonly backends: readonly { readonly address: st
   sliceOf: SliceOf,
   silent: ReadonlySet<number>,
 ): Item {
-  const backends = item.backends.filter(({ address }) => !silent.has(sliceOf(address) ?? 0)); // No node has slice 0.
+  const backends = item.backends.filter(({ address }) => !silent.has(sliceOf(address) ?? 0)); // No node has index 0.
   return backends.length === 0 || backends.length === item.backends.length ? item : { ...item, backends };
 }
 
-/** Functions that find the other node that has an address; they return undefined for this node's own. */
+/** Returns functions that map an address to the index of its remote node. They return undefined for local addresses. */
 function nodesOf({ self, peers }: Desired): {
   readonly onMesh: SliceOf;
   readonly onNetwork: (network: Pick<DesiredNetwork, "remotes">) => SliceOf;

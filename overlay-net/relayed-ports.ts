@@ -4,14 +4,14 @@ import type { PortItem } from "../model/task/assignment.ts";
 import type { Desired } from "./desired.ts";
 import { isOnMesh6 } from "./dual-stack.ts";
 
-/** A published port on one IPv6 address of this node, where skeind accepts clients and connects to a task over IPv4 for them. */
+/** A published port on one of this node's IPv6 addresses, where skeind proxies clients to a task over IPv4. */
 export interface RelayedPort extends Pick<PortItem, "protocol" | "publishedPort" | "backends" | "isSticky"> {
   readonly address: string;
 }
 
 /**
- * What the kernel cannot forward: IPv6 to tasks that have only IPv4, and ::1. The relay hides the client's address and passes no rule of
- * FORWARD, so it serves only where somebody has chosen IPv6: for the service, or for the node.
+ * Returns the ports that the kernel cannot forward: IPv6 to IPv4-only tasks, and ::1. The relay hides the client's
+ * address and bypasses the FORWARD chain, so it is used only if IPv6 was chosen explicitly for the service or the node.
  */
 export function relayedPorts(
   { self, ports }: Pick<Desired, "self" | "ports">,

@@ -43,7 +43,7 @@ export interface ReplyHop {
   readonly via: string;
 }
 
-/** The changes that route replies to exactly these peers. mesh0 must be up. */
+/** Returns the changes that route replies to exactly these peers. mesh0 must be up. */
 export function replyRoutingSetup(
   hops: readonly ReplyHop[],
   observed: ObservedReplyRouting,
@@ -67,7 +67,7 @@ export function replyRoutingSetup(
   return changes;
 }
 
-/** The changes that remove the rules. The routes disappear with mesh0, or with its IPv6. */
+/** Returns the changes that remove the rules. The routes disappear when mesh0 is deleted or its IPv6 is disabled. */
 export function replyRulesRemoval(rules: readonly RuleRow[], family: IpFamily): readonly KernelChange[] {
   const fixed = [skipRule, reversePathRule, endRule].filter((rule) => hasRule(rules, rule));
   return [...fixed, ...peerTablesIn(rules).map(peerRule)].map((rule) => ({ do: "deleteRule", ...rule, family }));

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { isSystemdStub, nameserversOf, parseResolvConf } from "./resolv-conf.ts";
 
-describe("a resolv.conf", () => {
+describe("resolv.conf parsing", () => {
   test.each([
     ["nameserver 192.0.2.53", ["192.0.2.53"]],
     ["\uFEFFnameserver\t192.0.2.53 \r\n  nameserver   192.0.2.54\v", ["192.0.2.53", "192.0.2.54"]],
@@ -34,7 +34,7 @@ describe("a resolv.conf", () => {
   });
 });
 
-describe("the nameservers to ask", () => {
+describe("upstream nameservers", () => {
   const fallback = ["192.0.2.8"];
   const isOurs = (address: string): boolean => address.startsWith("10.200.");
   const choose = (host: string, systemd?: string): readonly string[] =>
@@ -45,7 +45,7 @@ describe("the nameservers to ask", () => {
       fallback,
     });
 
-  test("never include ourselves, and are three at most", () => {
+  test("exclude Skein's own resolvers and are limited to three", () => {
     const text = ["10.200.1.1", "192.0.2.1", "192.0.2.1", "fd00::1", "192.0.2.2", "192.0.2.3"].map(
       (one) => `nameserver ${one}\n`,
     );
@@ -53,11 +53,11 @@ describe("the nameservers to ask", () => {
     expect(choose("nameserver 10.200.1.1")).toEqual([]);
   });
 
-  test("are others if the file names none", () => {
+  test("use the fallback list when the file has none", () => {
     expect(choose("search lan")).toEqual(fallback);
   });
 
-  test("are those of systemd-resolved, and then its stub", () => {
+  test("list systemd-resolved's upstream servers before its stub", () => {
     const stub = "nameserver 127.0.0.53\noptions edns0 trust-ad";
     expect(isSystemdStub(parseResolvConf(stub))).toBe(true);
     expect(isSystemdStub(parseResolvConf(`${stub}\nnameserver 192.0.2.1`))).toBe(false);

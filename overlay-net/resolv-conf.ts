@@ -1,27 +1,27 @@
 import { isIpAddress, isIpv4 } from "../base/ip/address.ts";
 
-/** What a resolv.conf says about asking nameservers. */
+/** The nameserver settings in a resolv.conf file. */
 export interface ResolvConf {
-  /** IPv4 and IPv6 addresses, the latter with a zone ("fe80::1%eth0") if the file names one. */
+  /** IPv4 and IPv6 addresses. IPv6 addresses may include a zone, such as "fe80::1%eth0". */
   readonly nameservers: readonly string[];
-  /** Whether queries are to be spread over the nameservers. */
+  /** Whether queries are distributed across the nameservers. */
   readonly rotate: boolean;
-  /** How often one nameserver is sent a query, and the time between. */
+  /** The number of attempts per nameserver, and the delay between attempts. */
   readonly attempts: number;
   readonly timeoutMs: number;
 }
 
-/** The C library and Docker ask at most three nameservers. */
+/** The C library and Docker use at most three nameservers. */
 const serversMax = 3;
-/** The C library waits five seconds before it sends a query again, but by then the engine has given up. */
+/** The C library retries after five seconds, but the engine has already timed out by then. */
 const defaults = { attempts: 2, timeoutMs: 1_500 } as const;
 const bounds = { attempts: 5, timeoutS: 30 } as const;
 const systemdStub = "127.0.0.53";
 
-/** What Docker gives to containers on a host without any nameserver. */
+/** Docker's default nameservers for containers when the host has none. */
 export const dockerFallback = ["8.8.8.8", "8.8.4.4"] as const;
 
-/** Reads what the C library and Docker read, together: comments may follow a value, and any white space may be around it. */
+/** Accepts any syntax that the C library or Docker accepts, including trailing comments and arbitrary whitespace. */
 export function parseResolvConf(text: string): ResolvConf {
   const lines = text.split("\n").map((line) =>
     line
@@ -45,32 +45,38 @@ export function parseResolvConf(text: string): ResolvConf {
   };
 }
 
-/** Whether systemd-resolved manages the nameservers, so that those it asks itself are in a file of its own. */
+/**
+ * Returns whether the only nameserver is systemd-resolved's stub, whose upstream servers are listed in a separate file.
+ */
 export function isSystemdStub({ nameservers }: ResolvConf): boolean {
   return nameservers.length === 1 && nameservers[0] === systemdStub;
 }
 
 export interface NameserverChoice {
   readonly host: ResolvConf;
-  /** systemd-resolved's own file, if `host` names only its stub. */
+  /** systemd-resolved's upstream file, if `host` lists only the stub. */
   readonly systemd?: ResolvConf | undefined;
   /** Whether an IPv4 address belongs to Skein's own resolvers, which would forward the query back. */
   readonly isOurs: (address: string) => boolean;
-  /** For a host whose file names no nameserver at all. */
+  /** Used if the host's file lists no nameservers. */
   readonly fallback: readonly string[];
 }
 
-/** The nameservers to ask, in their order. */
+/** Returns the nameservers to query, in order. */
 export function nameserversOf({ host, systemd, isOurs, fallback }: NameserverChoice): readonly string[] {
   const usable = ({ nameservers }: ResolvConf): readonly string[] =>
     [...new Set(nameservers)].filter((address) => !(isIpv4(address) && isOurs(address))).slice(0, serversMax);
   if (host.nameservers.length === 0) return fallback;
-  // As Docker does, the stub's own nameservers come first: the stub refuses names without a dot, and knows the host's /etc/hosts, where the
-  // host's name is a loopback address. It comes last because it alone knows which names belong to a VPN.
+  // As in Docker, the stub's upstream servers come first, because the stub refuses single-label names and serves the
+  // host's /etc/hosts, where the hostname maps to a loopback address. The stub is kept as the last resort because only
+  // it can route VPN names.
   return systemd === undefined ? usable(host) : [...new Set([...usable(systemd), ...usable(host)])];
 }
 
-/** The address in a form that sockets take; undefined for what is no address, which a socket would look up as a name. */
+/**
+ * Normalizes an address for use with sockets. Returns undefined for anything else, which a socket would try to resolve
+ * as a hostname.
+ */
 function addressIn(text: string): string | undefined {
   const [, address = "", zone = ""] = /^([^%]*)(%[^%/]{1,15})?$/.exec(text) ?? [];
   if (!isIpAddress(address) || (zone !== "" && isIpv4(address))) return undefined;

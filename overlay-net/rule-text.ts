@@ -22,20 +22,20 @@ export function deleteTable(table: Script): readonly Script[] {
   return [script`table ${table}`, script`delete table ${table}`];
 }
 
-/** The `elements` clause of a set or map; empty if there are none, because nft accepts no empty list. */
+/** Builds the `elements` clause of a set or map. Returns an empty script for an empty list, which nft would reject. */
 export function elements(list: readonly Script[]): Script {
   return list.length === 0 ? script`` : script`elements = { ${joined(list, ", ")} };`;
 }
 
 export interface Backend {
   readonly address: string;
-  /** Absent: the destination port is not changed. */
+  /** If absent, the destination port is unchanged. */
   readonly port?: number;
 }
 
 /**
- * A translation of connections to one of the backends; there must be at least one. The backend is chosen at random for each connection, or,
- * if `isSticky`, by the client's address.
+ * Builds a DNAT statement that balances across a non-empty list of backends. The backend is chosen at random per
+ * connection or, if `isSticky`, by the client's address.
  */
 export function balance(backends: readonly Backend[], isSticky = false): Script {
   const [first, second] = backends;
@@ -47,11 +47,11 @@ export function balance(backends: readonly Backend[], isSticky = false): Script 
   if (!isSticky)
     return script`${dnat} to numgen random mod ${word.number(targets.length)} map { ${numbered(targets)} }`;
   const shares = stickyShares(backends).map(targetOf);
-  // A fixed seed. By default each node, and each change of the rules, would assign clients differently.
+  // Uses a fixed seed. Otherwise clients would map to different backends on each node and after each rule change.
   return script`${dnat} to jhash ${ip} saddr mod ${word.number(shares.length)} seed 0x1 map { ${numbered(shares)} }`;
 }
 
-/** The backend for each value of the hash of a client's address. */
+/** Returns the backend for each hash bucket of client addresses. */
 export function stickyShares(backends: readonly Backend[]): readonly Backend[] {
   return assignShares(backends.map(numberOf)).flatMap((index) => backends[index] ?? []);
 }
@@ -66,7 +66,7 @@ function soleTarget({ address, port }: Backend): Script {
   return script`${host}:${word.port(port)}`;
 }
 
-/** The lowest 32 bits, which tell the tasks of a network apart in both families. */
+/** Returns the low 32 bits of the address, which are unique within a network in both families. */
 function numberOf({ address }: Backend): number {
   return familyOf(address) === 4 ? parseAddress(address) : Number(parseAddress6(address) & 0xffffffffn);
 }

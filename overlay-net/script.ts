@@ -2,40 +2,40 @@ import { invalid } from "../base/error.ts";
 import { isIpv4, isIpv4Block, isIpv6, isIpv6Block, isMachineAddress } from "../base/ip/address.ts";
 
 /**
- * Text for nft, `ip -batch` and `bridge -batch`. It consists only of literals in this program and of values that a function of `word` has
- * checked, so that no value from a node, a user or an old row can add a word or a line.
+ * Script text for nft, `ip -batch` and `bridge -batch`. It contains only source literals and values validated by
+ * `word`, so that input from a node, a user or old state cannot inject tokens or lines.
  */
 export type Script = string & { readonly __kind: "script" };
 
 export function script(own: TemplateStringsArray, ...values: readonly Script[]): Script {
   let text = own[0] ?? "";
   for (let at = 0; at < values.length; at += 1) text += `${values[at]}${own[at + 1]}`;
-  return text as Script; // Text becomes a Script only here, in `joined` and in `checked`.
+  return text as Script; // Strings are cast to Script only in this module.
 }
 
 export function joined(parts: readonly Script[], separator: "\n" | ", " | " " | "-"): Script {
   return parts.join(separator) as Script;
 }
 
-/** Checks a value and returns it as one word of a script. Each function throws INVALID for a wrong value. */
+/** Validators that return a value as a single script token. Each throws INVALID for an invalid value. */
 export const word = {
   address: (text: string): Script => checked(text, isIpv4(text), "an IPv4 address"),
-  /** An address that a tunnel can end at. */
-  machine: (text: string): Script => checked(text, isMachineAddress(text), "an address that a machine can have"),
-  /** One address, or a subnet. */
+  /** A valid tunnel endpoint address. */
+  machine: (text: string): Script => checked(text, isMachineAddress(text), "a valid host address"),
+  /** A single address or a subnet. */
   subnet: (text: string): Script => checked(text, isIpv4Block(text), "an IPv4 address or subnet"),
   address6: (text: string): Script => checked(text, isIpv6(text), "an IPv6 address"),
   subnet6: (text: string): Script => checked(text, isIpv6Block(text), "an IPv6 address or subnet"),
   mac: (text: string): Script => checked(text, /^[\da-f]{2}(?::[\da-f]{2}){5}$/.test(text), "a MAC address"),
-  link: (text: string): Script => checked(text, /^[\w.-]{1,15}$/.test(text), "the name of an interface"),
+  link: (text: string): Script => checked(text, /^[\w.-]{1,15}$/.test(text), "an interface name"),
   id: (text: string): Script => checked(text, /^[\w-]+$/.test(text), "an id"),
   path: (text: string): Script =>
-    checked(text, /^\/[\p{L}\p{M}\p{N}_./+:@=,~%-]+$/u.test(text), "a path without blanks"),
-  protocol: (text: string): Script => checked(text, /^(?:tcp|udp|sctp)$/.test(text), "a protocol that has ports"),
+    checked(text, /^\/[\p{L}\p{M}\p{N}_./+:@=,~%-]+$/u.test(text), "a path without whitespace"),
+  protocol: (text: string): Script => checked(text, /^(?:tcp|udp|sctp)$/.test(text), "tcp, udp or sctp"),
   port: (value: number): Script => checked(`${value}`, isWithin(value, 1, 65_535), "a port"),
   vni: (value: number): Script => checked(`${value}`, isWithin(value, 1, 2 ** 24 - 1), "a VXLAN identifier"),
   mtu: (value: number): Script => checked(`${value}`, isMtu(value), "an MTU from 68 to 65535"),
-  /** The number of a table, of a group, or of an element in a list. */
+  /** A table number, group number or list index. */
   number: (value: number): Script => checked(`${value}`, isWithin(value, 0, 2 ** 32 - 1), "a whole number"),
   mark: (value: number): Script =>
     checked(`0x${value.toString(16).padStart(8, "0")}`, isWithin(value, 0, 2 ** 32 - 1), "a packet's mark"),

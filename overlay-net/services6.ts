@@ -2,7 +2,7 @@ import type { NamedTask, ServiceItem } from "../model/task/assignment.ts";
 import type { DesiredNetwork } from "./desired.ts";
 import { ipv6In } from "./dual-stack.ts";
 
-/** The services of a dual-stack network once more, with IPv6 addresses; none for other networks. */
+/** Returns the services of a dual-stack network with their IPv6 addresses. Returns an empty list for other networks. */
 export function servicesOverIpv6({ ipv6, services }: DesiredNetwork): readonly ServiceItem[] {
   if (ipv6 === undefined) return [];
   const counterpart = ipv6In(ipv6.addressing);

@@ -3,14 +3,14 @@ import { assignShares } from "./share.ts";
 
 const backends = Array.from({ length: 10 }, (_, index) => 0x0ac80002 + index * 256);
 
-test("each backend has about as many callers as the others", () => {
+test("distributes clients about evenly across backends", () => {
   const owners = assignShares(backends);
   const counts = backends.map((_, index) => owners.filter((owner) => owner === index).length);
   expect(Math.min(...counts)).toBeGreaterThan(12);
   expect(Math.max(...counts)).toBeLessThan(42);
 });
 
-test("one that goes leaves the callers of all others where they are, in whatever order it stood", () => {
+test("keeps the clients of all other backends in place when one backend is removed, regardless of its position", () => {
   const owners = assignShares(backends).map((owner) => backends[owner]);
   const gone = backends[3];
   const left = backends.filter((backend) => backend !== gone).reverse();

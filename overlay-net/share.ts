@@ -1,22 +1,22 @@
-/** Enough to divide clients almost evenly among dozens of backends. Each share is an element of an nft map. */
+/** Enough buckets to divide clients almost evenly among dozens of backends. Each bucket is an nft map element. */
 const shares = 256;
 
 /**
- * Assigns shares of the clients to backends: the index of the backend for each share. A backend that is added or removed changes only its
- * own shares, and every node computes the same result. This is rendezvous hashing: Thaler and Ravishankar, 1998.
+ * Returns the backend index for each hash bucket of clients. Adding or removing a backend moves only that backend's
+ * buckets, and every node computes the same result. This is rendezvous hashing (Thaler and Ravishankar, 1998).
  */
 export function assignShares(backends: readonly number[]): readonly number[] {
   return Array.from({ length: shares }, (_, share) => ownerOf(share, backends));
 }
 
-/** The index of the backend for one share. */
+/** Returns the backend index for one bucket. */
 export function ownerOf(share: number, backends: readonly number[]): number {
   const salt = mix(share + 1);
   const weights = backends.map((backend) => mix(backend ^ salt));
   return weights.indexOf(Math.max(...weights));
 }
 
-/** Spreads neighbouring numbers over all 32 bits, like the last step of MurmurHash3. */
+/** Spreads similar numbers over all 32 bits, like the MurmurHash3 finalizer. */
 function mix(value: number): number {
   const half = Math.imul(value ^ (value >>> 16), 0x85ebca6b);
   const whole = Math.imul(half ^ (half >>> 13), 0xc2b2ae35);

@@ -12,10 +12,13 @@ import { joined, type Script, script, word } from "./script.ts";
  * `gateways` are the network's gateway addresses with their prefix lengths, one for each IPv4 subnet.
  */
 
-/** The number of containers from which a network is routed. Fewer containers cannot fill a default ARP table. */
+/** Networks with at least this many containers are routed. Fewer containers cannot fill a default ARP table. */
 export const routedFromContainers = 32;
 
-/** The routes for a container's interface. Two halves of a subnet take precedence over the subnet's own route, which stays. */
+/**
+ * Returns the routes for a container's interface. Each subnet is split into two halves, which take precedence over the
+ * existing subnet route.
+ */
 export function containerRoutes(link: string, address: string, gateways: readonly string[]): readonly KernelChange[] {
   const own = gateways.find((gateway) => contains(parseInterface(gateway), parseAddress(address)));
   if (own === undefined) return [];

@@ -6,24 +6,24 @@ import { allocateAddress, allocateSubnet, gatewayOf } from "./subnet.ts";
 describe("allocateSubnet", () => {
   const pools = ["10.0.0.0/8"];
 
-  test("takes the lowest free one", () => {
+  test("allocates the lowest free subnet", () => {
     expect(allocateSubnet({ pools, size: 24, taken: [] })).toBe("10.0.0.0/24");
     expect(allocateSubnet({ pools, size: 24, taken: ["10.0.0.0/24", "10.0.2.0/24"] })).toBe("10.0.1.0/24");
   });
 
-  test("steps over networks of other sizes, the mesh pool and what reaches in from outside", () => {
+  test("skips networks of other sizes, the mesh pool and subnets that partly overlap the pool", () => {
     expect(allocateSubnet({ pools, size: 24, taken: ["10.0.0.0/9"] })).toBe("10.128.0.0/24");
     expect(allocateSubnet({ pools, size: 16, taken: ["10.0.0.128/25"] })).toBe("10.1.0.0/16");
     expect(allocateSubnet({ pools: ["10.200.0.0/15"], size: 24, taken: ["10.200.0.0/16"] })).toBe("10.201.0.0/24");
   });
 
-  test("goes on in the next pool, and says when all are used up", () => {
+  test("continues in the next pool, and throws when all pools are exhausted", () => {
     const two = ["10.0.0.0/24", "10.9.0.0/24"];
     expect(allocateSubnet({ pools: two, size: 24, taken: ["10.0.0.0/24"] })).toBe("10.9.0.0/24");
     expect(() => allocateSubnet({ pools: two, size: 24, taken: two })).toThrow("could not find an available");
   });
 
-  test("a requested subnet is taken as it is, unless it overlaps, is too small or too large", () => {
+  test("accepts a requested subnet unless it overlaps, is too small or is too large", () => {
     const request = (requested: string) => allocateSubnet({ pools, size: 24, taken: ["10.0.0.0/24"], requested });
     expect(request("192.168.7.0/28")).toBe("192.168.7.0/28");
     expect(() => request("10.0.0.0/23")).toThrow("Pool overlaps with other one on this address space: 10.0.0.0/23");
@@ -31,7 +31,7 @@ describe("allocateSubnet", () => {
     expect(() => request("128.0.0.0/1")).toThrow("too large");
   });
 
-  test("keeps away from the networks that machines are on, as far as there is room", () => {
+  test("avoids the hosts' own subnets while other subnets are free", () => {
     const pick = (pool: string, ...avoided: string[]) =>
       allocateSubnet({ pools: [pool], size: 24, taken: [], avoided });
     expect(pick("10.0.0.0/8", "10.0.5.0/24", "10.1.0.9/32", "192.168.0.0/24")).toBe("10.2.0.0/24");
@@ -39,13 +39,13 @@ describe("allocateSubnet", () => {
     expect(pick("10.0.0.0/24", "10.0.0.0/16")).toBe("10.0.0.0/24");
   });
 
-  test("a requested subnet means nothing else everywhere", () => {
+  test("rejects a requested subnet in a special-purpose range", () => {
     const request = (requested: string) => allocateSubnet({ pools, size: 24, taken: [], requested });
-    expect(() => request("127.0.0.0/24")).toThrow("subnet 127.0.0.0/24 has no addresses for containers");
-    expect(() => request("239.1.0.0/16")).toThrow("has no addresses for containers");
+    expect(() => request("127.0.0.0/24")).toThrow("subnet 127.0.0.0/24 is in a reserved address range");
+    expect(() => request("239.1.0.0/16")).toThrow("is in a reserved address range");
   });
 
-  test("never overlaps anything, whatever the sizes", () => {
+  test("never allocates overlapping subnets for any mix of sizes", () => {
     const sizes = fc.array(fc.integer({ min: 18, max: 29 }), { maxLength: 40 });
     fc.assert(
       fc.property(sizes, (all) => {
@@ -61,19 +61,19 @@ describe("allocateSubnet", () => {
   });
 });
 
-test("the gateway is the first address, or the user's", () => {
+test("uses the requested gateway, or else the first address", () => {
   expect(gatewayOf("10.0.1.0/24")).toBe("10.0.1.1");
   expect(gatewayOf("10.0.1.0/24", "10.0.1.254")).toBe("10.0.1.254");
   expect(() => gatewayOf("10.0.1.0/24", "10.0.2.1")).toThrow(
-    "gateway 10.0.2.1 is not an address of subnet 10.0.1.0/24",
+    "gateway 10.0.2.1 is not a host address in subnet 10.0.1.0/24",
   );
-  expect(() => gatewayOf("10.0.1.0/24", "10.0.1.255")).toThrow("is not an address of subnet");
+  expect(() => gatewayOf("10.0.1.0/24", "10.0.1.255")).toThrow("is not a host address in subnet");
 });
 
 describe("allocateAddress", () => {
   const network = { subnet: "10.0.1.0/29", gateway: "10.0.1.1" };
 
-  test("fills the subnet exactly once, without first, last and gateway", () => {
+  test("allocates every address once, except the network, broadcast and gateway addresses", () => {
     const used = new Set<string>();
     const taken = (address: string): boolean => used.has(address);
     let nextHost = 0;
@@ -85,7 +85,7 @@ describe("allocateAddress", () => {
     expect([...used]).toEqual(["10.0.1.2", "10.0.1.3", "10.0.1.4", "10.0.1.5", "10.0.1.6"]);
   });
 
-  test("an address that was just freed is the last to be used again", () => {
+  test("reuses a freed address last", () => {
     const first = allocateAddress({ ...network, taken: () => false, nextHost: 2 });
     const second = allocateAddress({ ...network, taken: () => false, nextHost: first?.nextHost ?? 0 });
     expect([first?.address, second?.address]).toEqual(["10.0.1.2/29", "10.0.1.3/29"]);
@@ -93,7 +93,7 @@ describe("allocateAddress", () => {
     expect(wrapped).toEqual({ address: "10.0.1.2/29", nextHost: 3 });
   });
 
-  test("only addresses of the range are looked at, however large the subnet", () => {
+  test("checks only addresses in the IP range, regardless of the subnet size", () => {
     const asked: string[] = [];
     const request = { subnet: "10.0.0.0/8", gateway: "10.0.0.1", range: "10.9.2.0/30", nextHost: 2 };
     const search = (isTaken: boolean) =>
@@ -103,7 +103,7 @@ describe("allocateAddress", () => {
     expect(new Set(asked)).toEqual(new Set(["10.9.2.0", "10.9.2.1", "10.9.2.2", "10.9.2.3"]));
   });
 
-  test("is always a host of the subnet, wherever the search starts", () => {
+  test("returns a host address in the subnet for any start offset", () => {
     fc.assert(
       fc.property(fc.integer({ min: -5, max: 400 }), fc.integer({ min: 24, max: 29 }), (nextHost, prefix) => {
         const subnet = `10.0.1.0/${prefix}`;

@@ -12,30 +12,31 @@ import {
   sizeOf,
 } from "../base/ip/ipv4.ts";
 
-/** The smallest subnet that has room for a gateway, a virtual IP and a task. */
+/** The smallest subnet that fits a gateway, a virtual IP and a task. */
 const prefixMax = 29;
 
 export interface SubnetRequest {
   /** The address pools, as in `docker swarm init --default-addr-pool`: ["10.0.0.0/8"]. */
   readonly pools: readonly string[];
-  /** Prefix length of the subnets that are cut from the pools, such as 24. */
+  /** The prefix length of the subnets allocated from the pools, such as 24. */
   readonly size: number;
-  /** Subnets that the new one must not overlap with: of all other networks, and the mesh pool. */
+  /** Subnets that must not be overlapped: all other networks and the mesh pool. */
   readonly taken: readonly string[];
   /**
-   * Networks that the machines are on. They are avoided as long as other subnets are free, because tasks could not reach those machines.
+   * The hosts' own subnets. They are avoided while other subnets are free, because tasks could not reach hosts in an
+   * overlapping subnet.
    */
   readonly avoided?: readonly string[];
-  /** The subnet that the user asked for; it may be outside the pools. */
+  /** The subnet requested by the user. It may be outside the pools. */
   readonly requested?: string;
 }
 
-/** The subnet for a new network: the requested one, or the lowest free one of the pools. Throws INVALID or PRECONDITION. */
+/** Returns the requested subnet, or else the lowest free subnet in the pools. Throws INVALID or PRECONDITION. */
 export function allocateSubnet({ pools, size, taken, avoided = [], requested }: SubnetRequest): string {
   const others = taken.map(parseSubnet);
   if (requested !== undefined) return requestedSubnet(requested, others);
-  // First without the whole /16 around each machine's network, which may be part of a larger network; then without the network itself; then
-  // anywhere.
+  // First avoid the whole /16 around each host subnet, which may be part of a larger network. Then avoid only the host
+  // subnets, and finally avoid nothing.
   for (const apart of [avoided.map(surroundings), avoided.map(parseSubnet), []]) {
     for (const pool of pools.map(parseSubnet)) {
       const free = firstFree(pool, Math.max(size, pool.prefix), [...others, ...apart]);
@@ -53,17 +54,20 @@ export function gatewayOf(subnet: string, requested?: string): string {
   return hostIn(subnet, requested, "gateway");
 }
 
-/** Returns the address if a host in the subnet can have it, and throws INVALID otherwise; `what` names the address in the message. */
+/**
+ * Returns the address if it is a valid host address in the subnet, and throws INVALID otherwise. The last argument
+ * names the address in the message.
+ */
 export function hostIn(subnet: string, address: string, what: string): string {
   const isAddress = isHost(parseSubnet(subnet), parseAddress(address));
-  if (!isAddress) throw invalid(`${what} ${address} is not an address of subnet ${subnet}`);
+  if (!isAddress) throw invalid(`${what} ${address} is not a host address in subnet ${subnet}`);
   return address;
 }
 
 export interface AddressRequest {
   readonly subnet: string;
   readonly gateway: string;
-  /** The part of the subnet that addresses are taken from, if not all of it. */
+  /** Restricts allocation to this part of the subnet. */
   readonly range?: string;
   /** Called with addresses without prefix length, such as "10.0.1.3". */
   readonly taken: (address: string) => boolean;
@@ -78,7 +82,10 @@ export interface AllocatedAddress {
   readonly nextHost: number;
 }
 
-/** The next free address of a network; undefined if all are taken. Never the subnet's first or last address, nor the gateway. */
+/**
+ * Allocates the next free address, or returns undefined if the network is full. Skips the network, broadcast and
+ * gateway addresses.
+ */
 export function allocateAddress(request: AddressRequest): AllocatedAddress | undefined {
   const { subnet, gateway, range = subnet, taken, nextHost } = request;
   const { base, prefix } = parseSubnet(subnet);
@@ -108,7 +115,7 @@ function requestedSubnet(text: string, others: readonly Subnet[]): string {
   const subnet = parseSubnet(text);
   if (subnet.prefix > prefixMax) throw invalid(`subnet ${text} is too small: use /${prefixMax} or larger`);
   if (subnet.prefix < 8) throw invalid(`subnet ${text} is too large: use /8 or smaller`);
-  if (reserved.some((one) => overlaps(one, subnet))) throw invalid(`subnet ${text} has no addresses for containers`);
+  if (reserved.some((one) => overlaps(one, subnet))) throw invalid(`subnet ${text} is in a reserved address range`);
   const other = others.find((one) => overlaps(one, subnet));
   if (other !== undefined) {
     throw invalid(`Pool overlaps with other one on this address space: ${text} and ${formatSubnet(other)}`);
@@ -123,7 +130,7 @@ function firstFree(pool: Subnet, prefix: number, others: readonly Subnet[]): Sub
   // One pass in address order. Comparing each candidate with each of thousands of networks would block the leader for seconds.
   for (const other of others.toSorted((left, right) => left.base - right.base)) {
     if (other.base >= base + step) break;
-    // Skips all of the overlapping subnet, which may be a /8 when a /24 is searched.
+    // Skips the entire overlapping subnet, which may be much larger than the requested size.
     base = Math.max(base, alignUp(other.base + sizeOf(other), step));
   }
   return base < end ? { base, prefix } : undefined;

@@ -15,15 +15,15 @@ import { meshSubnet6 } from "./dual-stack.ts";
 
 export interface Ipv6Request {
   readonly clusterId: string;
-  /** What the user asked for. */
+  /** The user's IPAM configuration. */
   readonly config: NetworkSpec["IPAM"]["Config"][number];
-  /** How many addresses the network's IPv4 subnets have. Each needs a counterpart. */
+  /** The total number of addresses in the network's IPv4 subnets. Each needs an IPv6 counterpart. */
   readonly size: number;
   /** The IPv6 subnets of all other networks. */
   readonly taken: readonly string[];
 }
 
-/** The IPv6 subnet of a new network: the requested one, or a free /64 of the cluster's own. Throws INVALID or PRECONDITION. */
+/** Returns the requested IPv6 subnet, or else a free /64 from the cluster's prefix. Throws INVALID or PRECONDITION. */
 export function allocateIpv6Pool({ clusterId, config, size, taken }: Ipv6Request): Ipv6Pool {
   const others = [meshSubnet6, ...taken].map(parseSubnet6);
   const whole = config.Subnet ? requested(config.Subnet, others) : firstFree(clusterId, others);
@@ -33,12 +33,12 @@ export function allocateIpv6Pool({ clusterId, config, size, taken }: Ipv6Request
     throw invalid(`IPRange ${config.IPRange} is not inside ${subnet}`);
   if (sizeOf6(range) < size) {
     const remedy = `use /${128 - Math.ceil(Math.log2(size))} or larger`;
-    throw invalid(`${formatSubnet6(range)} has fewer addresses than the network has of IPv4: ${remedy}`);
+    throw invalid(`${formatSubnet6(range)} has fewer addresses than the network's IPv4 subnets; ${remedy}`);
   }
   const host = (address: string, what: string): bigint => {
     const number = parseAddress6(address);
     if (contains6(whole, number) && number !== whole.base) return number;
-    throw invalid(`${what} ${address} is not an address of subnet ${subnet}`);
+    throw invalid(`${what} ${address} is not a host address in subnet ${subnet}`);
   };
   for (const address of Object.values(config.AuxiliaryAddresses ?? {})) host(address, "auxiliary address");
   const gateway = config.Gateway ? host(config.Gateway, "gateway") : whole.base + 1n;
@@ -51,7 +51,7 @@ const reserved = ["::/8", "fe80::/9", "ff00::/8"];
 function requested(text: string, others: readonly Subnet6[]): Subnet6 {
   const subnet = parseSubnet6(text);
   if (reserved.some((one) => overlaps6(parseSubnet6(one), subnet)))
-    throw invalid(`subnet ${text} has no addresses for containers: use one such as fd00:1::/64`);
+    throw invalid(`subnet ${text} is in a reserved address range; use a subnet such as fd00:1::/64`);
   const other = others.find((one) => overlaps6(one, subnet));
   if (other === undefined) return subnet;
   throw invalid(`Pool overlaps with other one on this address space: ${text} and ${formatSubnet6(other)}`);
@@ -65,6 +65,6 @@ function firstFree(clusterId: string, others: readonly Subnet6[]): Subnet6 {
     const subnet = { base: base | (number << 64n), prefix: 64 };
     if (!others.some((one) => overlaps6(one, subnet))) return subnet;
   }
-  const reason = `no IPv6 subnet of ${formatSubnet6({ base, prefix: 48 })} is free: choose another with --subnet`;
+  const reason = `no free IPv6 subnet is left in ${formatSubnet6({ base, prefix: 48 })}; choose a subnet with --subnet`;
   throw new SkeinError("PRECONDITION", { reason });
 }

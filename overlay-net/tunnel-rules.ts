@@ -5,12 +5,12 @@ import { joined, type Script, script, word } from "./script.ts";
 import { meshVni } from "./vni.ts";
 
 /*
- * A VXLAN accepts frames from any sender, on every address of the machine. These rules admit only the cluster's nodes. Other software may
- * have VXLANs on the same port, so the rules match only Skein's VXLAN identifiers; the kernel allows each identifier once.
+ * A VXLAN accepts frames from any sender on every host address, so these rules allow only cluster nodes. Other software
+ * may use VXLANs on the same port, so the rules match only Skein's VXLAN identifiers, which the kernel keeps unique.
  */
 
 export interface Tunnels extends Pick<Desired, "self" | "peers" | "networks"> {
-  /** Identifiers of networks that containers are on, even if those networks are not assigned any more, or not yet. */
+  /** The VXLAN identifiers of networks with attached containers, including networks that are not currently assigned. */
   readonly attached: readonly number[];
 }
 
@@ -19,10 +19,14 @@ export function tunnelRules(tunnels: Tunnels): readonly Script[] {
   return isOverIpv6(tunnels) ? [] : guard(tunnels);
 }
 
-/** The same for nodes with IPv6 addresses, as a table of its own. A VXLAN listens only in the family of its own address. */
+/**
+ * Builds the equivalent of `tunnelRules` as a separate table for nodes with IPv6 addresses. A VXLAN listens only in the
+ * family of its local address.
+ */
 export function tunnelTable6(tunnels: Tunnels): readonly Script[] {
   if (!isOverIpv6(tunnels)) return [];
-  // Untracked as in the IPv4 table. Asking for the state makes the kernel reassemble IPv6 fragments before the guard sees them.
+  // Untracked, as in the IPv4 table. Matching on `ct state` makes the kernel reassemble IPv6 fragments before the
+  // filter sees them.
   const untracked = script`udp dport ${word.port(tunnels.self.dataPathPort)} ct state != untracked notrack`;
   return [
     replaceTable(script`ip6 skein`, [
@@ -46,9 +50,9 @@ function nftFamily(tunnels: Pick<Tunnels, "self">): Script {
 }
 
 /**
- * The same rules as a script of their own. It runs before a VXLAN is created or a new node is added, so that the new node's packets are
- * accepted at once. It admits nodes, but excludes none: nodes that left or changed their address are excluded by the whole table, which
- * follows.
+ * Builds the sender filter as a standalone script. It runs before a VXLAN is created or a node is added, so that the
+ * new node's packets are accepted immediately. It only adds nodes; the full table update that follows removes nodes
+ * that left or changed address.
  */
 export function earlyTunnelRules(tunnels: Tunnels): Script {
   const table = script`${nftFamily(tunnels)} skein`;
@@ -60,7 +64,7 @@ export function earlyTunnelRules(tunnels: Tunnels): Script {
   return joined(lines, "\n");
 }
 
-/** This hook sees only packets to this machine, after fragments were reassembled. */
+/** This hook sees only packets addressed to this host, after fragment reassembly. */
 const hook = script`type filter hook input priority -300;`;
 
 function nodesOf({ self, peers }: Tunnels): Script {

@@ -23,18 +23,18 @@ test.each([
   ["that found nobody, while there is somebody now", 514, "192.0.2.1:514", true],
   ["to a process of this machine", 123, "192.0.2.1:123", false],
   ["to a container of Docker's own, on another port", 53, "172.17.0.2:53", false],
-])("on a host a flow %s", (_, port, backend, expected) => {
+])("on the host, a flow %s", (_, port, backend, expected) => {
   const [address = "", backendPort] = backend.split(":");
   const isStale = isStaleOnHost({ self, peers: [], ports: [syslog] }, new Set(["127.0.0.1", "192.0.2.1"]));
   expect(isStale({ address: "192.0.2.1", port, backend: address, backendPort: Number(backendPort) })).toBe(expected);
 });
 
-test("what only passes a host on its way outside is left alone, whatever its port", () => {
+test("ignores outbound flows that only pass through the host, regardless of port", () => {
   const isStale = isStaleOnHost({ self, peers: [], ports: [syslog] }, new Set(["192.0.2.1"]));
   expect(isStale({ address: "192.0.2.9", port: 514, backend: "192.0.2.9", backendPort: 514 })).toBe(false);
 });
 
-test("in a container only its services' addresses are ours", () => {
+test("considers only flows to virtual IPs inside a container", () => {
   const isStale = isStaleInContainer([serviceOf("10.0.1.100", ["10.0.1.10"]), serviceOf("10.0.1.101", [])]);
   expect(isStale({ address: "10.0.1.100", backend: "10.0.1.10" })).toBe(false);
   expect(isStale({ address: "10.0.1.100", backend: "10.0.1.11" })).toBe(true);
@@ -42,7 +42,7 @@ test("in a container only its services' addresses are ours", () => {
   expect(isStale({ address: "127.0.0.11", backend: "127.0.0.11" })).toBe(false);
 });
 
-test("only a change that takes a backend away can leave stale flows in a container", () => {
+test("reports possible stale flows in a container only when a backend is removed", () => {
   const [one, two] = [serviceOf("10.0.1.100", ["10.0.1.10"]), serviceOf("10.0.1.100", ["10.0.1.10", "10.0.1.11"])];
   expect(losesBackend([one], [two, serviceOf("10.0.1.101", ["10.0.1.12"])])).toBe(false);
   expect(losesBackend([two], [one])).toBe(true);
@@ -63,7 +63,7 @@ test.each([
     ],
     false,
   ],
-])("the rules of a container can wait for %s: %j, %j", (_, before, after, expected) => {
+])("decides whether a container's rule update can be deferred for %s: %j, %j", (_, before, after, expected) => {
   const addresses = ["10.0.1.10", "10.0.1.11"];
   const services = (list: typeof before) =>
     list.map(([address, count]) => serviceOf(String(address), addresses.slice(0, Number(count))));

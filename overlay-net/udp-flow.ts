@@ -5,21 +5,21 @@ import { meshSubnets } from "./host-rules.ts";
 import type { VirtualService } from "./vip-rules.ts";
 
 /**
- * A group of UDP conversations that the kernel translates alike. nft rules decide only about the first packet of a conversation. A UDP
- * conversation does not end while its client keeps sending, so it would stay with a backend that has gone, or with no backend.
+ * A group of UDP flows with the same NAT mapping. nftables NAT rules apply only to a flow's first packet. A UDP flow
+ * never expires while its client keeps sending, so it would stay pinned to a removed backend, or to no backend.
  */
 export interface UdpFlow {
   /** The address that clients send to. */
   readonly address: string;
   readonly port: number;
-  /** The address that answers; the same as `address` if nothing is translated. */
+  /** The reply source address. It equals `address` if there is no NAT. */
   readonly backend: string;
   readonly backendPort: number;
 }
 
 /**
- * Returns whether a flow on the host no longer fits the published ports: its backend has gone, or no backend was ready when it began. `own`
- * contains this machine's addresses.
+ * Returns a predicate for stale flows on the host: flows whose backend was removed, or that started when no backend was
+ * ready. The set holds this host's addresses.
  */
 export function isStaleOnHost(
   desired: Pick<Desired, "self" | "peers" | "ports">,
@@ -29,7 +29,7 @@ export function isStaleOnHost(
   return isStaleFor(desired.ports, own, (backend) => mesh.some((subnet) => contains(subnet, parseAddress(backend))));
 }
 
-/** The same for IPv6, given ports whose backends have IPv6 addresses. */
+/** The IPv6 version of `isStaleOnHost`. The ports' backends must have IPv6 addresses. */
 export function isStaleOnHost6(ports: Desired["ports"], own: ReadonlySet<string>): (flow: UdpFlow) => boolean {
   return isStaleFor(ports, own, isOnMesh6);
 }
@@ -47,12 +47,12 @@ function isStaleFor(
     const backends = backendsOf.get(port);
     if (backend === address) return backends !== undefined && own.has(address);
     if (backends?.has(`${backend}:${backendPort}`)) return false;
-    // A translation to an address outside the mesh belongs to another program, for example to Docker's own published ports.
+    // NAT to an address outside the mesh belongs to other software, such as Docker's own published ports.
     return isMesh(backend);
   };
 }
 
-/** Returns whether a flow in a container's namespace leads to a backend that its virtual IP no longer has. */
+/** Returns a predicate for flows in a container whose backend was removed from the virtual IP. */
 export function isStaleInContainer(
   services: readonly VirtualService[],
 ): (flow: Pick<UdpFlow, "address" | "backend">) => boolean {
@@ -70,7 +70,10 @@ export function losesBackend(before: readonly VirtualService[], after: readonly 
   );
 }
 
-/** Whether a container's services are the same but for more backends, and each had some before: whoever calls is served either way. */
+/**
+ * Returns whether the change only adds backends to services that already had some, so that clients are served with or
+ * without it.
+ */
 export function onlyGains(before: readonly VirtualService[], after: readonly VirtualService[]): boolean {
   if (losesBackend(before, after)) return false;
   const known = new Map(before.map((service) => [service.address, service]));

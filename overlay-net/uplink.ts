@@ -11,29 +11,30 @@ import { sliceGateway } from "./slice.ts";
 import { resized } from "./vxlan.ts";
 
 /*
- * A task has one interface for each of its networks. The namespace of the one that leads outside is joined to the host by a pair of
- * interfaces, and translates between the task's address on the network and its mesh address, which is all that the host's rules know.
+ * A task has one interface per network. The namespace of the network that provides the default route is connected to
+ * the host by a veth pair. That namespace applies NAT between the task's overlay address and its mesh address, which is
+ * the only address that the host's rules use.
  */
 
-/** An overlay network as its uplink needs it. */
+/** The overlay network fields that an uplink needs. */
 export interface UplinkNetwork {
   readonly vni: number;
   readonly mtu: number;
   /** The gateway's address with its prefix length: the next hop of the tasks. */
   readonly gateway: string;
-  /** The same for further IPv4 subnets, and for IPv6. */
+  /** The gateways of the additional IPv4 subnets and the IPv6 subnet. */
   readonly moreGateways?: readonly string[];
   readonly ipv6?: { readonly gateway: string };
 }
 
-/** The two addresses of one task, which the namespace translates into each other. */
+/** A NAT mapping between a task's mesh address and its overlay address. */
 export interface AddressMapping {
   readonly mesh: string;
   readonly address: string;
   readonly ipv6Address?: string;
 }
 
-/** The mappings, followed by one with IPv6 addresses for each task that has them. */
+/** Returns the IPv4 mappings, followed by an IPv6 mapping for each dual-stack task. */
 export function ofBothFamilies(mappings: readonly AddressMapping[]): readonly AddressMapping[] {
   return [
     ...mappings,
@@ -43,7 +44,7 @@ export function ofBothFamilies(mappings: readonly AddressMapping[]): readonly Ad
   ];
 }
 
-/** The changes that join an overlay's namespace to the host, first on the host, then in the namespace. */
+/** Returns the changes that connect an overlay's namespace to the host, first on the host and then in the namespace. */
 export function uplinkSetup(
   { vni, mtu, gateway, moreGateways = [] }: UplinkNetwork,
   self: Pick<SelfItem, "meshPool" | "slice">,
@@ -76,7 +77,10 @@ export function uplinkSetup(
   };
 }
 
-/** The changes in the overlay's namespace that lead IPv6 to the host. It must be switched on for the bridge and the uplink. */
+/**
+ * Returns the changes in the overlay's namespace that route IPv6 to the host. IPv6 must be enabled on the bridge and
+ * the uplink.
+ */
 export function uplinkSetup6(gateway: string, slice: number): readonly KernelChange[] {
   const [link, via] = [linkNames.exit, nextHop6(slice)];
   return [
@@ -86,7 +90,7 @@ export function uplinkSetup6(gateway: string, slice: number): readonly KernelCha
   ];
 }
 
-/** The changes on the host that lead to a task's mesh address. */
+/** Returns the host changes that route to a task's mesh address. */
 export function taskRoute(mesh: string, vni: number, slice: number): readonly KernelChange[] {
   const link = linkNames.uplink(vni);
   return [
@@ -112,7 +116,10 @@ function tableOf(family: IpFamily): Script {
   return script`${familyWords[family].ip} skein`;
 }
 
-/** The nft script of the overlay's namespace that translates between the two addresses of all its local tasks. */
+/**
+ * Builds the nft script for the overlay's namespace that applies NAT between the mesh and overlay addresses of all
+ * local tasks.
+ */
 export function translation(all: readonly AddressMapping[], family: IpFamily = 4): Script {
   const { ip, type } = familyWords[family];
   const mappings = all.filter(({ mesh }) => familyOf(mesh) === family);
@@ -122,22 +129,22 @@ export function translation(all: readonly AddressMapping[], family: IpFamily = 4
     script`map outward { type ${type} : ${type}; ${elements(mappings.map(outward))} }`,
     script`chain arriving { type nat hook prerouting priority -100; iifname ${exit} dnat to ${ip} daddr map @inward; }`,
     script`chain leaving { type nat hook postrouting priority 100; oifname ${exit} snat to ${ip} saddr map @outward; }`,
-    // A packet for a task that has just gone would be sent back to the host again and again.
+    // Otherwise a packet for a task that just exited would loop back to the host.
     script`chain returned { type filter hook forward priority 0; iifname ${exit} oifname ${exit} drop; }`,
     ...(family === 4 ? patience : []),
   ]);
 }
 
 const patience = [
-  // When the process ends, its sockets may close before the redirection of questions is gone. Clients repeat a question that is lost, but
-  // give up after a refusal. The refused packet follows the ICMP header, and its port its own IP header.
+  // When the process exits, its sockets may close before the DNS redirect is removed. Clients retry a lost query but
+  // not a refused one. The offset is the destination port of the original packet inside the ICMP error.
   script`chain patient {`,
   script`  type filter hook output priority 0;`,
   script`  icmp type destination-unreachable icmp code port-unreachable @th,240,16 53 drop`,
   script`}`,
 ];
 
-/** The nft script that changes the translation to contain `next` instead of `before`. */
+/** Builds the nft script that updates the NAT mappings from `before` to `next`. */
 export function translationChange(before: readonly AddressMapping[], next: readonly AddressMapping[]): Script {
   const has = (mappings: readonly AddressMapping[], { mesh, address }: AddressMapping): boolean =>
     mappings.some((mapping) => mapping.mesh === mesh && mapping.address === address);
@@ -154,8 +161,8 @@ export function translationChange(before: readonly AddressMapping[], next: reado
 export const nameRedirectTable = script`ip skein-names`;
 
 /**
- * The chain that makes the overlay's namespace answer the DNS queries that its tasks send to the host. Its table is removed when the process
- * exits, and the host's own resolver gets the queries again, whichever version runs there.
+ * Builds the chain that redirects the tasks' DNS queries to a resolver in the overlay's namespace. Its table is removed
+ * when the process exits, so that queries go to the host's resolver again, whichever version is running.
  */
 export function nameRedirect(self: Pick<SelfItem, "meshPool" | "slice">): readonly Script[] {
   const asked = word.address(sliceGateway(self.meshPool, self.slice));

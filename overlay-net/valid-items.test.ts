@@ -16,7 +16,7 @@ const networkId = asId<"network">("n-app");
 const serviceId = asId<"service">("s-web");
 const backends = [10, 11].map((host) => ({ taskId: asId<"task">(`t${host}`), host }));
 
-/** One item of each kind, as node 1 of three gets them. */
+/** One item of each kind, as assigned to node 1 of three. */
 const items: readonly AssignmentItem[] = [
   {
     kind: "self",
@@ -91,14 +91,14 @@ const items: readonly AssignmentItem[] = [
 
 const right = textOf(items);
 const address = String.raw`\d+\.\d+\.\d+\.\d+`;
-/** Values that a script may contain in the place of a word of `right`. */
+/** Values that may legitimately replace a token of the baseline script. */
 const others = [
   ...[String.raw`\d+`, "0x[0-9a-f]{8}", "[0-9a-f]{2}(:[0-9a-f]{2}){5}", String.raw`:?${address}(/\d+|:\d+)?`],
   ...[String.raw`(only-)?port-(tcp|udp|sctp)-\d+`, String.raw`@?on-\d+`, String.raw`to(-\d+){4}`],
 ];
 const other = new RegExp(`^(${others.join("|")})$`);
 
-test("whatever stands in a field, scripts can be made, and no word gets into them", () => {
+test("generates scripts without injected tokens for any field value", () => {
   const start = fc.constantFrom("", "10.0.1.3", "192.0.2.0/24", "tcp", "n-app", "1500");
   const text = fc.tuple(start, fc.string({ unit: "binary" })).map((parts) => `${parts.join("")}\nevil`);
   const place = fc.constantFrom(...items.flatMap((item, index) => leavesOf(item).map((path) => ({ index, path }))));
@@ -114,16 +114,16 @@ test("whatever stands in a field, scripts can be made, and no word gets into the
   );
 });
 
-test("a node whose address is none is left out, the log says which and why, and all others are served", () => {
+test("skips a node with an invalid address, logs the reason, and serves all other nodes", () => {
   const bad = { ...peer(4), dataPathAddress: "192.0.2.4\nflush ruleset" };
   const heard: string[] = [];
   expect(textOf([...items, bad], (sentence) => heard.push(sentence))).toBe(right);
   expect(heard).toEqual([
-    'peer n4 is left out of the data path: "192.0.2.4\\nflush ruleset" is not an address that a machine can have',
+    'peer n4 is left out of the data path: "192.0.2.4\\nflush ruleset" is not a valid host address',
   ]);
 });
 
-test("so is a part of an item without the rest, and an MTU that no interface can have", () => {
+test("skips only the invalid part of an item, such as an out-of-range MTU", () => {
   const heard: string[] = [];
   const bad = items.map((item): AssignmentItem => {
     if (item.kind === "network") return { ...item, options: { "com.docker.network.driver.mtu": "1e9" } };
@@ -138,9 +138,9 @@ test("so is a part of an item without the rest, and an MTU that no interface can
   expect(desired?.ports).toEqual(items.filter((item) => item.kind === "port"));
   expect(desired?.networks.get(networkId)?.mtu).toBe(1_450);
   expect(heard).toEqual([
-    'the MTU of network n-app is left out of the data path: "1000000000" is not an MTU from 68 to 65535',
-    'an address of port tcp 8080 is left out of the data path: "here" is not an IPv4 address or subnet',
-    'a task of port tcp 8080 is left out of the data path: "0" is not a port',
+    'ignoring the MTU of network n-app in the data plane: "1000000000" is not an MTU from 68 to 65535',
+    'ignoring an address of port tcp 8080 in the data plane: "here" is not an IPv4 address or subnet',
+    'ignoring a task of port tcp 8080 in the data plane: "0" is not a port',
   ]);
 });
 
@@ -152,7 +152,9 @@ function setOf(list: readonly AssignmentItem[]): Assignments {
   return new Map(list.map((item) => [getItemKey(item), item]));
 }
 
-/** All packet rules of a fresh machine for these assignments. The changes of its links must be possible, too. */
+/**
+ * Returns all nftables rules of a fresh host for these assignments, and checks that the link changes can be encoded.
+ */
 function textOf(list: readonly AssignmentItem[], reportInvalid?: ReportInvalid): string {
   const desired = desiredOf(setOf(list), 1_500, reportInvalid);
   if (desired === undefined) return "";
@@ -178,7 +180,7 @@ function wordsOf(text: string): readonly string[] {
 
 type Path = readonly string[];
 
-/** The paths of an item's texts and numbers, except for its kind, which selects the checks. */
+/** Returns the paths of an item's strings and numbers, except for its kind, which selects the checks. */
 function leavesOf(value: object): readonly Path[] {
   return Object.entries(value).flatMap(([key, inner]: [string, unknown]): readonly Path[] => {
     if (key === "kind" || typeof inner === "boolean") return [];

@@ -9,13 +9,13 @@ import { familyWords } from "./family-words.ts";
 import { word } from "./script.ts";
 import { checkSlice } from "./slice.ts";
 
-/** Called with a sentence that says which part was left out, and why. */
+/** Called with a message that names the skipped part and the reason. */
 export type ReportInvalid = (sentence: string) => void;
 
 /**
- * Returns the assignments without invalid parts, so that one wrong value, such as one in a row that an older manager stored, does not block
- * all others. Items without an address are dropped without a report: a node whose data path address is not known yet, or a task on the
- * host's network.
+ * Returns the assignments without their invalid parts, so that one bad value (such as one stored by an older manager)
+ * does not block the rest. Items without an address are dropped silently: a node whose data path address is not known
+ * yet, or a task on the host network.
  */
 export function validItems(assignments: Assignments, reportInvalid: ReportInvalid): readonly AssignmentItem[] {
   const self = assignments.get("self");
@@ -26,9 +26,9 @@ export function validItems(assignments: Assignments, reportInvalid: ReportInvali
         check();
         return true;
       } catch (error) {
-        // For example "peer 1a2b" or "an address of port tcp 8080".
+        // For example, "peer 1a2b" or "an address of port tcp 8080".
         reportInvalid(
-          `${part}${getItemKey(item).replaceAll("/", " ")} is left out of the data path: ${getErrorMessage(error)}`,
+          `ignoring ${part}${getItemKey(item).replaceAll("/", " ")} in the data plane: ${getErrorMessage(error)}`,
         );
         return false;
       }
@@ -48,7 +48,7 @@ function hasAddress(item: AssignmentItem): boolean {
 
 function checkFamily(item: AssignmentItem, family: IpFamily): void {
   if (!("dataPathAddress" in item) || familyOf(item.dataPathAddress) === family) return;
-  throw invalid(`this node's tunnels are IPv${family}, and cannot end at ${item.dataPathAddress}`);
+  throw invalid(`this node's tunnels use IPv${family} and cannot reach ${item.dataPathAddress}`);
 }
 
 /** Throws INVALID for an item that cannot be used at all. */
@@ -62,14 +62,14 @@ function checkItem(item: AssignmentItem): void {
       word.machine(item.dataPathAddress);
       return;
     case "peer":
-      if (item.wireguard && !isWireguardKey(item.wireguard.publicKey)) throw invalid("its public key is none");
+      if (item.wireguard && !isWireguardKey(item.wireguard.publicKey)) throw invalid("invalid WireGuard public key");
       if (item.wireguard?.translatedTo !== undefined) word.machine(item.wireguard.translatedTo);
       for (const address of item.sourceAddresses ?? []) word.machine(address);
       checkSlice(item.slice);
       word.machine(item.dataPathAddress);
       return;
     case "network":
-      if (item.vni === 0) return; // A network of the engine's own, such as "host".
+      if (item.vni === 0) return; // An engine network, such as "host".
       word.id(item.id);
       word.vni(getVni(item));
       ipv6In(item);

@@ -8,11 +8,12 @@ import { joined, type Script, script, word } from "./script.ts";
 import { servicesOverIpv6 } from "./services6.ts";
 
 /**
- * The nft rules in one container's namespace, which translate virtual IPs to addresses of ready tasks. They are in that namespace and not
- * on the host, so that a task can reach itself through its service, and replies need no special route. A new namespace has no rules to
- * replace, and without a deletion the kernel need not wait until the old ones are out of use.
+ * Builds the nft rules that DNAT virtual IPs to ready tasks inside one container. The rules are in the container's
+ * namespace instead of on the host, so that a task can reach itself through its service and replies need no special
+ * route. `isNew` skips deleting the old table, which avoids waiting for the kernel to release the old rules.
  *
- * This layout has a chain per service and works with every supported nftables. Containers get the layout of vip-table.ts where possible.
+ * This layout has a chain per service and works with every supported nftables version. Containers use the layout in
+ * vip-table.ts where possible.
  */
 export function vipRules(services: readonly VirtualService[], isNew = false): Script {
   const tables = familiesOf(services).map((family) => {
@@ -22,7 +23,7 @@ export function vipRules(services: readonly VirtualService[], isNew = false): Sc
   return joined(tables, "\n");
 }
 
-/** The families that a container with these services has a table for. */
+/** Returns the address families that need a table for these services. */
 export function familiesOf(services: readonly VirtualService[]): readonly IpFamily[] {
   return services.some(({ address }) => familyOf(address) === 6) ? [4, 6] : [4];
 }
@@ -53,7 +54,7 @@ export function baseChains(family: IpFamily): readonly Script[] {
   const { ip } = familyWords[family];
   return [
     script`chain translate { type nat hook output priority -100; ${ip} daddr vmap @services; }`,
-    // If no task is ready, connections are refused at once instead of timing out.
+    // If no task is ready, connections are refused immediately instead of timing out.
     script`chain refuse {`,
     script`  type filter hook output priority 0;`,
     script`  ${ip} daddr @empty meta l4proto tcp reject with tcp reset`,

@@ -15,14 +15,14 @@ import { baseChains, type VirtualService } from "./vip-rules.ts";
 export type VipTable = ReadonlyMap<string, VipEntry>;
 
 interface VipEntry {
-  /** The backends' addresses as assigned, by which an unchanged service is recognised. */
+  /** The assigned backend addresses, used to detect an unchanged service. */
   readonly backends: string;
   readonly isSticky: boolean;
   /** The backend's address for each slot number. */
   readonly slots: readonly string[];
 }
 
-/** Whether the nftables that prints this for `nft --version` can key a map by an address and a random number. */
+/** Returns whether this `nft --version` output indicates support for maps keyed by an address and a random number. */
 export function supportsVipTable(version: string): boolean {
   const [major = 0, minor = 0, patch = 0] = /v(\d+)\.(\d+)\.(\d+)/.exec(version)?.slice(1).map(Number) ?? [];
   return major * 1e6 + minor * 1e3 + patch >= 1_000_006;
@@ -47,7 +47,7 @@ function buildEntry(service: VirtualService, previous: VipEntry | undefined): Vi
   return { backends, isSticky, slots: kept.flatMap((address) => address ?? rest.pop() ?? []) };
 }
 
-/** The nft script that writes the whole table. `isNew` is described at vipRules. */
+/** Builds the nft script that writes the whole table. See vipRules for `isNew`. */
 export function writeVipTable(table: VipTable, isNew: boolean): Script {
   const lines = familiesIn(table).flatMap((family) => {
     const { ip, type } = familyWords[family];
@@ -134,6 +134,6 @@ function pickerChain(family: IpFamily, entry: VipEntry): Script {
   const count = word.number(entry.slots.length);
   const slot = entry.isSticky ? script`jhash ${ip} saddr mod ${count} seed 0x1` : script`numgen random mod ${count}`;
   const dnat = (pick: Script): Script => script`dnat to ${ip} daddr . ${pick} map @backends;`;
-  // The second rule takes slot 0, for a packet that is between the two lookups while a transaction removes the picked slot.
+  // The second rule falls back to slot 0 if a transaction removes the chosen slot between the two lookups.
   return script`chain ${pickerName(entry)} { ${dnat(slot)} ${dnat(script`numgen random mod 1`)} }`;
 }

@@ -1,6 +1,6 @@
 import { SkeinError } from "../base/error.ts";
 
-/** The identifier of the VXLAN between all nodes that carries published ports. No network gets it. */
+/** The VXLAN identifier of the routing mesh. It is never allocated to a network. */
 export const meshVni = 4_095;
 /** The ingress network's identifier, the same as in Swarm. */
 export const ingressVni = 4_096;

@@ -9,14 +9,14 @@ export interface Vxlan {
   readonly mtu: number;
 }
 
-/** Whether the interface exists and has these settings, whatever its MTU. */
+/** Returns whether the interface exists and has these settings, ignoring the MTU. */
 export function isVxlan(link: Link | undefined, { vni, local, port }: Vxlan): boolean {
   const data = link?.vxlan;
   const listed = local === "0.0.0.0" || local === "::" ? "" : local; // The kernel omits a wildcard address.
   return data?.vni === vni && data.local === listed && data.port === port;
 }
 
-/** The change that gives an existing interface this MTU, if it has another. Its traffic goes on. */
+/** Returns the change that sets an existing interface's MTU, if it differs. Traffic is not interrupted. */
 export function resized(link: Link | undefined, mtu: number): readonly KernelChange[] {
   return link === undefined || link.mtu === mtu ? [] : [{ do: "setMtu", link: link.name, mtu }];
 }

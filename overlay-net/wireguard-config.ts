@@ -14,11 +14,11 @@ export interface WireguardPeer {
   /** Address and port. */
   readonly endpoint: string;
   readonly allowedIps: string;
-  /** Set by the device if the peer has answered at this endpoint. */
+  /** Whether the device has completed a handshake with the peer at this endpoint. */
   readonly hasAnswered?: boolean;
 }
 
-/** Shorter than the 30 seconds after which many routers forget a translation. */
+/** Shorter than the 30-second UDP NAT timeout of many routers. */
 const keepaliveSeconds = 25;
 
 interface OwnEnd {
@@ -28,9 +28,9 @@ interface OwnEnd {
   presharedKeyWith(publicKey: string): string | undefined;
 }
 
-/** The nodes that have a key, as WireGuard's peers. */
+/** Returns the WireGuard peers for the nodes that have a key. */
 export function wireguardPeers(nodes: readonly PeerItem[], own: OwnEnd): readonly WireguardPeer[] {
-  // A node that claims another one's key must not take that one's address away.
+  // A node that claims another node's key must not be able to take away that node's address.
   const byKey = Map.groupBy(nodes, (node) => node.wireguard?.publicKey);
   return [...byKey].flatMap(([publicKey, holders]) => {
     const [node] = holders;
@@ -41,14 +41,17 @@ export function wireguardPeers(nodes: readonly PeerItem[], own: OwnEnd): readonl
   });
 }
 
-/** Where a node is tried until its own packets tell better. Nodes behind the same router reach each other directly. */
+/**
+ * Returns a peer's initial endpoint, used until WireGuard learns the real endpoint. Nodes behind the same router
+ * connect directly.
+ */
 function endpointOf({ wireguard, dataPathAddress }: PeerItem, own: OwnEnd): string {
   const outside = wireguard?.translatedTo;
   const address = outside === undefined || outside === own.translatedTo ? dataPathAddress : outside;
   return `${address.includes(":") ? `[${address}]` : address}:${own.port}`;
 }
 
-/** Reads the output of `wg show DEVICE dump`. */
+/** Parses the output of `wg show DEVICE dump`. */
 export function parseDump(dump: string): WireguardConfig {
   const [[privateKey = "", , port] = [], ...rows] = dump
     .split("\n")
@@ -67,8 +70,8 @@ export interface ConfigChange {
 }
 
 /**
- * Names only what differs, so that sessions go on. An endpoint that the device has learned stays, also when the peer gets a new key, unless
- * the wanted one is not the same as `before`.
+ * Returns only the settings that differ, so that existing sessions continue. A learned endpoint is kept, even when the
+ * peer's key changes, unless the desired endpoint differs from `before`.
  */
 export function configChange(observed: WireguardConfig, wanted: WireguardConfig, before = wanted): ConfigChange {
   const [current, former] = [byAddress(observed), byAddress(before)];

@@ -17,7 +17,7 @@ function configOf(...nodes: PeerItem[]): WireguardConfig {
 
 const learned = parseDump("private\tpublic\t4790\toff\nkey2\tshared\t203.0.113.9:61000\t240.0.0.2/32\t17\t0\t0\t25\n");
 
-test("a node is tried at its own address, unless it is behind another router than this one", () => {
+test("uses a node's own address as its endpoint unless it is behind a different NAT", () => {
   const translated = [node(3, { translatedTo: "203.0.113.1" }), node(4, { translatedTo: "203.0.113.9" })];
   expect(configOf(node(2), ...translated, node(5, {}, "fd00::5")).peers.map(({ endpoint }) => endpoint)).toEqual([
     "192.0.2.2:4790",
@@ -27,7 +27,7 @@ test("a node is tried at its own address, unless it is behind another router tha
   ]);
 });
 
-test("a learned endpoint stays, also for a new key, until the node moves", () => {
+test("keeps a learned endpoint, even across a key change, until the node's address changes", () => {
   const before = configOf(node(2));
   expect(configChange(learned, before)).toEqual({ text: "", gone: [] });
   expect(configChange(learned, configOf(node(2, { publicKey: "next" })), before)).toEqual({
@@ -37,18 +37,18 @@ test("a learned endpoint stays, also for a new key, until the node moves", () =>
   expect(configChange(learned, configOf(node(2, {}, "192.0.2.99")), before).text).toContain("192.0.2.99:4790");
 });
 
-test("a node that claims another one's key takes no address from it", () => {
+test("does not let a node take another node's address by claiming its key", () => {
   expect(configOf(node(2), node(300, { publicKey: "key2" })).peers).toMatchObject([
     { publicKey: "key2", allowedIps: "240.0.0.2/32,240.0.1.44/32" },
   ]);
 });
 
-test("nodes replace their keys one after the other, and wait for none that is away", () => {
+test("rotates keys one node at a time without waiting for offline nodes", () => {
   const nodes = [node(1, { generation: 1 }), node(2), node(3, { generation: 0 }), node(4, { generation: 0 })];
   expect([3, 4].map((slice) => isTurnToRotate(slice, nodes, 1))).toEqual([true, false]);
 });
 
-test("only a leader that knows of encryption ends it", () => {
+test("keeps encryption on when an older leader sends no encryption settings", () => {
   const mesh = { meshPool: "10.200.0.0/16", dataPathPort: 4789 };
   const bare: SelfItem = { ...node(1), ...mesh, kind: "self", hostname: "", wantedRole: "worker" };
   const encryption = { covers: "mesh", port: 4790, generation: 0, secret: "" } as const;

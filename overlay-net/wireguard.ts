@@ -3,27 +3,30 @@ import { isMeshEncrypted } from "../model/network/encryption.ts";
 import type { Assignments, PeerItem, SelfItem } from "../model/task/assignment.ts";
 
 /*
- * WireGuard's device is the only interface of a network namespace of its own, and encrypted VXLANs have their UDP sockets there. So no
- * route or packet rule is needed to keep clear text in or out: there is no other way.
+ * The WireGuard device is the only interface in a dedicated network namespace, which also holds the UDP sockets of
+ * encrypted VXLANs. Plaintext therefore has no path in or out, without needing any routes or firewall rules.
  */
 
 export const wireguardLink = "skein-wg";
-/** The bytes that WireGuard adds to a packet over IPv6. Over IPv4 it is 60 and up to 15 of padding. */
+/** The WireGuard overhead in bytes over IPv6. Over IPv4 it is 60 bytes plus up to 15 bytes of padding. */
 export const wireguardOverhead = 80;
 
-/** A node's address inside WireGuard. The range is reserved, so a VXLAN's local address tells whether it is encrypted. */
+/**
+ * Returns a node's address inside the WireGuard tunnel. The range is reserved, so a VXLAN's local address shows whether
+ * it is encrypted.
+ */
 export function tunnelAddress(slice: number): string {
   return `240.0.${slice >>> 8}.${slice & 255}`;
 }
 
-/** Where a VXLAN ends on that node. */
+/** Returns the node's VXLAN tunnel endpoint. */
 export function vxlanEnd(node: Pick<PeerItem, "slice" | "dataPathAddress">, isEncrypted: boolean | undefined): string {
   return isEncrypted === true ? tunnelAddress(node.slice) : node.dataPathAddress;
 }
 
 /** This node as the sender of VXLAN packets. */
 export interface VxlanSender extends SelfItem {
-  /** The host does not have its data path address. */
+  /** The data path address is not assigned to the host. */
   readonly isBehindNat?: boolean;
 }
 
@@ -33,7 +36,7 @@ export function vxlanSource(self: VxlanSender, isEncrypted: boolean | undefined)
   return familyOf(self.dataPathAddress) === 6 ? "::" : "0.0.0.0";
 }
 
-/** The MTU inside a VXLAN, given that of a plain one. */
+/** Returns the MTU inside a VXLAN, given the MTU of an unencrypted VXLAN. */
 export function overlayMtu(plainMtu: number, isEncrypted: boolean | undefined): number {
   return isEncrypted === true ? plainMtu - wireguardOverhead : plainMtu;
 }
@@ -43,14 +46,16 @@ export function meshMtu(self: SelfItem, plainMtu: number): number {
 }
 
 /**
- * Whether this node may replace its key pair with one of that generation. Nodes go one after the other: WireGuard holds packets back while
- * one end of a pair changes its key, but would drop them if both did.
+ * Returns whether this node may rotate its key pair to the given generation. Nodes rotate one at a time: WireGuard
+ * queues packets while one peer changes its key, but would drop them if both did.
  */
 export function isTurnToRotate(slice: number, peers: readonly PeerItem[], generation: number): boolean {
   return peers.every((peer) => peer.slice >= slice || (peer.wireguard?.generation ?? generation) === generation);
 }
 
-/** Keeps the last settings while a leader of a former version names none, so that the mesh does not fall back to clear text. */
+/**
+ * Keeps the last encryption settings when an older leader sends none, so that the mesh does not fall back to plaintext.
+ */
 export function withKnownEncryption(assignments: Assignments, known: SelfItem | undefined): Assignments {
   const self = assignments.get("self");
   if (self?.kind !== "self" || self.encryption !== undefined || known?.encryption === undefined) return assignments;
@@ -58,7 +63,7 @@ export function withKnownEncryption(assignments: Assignments, known: SelfItem | 
   return new Map(assignments).set("self", { ...self, encryption: known.encryption });
 }
 
-/** Where WireGuard's namespace is mounted, in the folder of its files. */
+/** Returns the mount path of the WireGuard namespace. */
 export function tunnelNamespace(folder: string): string {
   return `${folder}/tunnel`;
 }

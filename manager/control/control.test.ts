@@ -89,7 +89,7 @@ test("gives a standalone container its requested address if it is free", () => {
   expect([...world.state.tasks()].flatMap((task) => task.attachments)).toMatchObject([{ address: "10.9.0.77/24" }]);
   expect(attach("10.9.0.77")).toBe("409 address 10.9.0.77 of network open is already in use");
   expect(attach("10.9.0.1")).toBe("409 address 10.9.0.1 of network open is already in use");
-  expect(attach("10.8.0.5")).toContain("--ip 10.8.0.5 is not an address of subnet 10.9.0.0/24");
+  expect(attach("10.8.0.5")).toContain("--ip 10.8.0.5 is not a host address in subnet 10.9.0.0/24");
   expect(attach("nonsense")).toContain("nonsense");
 });
 

@@ -75,12 +75,12 @@ test.each<[string, Configs, Partial<NetworkSpec>?]>([
   ["did you mean fd00::/64", [{ Subnet: "fd00::1/64" }]],
   ["invalid CIDR address", [{ Subnet: "fd00::/129" }]],
   ["use /120 or larger", [{ Subnet: "fd00::/121" }]],
-  ["no addresses for containers", [{ Subnet: "fe80::/64" }]],
+  ["reserved address range", [{ Subnet: "fe80::/64" }]],
   ["overlaps", [{ Subnet: "fd73::/16" }]],
   ["overlaps", [{ Subnet: "10.1.0.0/16" }, { Subnet: "10.1.2.0/24" }]],
   ["at most one IPv6 subnet", [{ Subnet: "fd00::/64" }, { Subnet: "fd01::/64" }]],
   ["IPAM.Config.Gateway", [{ Subnet: "fd00::/64", Gateway: "10.0.0.1" }]],
-  ["gateway fd01::1 is not an address", [{ Subnet: "fd00::/64", Gateway: "fd01::1" }]],
+  ["gateway fd01::1 is not a host address", [{ Subnet: "fd00::/64", Gateway: "fd01::1" }]],
   ["is not inside", [{ Subnet: "fd00::/64", IPRange: "fd01::/80" }]],
   ["at least 1280", [], { EnableIPv6: true, Options: { "com.docker.network.driver.mtu": "1279" } }],
   ["not supported on the ingress network", [], { EnableIPv6: true, Ingress: true, Attachable: false }],
@@ -100,8 +100,8 @@ test("--ip6 also assigns the corresponding IPv4 address", () => {
   expect(() => attach({ IPv6Address: "fd00::10" })).toThrow("already in use");
   expect(() => attach({ IPv6Address: "fd00::fe" })).toThrow("already in use");
   expect(() => attach({ IPv6Address: "fd00::ff" })).toThrow("gives out fd00::1 to fd00::fe");
-  expect(() => attach({ IPv6Address: "fd00::11", Address: "10.0.1.11" })).toThrow("goes with --ip 10.0.1.17");
-  expect(() => attach({ IPv6Address: "fd00::11", Target: "plain" })).toThrow("has no IPv6");
+  expect(() => attach({ IPv6Address: "fd00::11", Address: "10.0.1.11" })).toThrow("requires --ip 10.0.1.17");
+  expect(() => attach({ IPv6Address: "fd00::11", Target: "plain" })).toThrow("IPv6 is not enabled on network");
 });
 
 test.each(["overlay", "macvlan"])("rejects --ip with an auxiliary address of a %s network", (Driver) => {

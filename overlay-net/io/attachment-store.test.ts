@@ -25,18 +25,18 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
-test("a power loss may take what is known of containers, and nothing that the engine says once", async () => {
+test("may lose endpoints on power loss, but never the networks that the engine announces only once", async () => {
   const store = new AttachmentStore(folder);
   await store.setSelf(self);
   await store.setNetwork("engine-app", app);
   store.setEndpoint("e1", endpoint);
   expect(new AttachmentStore(folder).endpointWithNetwork("e1")).toEqual({ endpoint: endpoint, network: app });
-  truncateSync(join(folder, "attachments.json")); // A power loss leaves this of a file that was renamed but not synced.
+  truncateSync(join(folder, "attachments.json")); // After a power loss, a file that was renamed but not synced can look like this.
   const after = new AttachmentStore(folder);
   expect([after.self, after.network("engine-app"), after.endpoints.size]).toEqual([self, app, 0]);
 });
 
-test("a former version, which knows one file, finds everything there; what it writes counts afterwards", async () => {
+test("keeps everything in the one file that older versions read, and honors their writes to it", async () => {
   const file = join(folder, "attachments.json");
   const store = new AttachmentStore(folder);
   await store.setSelf(self);
@@ -51,7 +51,7 @@ test("a former version, which knows one file, finds everything there; what it wr
   expect([after.self, after.network("engine-other"), [...after.endpoints.keys()]]).toEqual([later.self, other, ["e2"]]);
 });
 
-test("what ends takes no write of its own: after a crash its interface is gone, by which it is recognised", async () => {
+test("does not write the file just to remove an endpoint, because stale endpoints are detected after a crash", async () => {
   const file = join(folder, "attachments.json");
   const written = (): unknown => JSON.parse(readFileSync(file, "utf8")).endpoints;
   const store = new AttachmentStore(folder);
@@ -65,7 +65,7 @@ test("what ends takes no write of its own: after a crash its interface is gone, 
   expect(written()).toEqual({});
 });
 
-test("the disk tells that the mesh is encrypted, but not the swarm's secret", async () => {
+test("stores that the mesh is encrypted without storing the swarm's secret", async () => {
   const encryption = { covers: "mesh", port: 4_790, generation: 0, secret: "open sesame" } as const;
   await new AttachmentStore(folder).setSelf({ ...self, encryption });
   expect(new AttachmentStore(folder).self?.encryption?.covers).toBe("mesh");

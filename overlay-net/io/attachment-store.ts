@@ -5,7 +5,7 @@ import { replaceFile } from "../../base/io/replace-file.ts";
 import { withoutSecret } from "../../model/network/encryption.ts";
 import type { SelfItem } from "../../model/task/assignment.ts";
 
-/** Which swarm network, or which node's gateway network, a network of the engine stands for. */
+/** Maps an engine network to a swarm network or to the node's gateway network. */
 export type NetworkRecord =
   | { readonly kind: "gateway"; readonly slice: number; readonly gateway: string }
   | OverlayRecord;
@@ -16,31 +16,34 @@ export interface OverlayRecord {
   readonly vni: number;
   readonly isEncrypted?: boolean;
   readonly mtu?: number;
-  /** The gateway's address with its prefix length. Former versions did not store it. */
+  /** The gateway address with its prefix length. Older versions did not store it. */
   readonly gateway?: string;
-  /** The gateways of further IPv4 subnets, and that of IPv6, with their prefix lengths. */
+  /** The gateways of the additional IPv4 subnets and the IPv6 subnet, with prefix lengths. */
   readonly moreGateways?: readonly string[];
   readonly ipv6?: { readonly gateway: string };
 }
 
 /** One container's attachment to one network. */
 export interface EndpointRecord {
-  /** The engine's id of that network. */
+  /** The engine's network id. */
   readonly network: string;
   /** Without prefix length. */
   readonly address: string;
   readonly ipv6Address?: string;
-  /** Set on the overlay that leads outside: the address under which the host knows the container. */
+  /** The container's mesh address. Set only on the overlay that provides the default route. */
   readonly mesh?: string;
-  /** Set for a gateway endpoint of a container whose default route is on another network: it leads only to Skein's resolver. */
+  /**
+   * Set if the container's default route is on another network, so this endpoint is used only to reach Skein's
+   * resolver.
+   */
   readonly isAside?: boolean;
-  /** Set for a gateway endpoint that takes the place of the container's way outside over the engine's bridge. */
+  /** Set for a gateway endpoint that overrides the container's default route over the engine's bridge. */
   readonly isOverride?: boolean;
-  /** Set if the container got this endpoint after its creation. */
+  /** Set if the endpoint was added after the container was created. */
   readonly isConnected?: boolean;
-  /** Set if the endpoint replaces one that a running task has lost. */
+  /** Set if the endpoint replaces a running task's lost endpoint. */
   readonly isReconnected?: boolean;
-  /** What the interface's name in the container begins with; "eth" if absent. */
+  /** The interface name prefix inside the container. Defaults to "eth". */
   readonly prefix?: string;
   /** The path of the container's network namespace; set while the container runs. */
   readonly sandbox?: string;
@@ -55,11 +58,13 @@ interface Content {
 }
 
 /**
- * Stores on disk what the engine told its network driver, because the engine says it only once and expects the driver to remember it across
- * restarts. Files are replaced atomically. attachments.json has everything, but is not synced, because endpoints change and end with their
- * containers. After a crash it may also have endpoints that have ended since its last change: their interfaces are gone, by which they are
- * recognised. The engine's networks survive a power loss, so they are also in networks.json, which is synced. Former versions know only
- * attachments.json, and may have written it last.
+ * Persists the networks and endpoints that the engine announces to the network driver. The engine announces them only
+ * once and expects the driver to remember them across restarts. Files are replaced atomically.
+ *
+ * attachments.json contains everything but is not fsynced, because endpoints change often and end with their
+ * containers. After a crash it may list stale endpoints, which are detected by their missing interfaces. Engine
+ * networks survive a power loss, so they are also written to networks.json, which is fsynced. Older versions use only
+ * attachments.json and may have written it last.
  */
 export class AttachmentStore {
   readonly #folder: string;
@@ -67,7 +72,7 @@ export class AttachmentStore {
   #self: SelfItem | undefined;
   #networks: Table<NetworkRecord>;
   readonly #endpoints: Map<string, EndpointRecord>;
-  /** Endpoints have ended that the file still has. */
+  /** Set when the file still lists endpoints that have been removed. */
   #isBehind = false;
 
   constructor(folder: string) {
@@ -76,12 +81,13 @@ export class AttachmentStore {
     const synced = read(`${folder}/networks.json`) ?? {};
     const { self = synced.self, networks, endpoints = {} } = read(`${folder}/attachments.json`) ?? {};
     this.#self = self;
-    // This may restore a network that the engine has removed, which is harmless: the engine never mentions it again.
+    // This may restore a network that the engine has removed. That is harmless, because the engine never refers to it
+    // again.
     this.#networks = { ...synced.networks, ...networks };
     this.#endpoints = new Map(Object.entries(endpoints));
   }
 
-  /** This node's own item as last assigned, which is enough to connect containers before a manager was reached. */
+  /** The most recently assigned SelfItem. It allows containers to be connected before a manager is reachable. */
   get self(): SelfItem | undefined {
     return this.#self;
   }
@@ -90,7 +96,7 @@ export class AttachmentStore {
     return this.#endpoints;
   }
 
-  /** Whether a container is on an encrypted network. */
+  /** Whether any container is attached to an encrypted network. */
   get hasEncrypted(): boolean {
     const networks = [...this.#endpoints.values()].map(({ network }) => this.network(network));
     return networks.some((network) => network?.kind === "overlay" && network.isEncrypted === true);
@@ -100,7 +106,7 @@ export class AttachmentStore {
     return this.#networks[id];
   }
 
-  /** The overlay that a network of the engine stands for. */
+  /** Returns the id of the overlay that an engine network represents. */
   overlayIdOf(id: string): NetworkId | undefined {
     const network = this.network(id);
     return network?.kind === "overlay" ? network.network : undefined;
@@ -122,7 +128,7 @@ export class AttachmentStore {
     return this.#endpoints.get(id);
   }
 
-  /** An endpoint's record together with that of its network. */
+  /** Returns an endpoint's record together with its network's record. */
   endpointWithNetwork(id: string): { readonly endpoint: EndpointRecord; readonly network: NetworkRecord } | undefined {
     const endpoint = this.endpoint(id);
     const network = endpoint === undefined ? undefined : this.network(endpoint.network);
@@ -151,7 +157,7 @@ export class AttachmentStore {
     this.#write();
   }
 
-  /** The container has left its network, and its namespace may be gone. The file follows with the next change. */
+  /** Records that the container left the network. The file is updated with the next write. */
   leaveSandbox(id: string): void {
     const endpoint = this.#endpoints.get(id);
     if (endpoint?.sandbox === undefined) return;
@@ -160,17 +166,17 @@ export class AttachmentStore {
     this.#isBehind = true;
   }
 
-  /** Deletes the record of an endpoint that has ended. The file follows with the next change. */
+  /** Deletes an endpoint's record. The file is updated with the next write. */
   dropEndpoint(id: string): void {
     if (this.#endpoints.delete(id)) this.#isBehind = true;
   }
 
-  /** To be called when this process ends. */
+  /** Flushes pending changes. Call this on shutdown. */
   close(): void {
     try {
       if (this.#isBehind) this.#write();
     } catch {
-      // The disk is full, perhaps. What the file has too much is recognised as after a crash.
+      // The disk may be full. Stale endpoints in the file are detected at the next start, as after a crash.
     }
   }
 

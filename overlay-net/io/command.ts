@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 
-/** A program ended with an exit code other than 0. The message contains what it wrote to stderr. */
+/** A command exited with a non-zero code. The message includes its stderr. */
 export class CommandError extends Error {
   override readonly name = "CommandError";
   readonly stderr: string;
@@ -10,7 +10,7 @@ export class CommandError extends Error {
   }
 }
 
-/** Runs a program with `input` on its stdin, and returns its stdout. Throws CommandError if the exit code is not 0. */
+/** Runs a command with `input` on stdin and returns its stdout. Throws CommandError on a non-zero exit code. */
 export function run(argv: readonly string[], input = ""): Promise<string> {
   const [program = "", ...rest] = argv;
   return new Promise((resolve, reject) => {
@@ -23,7 +23,7 @@ export function run(argv: readonly string[], input = ""): Promise<string> {
     child.stderr.setEncoding("utf8").on("data", (text: string) => {
       stderr += text;
     });
-    child.stdin.on("error", () => {}); // A program that ends before it has read its input explains that on stderr.
+    child.stdin.on("error", () => {}); // A command that exits before reading its input reports the reason on stderr.
     child.on("error", reject);
     child.on("close", (code) => (code === 0 ? resolve(stdout) : reject(new CommandError(argv, code, stderr))));
     child.stdin.end(input);

@@ -6,8 +6,9 @@ import { startUdpClient, startUdpEcho } from "./test/udp.ts";
 import { hosts, type Plan, type PlannedTask, World } from "./test/world.ts";
 
 /*
- * Tests with real packets: three hosts (w3 has no task) with real engines that use Skein's driver. Each test builds on the ones before, and
- * the last one leaves the swarm. w2 has nftables 0.9.8, so it uses no kernel feature that is newer than Linux 5.10.
+ * Tests with real packets on three hosts (w3 has no task) whose engines use Skein's driver. Each test builds on the
+ * previous tests, and the last test leaves the swarm. w2 has nftables 0.9.8, so it uses no kernel feature newer than
+ * Linux 5.10.
  */
 
 const client = "10.99.0.250";
@@ -65,7 +66,7 @@ let world: World;
 beforeAll(async () => {
   world = await World.open(lab.name, { w2: await olderNftables() });
   await world.apply(base);
-  // All at once, like a worker: the engine calls its driver for many containers at a time.
+  // Starts all containers at once like a worker does, so that the engine calls the driver concurrently.
   await Promise.all(base.tasks.map((task) => world.startContainer(task.name, serve)));
 });
 
@@ -73,33 +74,33 @@ afterAll(async () => {
   await lab.down();
 });
 
-test("containers on different hosts reach each other, full frames included", async () => {
+test("connects containers on different hosts, including with full-size frames", async () => {
   const small = await world.inTask("rr1", "ping -c 3 -W 1 10.0.1.11");
   expect(small).toContain("3 packets transmitted, 3 packets received");
   expect(await world.inTask("rr1", "ping -c 2 -W 1 -s 1422 10.0.1.11")).toContain("2 packets received");
   expect(await world.inTask("rr1", "ip link show | grep -c 'mtu 1450'")).toBe("1");
 });
 
-test("a service's name leads to all its ready tasks, and they see who calls", async () => {
+test("balances a service name across all ready tasks and preserves the client address", async () => {
   const answers = linesOf(await world.inTask("rr1", ask("web", 80, 30)));
   expect(tally(answers)).toEqual(["web1 10.0.1.12", "web2 10.0.1.12"]);
   expect(answers).toHaveLength(30);
 });
 
-test("a task calls itself through its own service and its own published port", async () => {
+test("lets a task reach itself through its own service and published port", async () => {
   const own = linesOf(await world.inTask("web1", ask("web", 80, 20)));
   expect(tally(own)).toEqual(["web1 10.0.1.10", "web2 10.0.1.10"]);
   const published = linesOf(await world.inTask("web1", ask(hostAddresses.w1, web, 20)));
   expect(tally(published.map(serverOf))).toEqual(["web1", "web2"]);
 });
 
-test.each(hosts)("the published port answers on %s, and tasks see the client's own address", async (host) => {
+test.each(hosts)("serves the published port on %s and preserves the client address", async (host) => {
   const answers = linesOf(await world.onHost("client", ask(hostAddresses[host], web, 30)));
   expect(tally(answers)).toEqual([`web1 ${client}`, `web2 ${client}`]);
   expect(answers).toHaveLength(30);
 });
 
-test("UDP is published in the same way", async () => {
+test("serves published UDP ports", async () => {
   await Promise.all(["web1", "web2"].map((name) => startUdpEcho(world, name)));
   const asker = `
     const answers = [];
@@ -118,7 +119,7 @@ test("UDP is published in the same way", async () => {
   expect(tally(answers)).toEqual([`web1 ${client}`, `web2 ${client}`]);
 });
 
-test("a node reaches published ports on itself, on its loopback and on others", async () => {
+test("lets a node reach published ports on its own address, on loopback and on other nodes", async () => {
   const targets = ["127.0.0.1", hostAddresses.w1, hostAddresses.w2, hostAddresses.w3];
   for (const target of targets) {
     const answers = linesOf(await world.onHost("w1", ask(target, web, 20)));
@@ -127,13 +128,13 @@ test("a node reaches published ports on itself, on its loopback and on others", 
   }
 });
 
-test("a host-mode port leads to the task of that node only", async () => {
+test("routes a host-mode port only to the task on that node", async () => {
   expect(tally(linesOf(await world.onHost("client", ask(hostAddresses.w1, near, 5))))).toEqual([`rr1 ${client}`]);
   expect(tally(linesOf(await world.onHost("client", ask(hostAddresses.w2, near, 5))))).toEqual([`rr2 ${client}`]);
   expect(await world.onHost("client", `nc -w 3 ${hostAddresses.w3} ${near} 2>&1 </dev/null`)).toContain("refused");
 });
 
-test("names: service, tasks, round robin, single tasks, addresses backwards", async () => {
+test("resolves service, tasks.*, round-robin, task and reverse DNS names", async () => {
   const lookup = async (name: string): Promise<string[]> =>
     addressesIn(await world.inTask("rr1", `nslookup ${name} || :`));
   expect(await lookup("web")).toEqual(["10.0.1.100"]);
@@ -149,14 +150,14 @@ test("names: service, tasks, round robin, single tasks, addresses backwards", as
   expect(await world.inTask("rr1", "cat /etc/resolv.conf")).toContain("timeout:5 timeout:1 attempts:5");
 });
 
-test("a task sees the names of its own networks only", async () => {
+test("resolves only names on the task's own networks", async () => {
   expect(addressesIn(await world.inTask("alone", "nslookup web || :"))).toEqual(["10.0.2.100"]);
   expect(tally(linesOf(await world.inTask("alone", ask("web", 80, 5))))).toEqual(["web2 10.0.2.14"]);
   expect(await world.inTask("alone", "nslookup tasks.rr 2>&1 || :")).toMatch(/NXDOMAIN|SERVFAIL/);
 });
 
-test("a task's own nameservers are asked for what the cluster does not know, from where the task is", async () => {
-  // Answers every address query with the address that the query came from.
+test("queries a task's custom nameservers for external names from inside the task", async () => {
+  // Responds to every A query with the client's source address.
   const server = `
     const socket = require("dgram").createSocket("udp4");
     socket.on("message", (query, from) => {
@@ -178,7 +179,7 @@ test("a task's own nameservers are asked for what the cluster does not know, fro
   expect(await world.inTask("rr1", "nslookup -type=a intern.example 2>&1 || :")).not.toContain(hostAddresses.w1);
 });
 
-test("the resolver answers by TCP, too", async () => {
+test("resolves names over TCP", async () => {
   // Length, id 1, "recursion desired", one question: web.app, type A, class IN.
   const header = "\\000\\031\\000\\001\\001\\000\\000\\001\\000\\000\\000\\000\\000\\000";
   const question = "\\003web\\003app\\000\\000\\001\\000\\001";
@@ -187,7 +188,7 @@ test("the resolver answers by TCP, too", async () => {
   expect(answer).toMatch(/ 10 0 1 100 ?$/);
 });
 
-test("tasks reach the outside as their host; those on internal networks do not", async () => {
+test("masquerades outbound traffic and blocks it for tasks on internal networks", async () => {
   const server = `require("net").createServer((socket) => socket.end(socket.remoteAddress)).listen(9000, "0.0.0.0")`;
   await world.lab.exec("client", ["sh", "-c", 'setsid node -e "$0" >/dev/null 2>&1 </dev/null &', server]);
   const seen = await until({ what: "an answer from outside", timeoutMs: 15_000 }, async () => {
@@ -200,13 +201,13 @@ test("tasks reach the outside as their host; those on internal networks do not",
   expect(await world.inTask("alone", `ping -c 1 -W 1 ${client} || :`)).toContain("0 packets received");
 });
 
-test("nobody ready: the caller knows at once", async () => {
+test("refuses connections immediately when a service has no ready tasks", async () => {
   const start = performance.now();
   expect(await world.inTask("rr1", "nc -w 5 idle 80 2>&1 </dev/null || :")).toContain("refused");
   expect(performance.now() - start).toBeLessThan(2_500);
 });
 
-test("a task that became ready or unready is in or out of every balancer", async () => {
+test("updates every load balancer when a task becomes ready or unready", async () => {
   const tasks = base.tasks.map((task): PlannedTask => (task.name === "web1" ? { ...task, ready: false } : task));
   await world.apply({ ...base, tasks });
   expect(tally(linesOf(await world.inTask("rr1", ask("web", 80, 10))).map(serverOf))).toEqual(["web2"]);
@@ -215,14 +216,14 @@ test("a task that became ready or unready is in or out of every balancer", async
     expect({ host, servers: tally(servers) }).toEqual({ host, servers: ["web2"] });
   }
   await world.apply(base);
-  // A task that comes back is in the balancers a moment later, so that many that start together cost little.
+  // Added backends are applied after a short delay, so that tasks starting together are batched.
   await until({ what: "both tasks to be called again", timeoutMs: 10_000 }, async () => {
     const servers = linesOf(await world.inTask("rr1", ask("web", 80, 30))).map(serverOf);
     return tally(servers).join() === "web1,web2";
   });
 });
 
-test("callers of a sticky service come to the same task, wherever they arrive; others come to others", async () => {
+test("sends each client of a sticky service to the same task through any node, and spreads different clients", async () => {
   const services = base.services.map((service) => ({ ...service, isSticky: true as const }));
   await world.apply({ ...base, services });
   const servers = await Promise.all(hosts.map((host) => world.onHost("client", ask(hostAddresses[host], web, 10))));
@@ -233,7 +234,7 @@ test("callers of a sticky service come to the same task, wherever they arrive; o
   await world.apply(base);
 });
 
-test("UDP clients that never pause find another task when theirs is gone, and one that came after them", async () => {
+test("moves continuously sending UDP clients to another task when theirs exits, or to a task that starts later", async () => {
   const outside = startUdpClient(world, { address: hostAddresses.w3, port: udp });
   const clients = await Promise.all([outside, startUdpClient(world, { address: "10.0.1.100", port: 53, task: "rr1" })]);
   for (const server of ["web1", "web2", "nobody", "web1"]) {
@@ -245,9 +246,9 @@ test("UDP clients that never pause find another task when theirs is gone, and on
   await world.apply(base);
 });
 
-test("the agents are killed (or stopped) and started under load, one without its records: no request fails", async () => {
+test("fails no requests when the agents restart under load, even if one loses its records", async () => {
   const load = startLoad();
-  // By name as well: a query that is lost while the resolver is down is repeated.
+  // Also requests by name. A DNS query that is lost while the resolver is down is retried.
   const loop = `until [ -e /stop ]; do x=$(${ask("web", 80, 1)}); echo "got $x" >>/answers; done`;
   const named = world.inTask("rr1", `rm -f /stop; : >/answers; ${loop}`);
   const answered = (count: number): Promise<string[]> =>
@@ -269,8 +270,8 @@ test("the agents are killed (or stopped) and started under load, one without its
   const answers = await answered(31);
   await world.inTask("rr1", "touch /stop");
   await named;
-  expect(tally(answers)).toEqual(["got web1 10.0.1.12", "got web2 10.0.1.12"]); // "got" alone would be a request that failed.
-  // Containers that started before are still updated.
+  expect(tally(answers)).toEqual(["got web1 10.0.1.12", "got web2 10.0.1.12"]); // A bare "got" would indicate a failed request.
+  // Containers started before the restart still receive updates.
   const tasks = base.tasks.map((task): PlannedTask => (task.name === "web2" ? { ...task, ready: false } : task));
   await world.apply({ ...base, tasks });
   expect(tally(linesOf(await world.inTask("rr1", ask("web", 80, 10))).map(serverOf))).toEqual(["web1"]);
@@ -281,14 +282,14 @@ test("the agents are killed (or stopped) and started under load, one without its
   await world.apply(base);
 });
 
-test("rules that a firewall flushed are put back", async () => {
+test("restores rules that a firewall flushed", async () => {
   await world.onHost("w3", "nft flush ruleset");
   await until({ what: "the published port to answer again", timeoutMs: 20_000 }, async () =>
     (await world.onHost("client", ask(hostAddresses.w3, web, 1))).startsWith("web"),
   );
 });
 
-test("routing that a network manager took away is put back", async () => {
+test("restores routes that a network manager removed", async () => {
   await world.onHost("w2", "while ip rule del pref 5080; do :; done; ip link set mesh0 down");
   await world.onHost("w3", "ip link set mesh0 down");
   await until({ what: "the published port to answer again", timeoutMs: 20_000 }, async () =>
@@ -296,7 +297,7 @@ test("routing that a network manager took away is put back", async () => {
   );
 });
 
-test("a task that is gone while others still send to it is refused, not waited for", async () => {
+test("refuses connections to an exited task instead of letting them time out", async () => {
   await world.docker("w2", "rm", "-f", "web2");
   expect(await world.onHost("w2", "ls /sys/class/net")).not.toContain("skc");
   const probe = repeat(20, `curl -s -m 3 -o /dev/null -w '%{exitcode}\\n' http://${hostAddresses.w1}:${web}/`);
@@ -306,7 +307,7 @@ test("a task that is gone while others still send to it is refused, not waited f
   expect(tally(linesOf(await world.onHost("client", ask(hostAddresses.w1, web, 30))))).toHaveLength(2);
 });
 
-test("power loss: the host comes back with what it is told", async () => {
+test("rebuilds the data plane from the assignments after a power loss", async () => {
   await world.lab.kill("w1");
   await world.boot("w1");
   await world.apply(base);
@@ -322,8 +323,8 @@ test("power loss: the host comes back with what it is told", async () => {
   ]);
 });
 
-test("names outside are found through any nameserver of the host: one refuses, the other needs three seconds", async () => {
-  // On the host's own loopback interface, which tasks do not reach.
+test("resolves external names when one host nameserver refuses and the other takes three seconds", async () => {
+  // The nameservers listen on the host's loopback interface, which tasks cannot reach.
   const servers = `
     const listen = (address, code, delayMs) => {
       const socket = require("dgram").createSocket("udp4").bind(53, address);
@@ -348,15 +349,15 @@ test("names outside are found through any nameserver of the host: one refuses, t
   expect(addressesIn(await world.inTask("rr1", "nslookup -type=a slow.example || :"))).toEqual(["192.0.2.7"]);
 });
 
-test("out of internal networks no name is asked, and that is said at once", async () => {
+test("fails external DNS queries from internal networks immediately without forwarding them", async () => {
   await world.onHost("w1", `echo nameserver ${client} >/etc/resolv.conf`); // This nameserver has an address for every name.
   const lookup = (task: string, name: string) => world.inTask(task, `nslookup -type=a ${name} 2>&1 || :`);
   expect(addressesIn(await lookup("rr1", "x.example"))).toEqual([hostAddresses.w1]);
   expect(addressesIn(await lookup("alone", "web"))).toEqual(["10.0.2.100"]);
-  expect(await lookup("alone", "x.example")).toContain("NXDOMAIN"); // Any other answer would make musl wait for five seconds.
+  expect(await lookup("alone", "x.example")).toContain("NXDOMAIN"); // Any other response would make musl wait for five seconds.
 });
 
-test("leaving the swarm leaves nothing behind", async () => {
+test("removes all state when the node leaves the swarm", async () => {
   for (const task of base.tasks) await world.docker(task.host, "rm", "-f", task.name);
   for (const host of hosts) expect(await world.agent(host).order({ kind: "teardown" })).not.toHaveProperty("error");
   for (const host of hosts) {
@@ -375,7 +376,7 @@ test("leaving the swarm leaves nothing behind", async () => {
   }
 });
 
-/** Repeats a shell line. */
+/** Returns a shell loop that repeats a command. */
 function repeat(times: number, line: string): string {
   return `i=0; while [ $i -lt ${times} ]; do i=$((i+1)); ${line}; done`;
 }
@@ -384,7 +385,7 @@ function linesOf(text: string): string[] {
   return text.trim() === "" ? [] : text.trim().split("\n");
 }
 
-/** The distinct lines, sorted. */
+/** Returns the distinct lines, sorted. */
 function tally(lines: readonly string[]): string[] {
   return [...new Set(lines)].sort();
 }
@@ -393,7 +394,7 @@ function serverOf(line: string): string {
   return line.split(" ")[0] ?? "";
 }
 
-/** The addresses that nslookup found, without that of the DNS server itself. */
+/** Returns the addresses in nslookup's output, excluding the DNS server's address. */
 function addressesIn(output: string): string[] {
   const found = [...output.matchAll(/^Address(?: \d+)?: +(\d+\.\d+\.\d+\.\d+)$/gm)].map((match) => match[1] ?? "");
   return tally(found);

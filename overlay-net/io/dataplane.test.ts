@@ -18,7 +18,7 @@ const isRoot = process.getuid?.() === 0;
 const folder = mkdtempSync(join(tmpdir(), "skein-dataplane-"));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-/** The node's part of the mesh is on the loopback interface, and so is the only task. */
+/** The node's mesh subnet and its only task are on the loopback interface. */
 const self: SelfItem = {
   kind: "self",
   nodeId: asId("n1"),
@@ -59,9 +59,9 @@ const items: readonly AssignmentItem[] = [
   },
 ];
 
-test.runIf(isRoot)("after a restart names are answered before the kernel has been looked at", async () => {
+test.runIf(isRoot)("responds to DNS queries after a restart before reconciling the kernel", async () => {
   await new AttachmentStore(folder).setSelf(self);
-  writeFileSync(join(folder, "netns"), ""); // A file instead of the folder, so that reading it fails each time and nothing is changed.
+  writeFileSync(join(folder, "netns"), ""); // Creates a file in place of the directory, so that every reconcile fails before changing the kernel.
   const dataplane = createDataplane({ stateDir: folder, pluginDir: join(folder, "plugins"), log: () => {} });
   await dataplane.start();
   try {
@@ -74,43 +74,46 @@ test.runIf(isRoot)("after a restart names are answered before the kernel has bee
   }
 });
 
-test.runIf(isRoot)("out of an internal network asks who is on a network of the engine as well", async () => {
-  const stateDir = join(folder, "aside");
-  const store = new AttachmentStore(stateDir);
-  await store.setSelf(self);
-  writeFileSync(join(stateDir, "netns"), "");
-  writeFileSync(join(stateDir, "resolv.conf"), "nameserver 127.0.0.75\n");
-  const outside = createSocket("udp4").bind(53, "127.0.0.75");
-  outside.on("message", (question, { port, address }) => {
-    outside.send(encode({ ...decode(question), type: "response", flags: 5, additionals: [] }), port, address); // Answers "refused".
-  });
-  const internal = items.map((item) => (item.kind === "network" ? { ...item, internal: true } : item));
-  const ask = async (): Promise<unknown> => {
-    const options = { stateDir, pluginDir: join(stateDir, "plugins"), resolvConf: join(stateDir, "resolv.conf") };
-    const dataplane = createDataplane({ ...options, log: () => {} });
-    await dataplane.start();
-    try {
-      await expect(dataplane.apply(new Map(internal.map((item) => [getItemKey(item), item])))).rejects.toThrow(
-        "ENOTDIR",
-      );
-      const resolver = new Resolver({ timeout: 10_000, tries: 1 });
-      resolver.setServers(["127.200.1.1:61053"]);
-      return await resolver.resolve4("x.example").catch(({ code }: { code: string }) => code);
-    } finally {
-      await dataplane.stop();
-    }
-  };
-  expect(await ask()).toBe("ENOTFOUND");
-  store.setEndpoint("e1", { network: "gateway", address: "127.0.0.1", isAside: true });
-  expect(await ask()).toBe("EREFUSED");
-  outside.close();
-});
+test.runIf(isRoot)(
+  "forwards external queries from an internal network if the container is also on an engine network",
+  async () => {
+    const stateDir = join(folder, "aside");
+    const store = new AttachmentStore(stateDir);
+    await store.setSelf(self);
+    writeFileSync(join(stateDir, "netns"), "");
+    writeFileSync(join(stateDir, "resolv.conf"), "nameserver 127.0.0.75\n");
+    const outside = createSocket("udp4").bind(53, "127.0.0.75");
+    outside.on("message", (question, { port, address }) => {
+      outside.send(encode({ ...decode(question), type: "response", flags: 5, additionals: [] }), port, address); // Responds with REFUSED.
+    });
+    const internal = items.map((item) => (item.kind === "network" ? { ...item, internal: true } : item));
+    const ask = async (): Promise<unknown> => {
+      const options = { stateDir, pluginDir: join(stateDir, "plugins"), resolvConf: join(stateDir, "resolv.conf") };
+      const dataplane = createDataplane({ ...options, log: () => {} });
+      await dataplane.start();
+      try {
+        await expect(dataplane.apply(new Map(internal.map((item) => [getItemKey(item), item])))).rejects.toThrow(
+          "ENOTDIR",
+        );
+        const resolver = new Resolver({ timeout: 10_000, tries: 1 });
+        resolver.setServers(["127.200.1.1:61053"]);
+        return await resolver.resolve4("x.example").catch(({ code }: { code: string }) => code);
+      } finally {
+        await dataplane.stop();
+      }
+    };
+    expect(await ask()).toBe("ENOTFOUND");
+    store.setEndpoint("e1", { network: "gateway", address: "127.0.0.1", isAside: true });
+    expect(await ask()).toBe("EREFUSED");
+    outside.close();
+  },
+);
 
-test("what cannot be applied is logged once, not at every change", async () => {
+test("logs an invalid item once instead of on every change", async () => {
   const logged: string[] = [];
   const stateDir = join(folder, "other");
   mkdirSync(stateDir);
-  writeFileSync(join(stateDir, "netns"), ""); // A file instead of the folder, as above.
+  writeFileSync(join(stateDir, "netns"), ""); // Creates a file in place of the directory, so that every reconcile fails.
   const log = (message: string): void => void logged.push(message);
   const dataplane = createDataplane({ stateDir, pluginDir: join(folder, "plugins"), log });
   const peer = { kind: "peer", nodeId: asId<"node">("n2"), slice: 2, dataPathAddress: "here" } as const;
@@ -119,11 +122,11 @@ test("what cannot be applied is logged once, not at every change", async () => {
     await expect(dataplane.apply(assignments)).rejects.toThrow("ENOTDIR");
   }
   await dataplane.stop();
-  const fault = 'peer n2 is left out of the data path: "here" is not an address that a machine can have';
+  const fault = 'peer n2 is left out of the data path: "here" is not a valid host address';
   expect(logged).toEqual([fault, fault]); // The fault was corrected in between, so it is logged again.
 });
 
-test("delays a DNS response until the rules of the starting container are written", async () => {
+test("delays a DNS response until the starting container's rules are written", async () => {
   const stateDir = join(folder, "starting");
   const store = new AttachmentStore(stateDir);
   await store.setSelf(self);
@@ -143,7 +146,7 @@ test("delays a DNS response until the rules of the starting container are writte
 test.each([
   [300, "10.201.44.7", 32],
   [3, "10.200.3.7", 32],
-  [3, "10.201.44.7", 24], // No node is in this block, so a network may have it.
+  [3, "10.201.44.7", 24], // No node uses this block, so it may belong to a network.
 ])("on node %d, gives %s the prefix length %d", async (slice, address, prefix) => {
   const stateDir = join(folder, `ipam-${slice}-${prefix}`);
   await new AttachmentStore(stateDir).setSelf({ ...self, slice, meshPool: "10.200.0.0/16" });

@@ -52,56 +52,57 @@ import { Underlay } from "./underlay.ts";
 import { VxlanSource } from "./vxlan-source.ts";
 
 export interface DataplaneOptions {
-  /** The folder for the engine's networks and endpoints, and for the mounts of network namespaces. */
+  /** The directory for network and endpoint records and for network namespace mounts. */
   readonly stateDir: string;
-  /** The folder for WireGuard's private key, which should be in memory; one in `stateDir` if absent. */
+  /** The directory for the WireGuard private key, which should be on a tmpfs. Defaults to a directory in `stateDir`. */
   readonly keyDir?: string;
-  /** Where the engine looks for plugins: "/run/docker/plugins". */
+  /** The engine's plugin directory, usually "/run/docker/plugins". */
   readonly pluginDir: string;
-  /** The socket of the engine that Skein's networks are removed from by teardown(). */
+  /** The Docker Engine socket, used to recover endpoints and to remove Skein's networks in teardown(). */
   readonly engineSocket?: string;
-  /** The file with the nameservers for names outside the cluster; "/etc/resolv.conf" if absent. */
+  /** The file that lists the nameservers for external names. Defaults to "/etc/resolv.conf". */
   readonly resolvConf?: string;
   readonly log: (message: string, error?: unknown) => void;
 }
 
-/** The data path of this node: VXLANs, packet rules, the resolver and the Docker network driver. */
+/** This node's data plane: VXLANs, nftables rules, the DNS resolver and the Docker network driver. */
 export interface Dataplane {
   readonly encryption: Pick<Encryption, "state" | "onState">;
   readonly underlay: Pick<Underlay, "ownMtu" | "onOwnMtu">;
   readonly meshReach: Pick<MeshReachMonitor, "reach" | "onChange">;
-  /** Starts to serve the engine as network and IPAM driver `skein`. Must be called before the engine starts any container. */
+  /** Starts the `skein` network and IPAM drivers. Must be called before the engine starts any container. */
   start(): Promise<void>;
   /**
-   * Changes the kernel and the resolver to match the assignments, and resolves when they do. The newest call wins. After a failure, a retry
-   * starts by itself.
+   * Reconciles the kernel and the resolver with the assignments, and resolves when they match. The latest call wins.
+   * Failures are retried automatically.
    */
   apply(assignments: Assignments): Promise<void>;
-  /** The networks that the engine must connect a task's container to. Throws SkeinError while one of them is not assigned. */
+  /** Returns the network configuration for a task's container. Throws SkeinError if a network is not assigned yet. */
   networkingOf(task: TaskItem, assignments: Assignments): ContainerNetworking;
-  /** Takes one step of `skein doctor`. */
+  /** Runs one step of `skein doctor`. */
   diagnose(step: DoctorStep): Promise<readonly ProbeResult[]>;
   /**
-   * Calls the listener with the reason when the data path is broken, has been for a while and cannot be put right, and with undefined when it
-   * works again. Only assignments that worked before count: new ones that cannot be applied are told by apply().
+   * Calls the listener with the reason when the data plane has been broken for a while and cannot be repaired, and with
+   * undefined when it recovers. This covers only assignments that were applied successfully before; apply() reports
+   * failures of new assignments.
    */
   onCutOff(listener: (reason: string | undefined) => void): void;
-  /** Ends this process's part. Traffic goes on. */
+  /** Stops managing the data plane. Kernel state stays in place, so traffic keeps flowing. */
   stop(): Promise<void>;
   /**
-   * For a node that leaves the swarm: removes all networks, rules and files of Skein's. The containers must have been removed before. The
-   * instance cannot be used afterwards.
+   * Removes all of Skein's networks, rules and files when the node leaves the swarm. The containers must be removed
+   * first. The instance cannot be used afterwards.
    */
   teardown(): Promise<void>;
 }
 
-/** The interval of questions for changes that other programs made, which is also the pause before a retry. */
+/** The interval for polling changes made by other processes, and the retry delay after a failure. */
 const watchMs = 1_000;
-/** The same after a time without changes, because waking up is most of what an idle node does. */
+/** A longer poll interval for idle nodes, because wakeups account for most of their CPU time. */
 const calm = { afterMs: 30_000, watchMs: 2_000 } as const;
-/** The interval of full checks while nobody seems to have changed anything. */
+/** The interval of full checks when no changes are detected. */
 const checkMs = 60_000;
-/** How long this node tries to put its data path right until it counts as cut off. */
+/** How long repairs may keep failing before the node reports that it is cut off. */
 const cutOffMs = 20_000;
 const parallelMax = 4;
 
@@ -136,18 +137,18 @@ class KernelDataplane implements Dataplane {
   #plugin: Server | undefined;
   #assignments: Assignments = new Map();
   #desired: Desired | undefined;
-  /** What was made of `desired` for containers, by their networks. */
+  /** Caches the virtual services derived from `desired`, keyed by a container's set of networks. */
   #services: { readonly desired: Desired; readonly byNetworks: Map<string, readonly VirtualService[]> } | undefined;
   readonly #firstZone = Promise.withResolvers<Zone>();
   #zone: Promise<Zone> = this.#firstZone.promise;
-  /** The invalid items of the last assignments, which are logged once. */
+  /** The invalid items in the last assignments, kept so that each is logged only once. */
   #faults: ReadonlySet<string> = new Set();
   #staleRemoved = false;
   #recovered = false;
   #failed = false;
-  /** When the kernel was last found to be as assigned; undefined while that is in doubt. */
+  /** When the last full check succeeded. Undefined if a full check is needed. */
   #checkedAt: number | undefined;
-  /** The assignments that were last applied without a failure. */
+  /** The last assignments that were applied successfully. */
   #succeeded: Assignments | undefined;
   #reconciledAt = 0;
   #brokenAt: number | undefined;
@@ -176,7 +177,7 @@ class KernelDataplane implements Dataplane {
       log: options.log,
       servicesFor: (sandbox) => this.#servicesFor(sandbox),
     });
-    // A failure is logged and repeated by #repair.
+    // The repair loop logs and retries failures.
     const onChange = (): void => void this.#reconciler.request().catch(() => {});
     this.#prober = new Prober({ log: options.log, onChange });
     const probe = this.#prober.responds.bind(this.#prober);
@@ -211,7 +212,7 @@ class KernelDataplane implements Dataplane {
       isOurs: (address) => this.#isMesh(address),
       zone: () => this.#zone,
       ready: (client) => this.#rulesReady(client),
-      // Only a container started by hand can have its default route on another network: see EndpointRecord.
+      // Only a standalone container can have its default route on another network. See EndpointRecord.
       hasWayOut: (client) =>
         [...this.#store.endpoints.values()].some(
           ({ address, mesh = address, isAside = false }) => isAside && mesh === client,
@@ -255,7 +256,7 @@ class KernelDataplane implements Dataplane {
 
   async stop(): Promise<void> {
     this.#ended.abort();
-    await this.#closePlugin(); // First, because the calls under way need the other parts.
+    await this.#closePlugin(); // Closed first, because in-flight plugin calls need the other components.
     await this.#repairing;
     await this.#reconciler.idle();
     await this.underlay.idle();
@@ -286,17 +287,20 @@ class KernelDataplane implements Dataplane {
     await this.encryption.remove();
     await disallowForwarding();
     await leaveFirewalldZone().catch((error: unknown) =>
-      this.#options.log("firewalld still lists the interfaces", error),
+      this.#options.log("failed to remove interfaces from the firewalld zone", error),
     );
     await this.#host.close();
     rmSync(stateDir, { recursive: true, force: true });
   }
 
-  /** After a restart, tasks already send queries: listen before the first assignments arrive. */
+  /**
+   * Starts the resolver before the first assignments arrive, because running tasks keep sending queries across a
+   * restart.
+   */
   async #resumeAnswering(): Promise<void> {
     const self = this.#store.self;
     if (self === undefined) return;
-    // After a reboot the address does not exist yet: apply() creates it and then listens.
+    // After a reboot the address does not exist yet. apply() then creates it and starts the resolver.
     await this.#resolver.listen(sliceGateway(self.meshPool, self.slice)).catch(() => {});
   }
 
@@ -308,7 +312,7 @@ class KernelDataplane implements Dataplane {
     if (assigned === undefined) return;
     const reachable = this.#prober.heard(withOtherRoutes(assigned, this.#store));
     const { self } = reachable;
-    // The names come first: after a restart, tasks already send queries, and answering them needs no change in the kernel.
+    // Updates DNS first, because tasks are already sending queries after a restart and DNS needs no kernel changes.
     this.#zone = Promise.resolve(zoneOf(reachable));
     this.#firstZone.resolve(this.#zone);
     this.#failed = true; // Set to false at the end, if nothing throws.
@@ -318,7 +322,7 @@ class KernelDataplane implements Dataplane {
     const isBehindNat = await this.#source.isBehindNat(self.dataPathAddress);
     const desired = { ...reachable, self: { ...self, isBehindNat } };
     this.#desired = desired;
-    await this.#removeUnusedOverlays(); // First, because another network may have got the same VXLAN identifier.
+    await this.#removeUnusedOverlays(); // Done first, because the VXLAN identifier may have been reassigned to another network.
     await this.#mesh.guard(desired);
     const mesh = async (): Promise<void> => {
       const listen = (): Promise<number> => this.#resolver.listen(sliceGateway(self.meshPool, self.slice));
@@ -356,7 +360,7 @@ class KernelDataplane implements Dataplane {
       await overlay.ensure(network, desired.self);
       await overlay.setRemotes(network.remotes);
     });
-    // Also those that containers are still on, although they are not assigned any more.
+    // Includes networks that are no longer assigned but still have containers attached.
     const used = new Map(
       [...this.#store.endpoints.values()].map(({ network }) => [network, this.#store.network(network)]),
     );
@@ -373,18 +377,18 @@ class KernelDataplane implements Dataplane {
   }
 
   /**
-   * Restores what other programs removed, such as a firewall that reloads its rules or an engine that starts later, and retries after a
-   * failure.
+   * Retries after a failure, and repairs changes made by other processes, such as a firewall reload or a late engine
+   * start.
    */
   async #repair(signal: AbortSignal): Promise<void> {
     const watch = new ChangeWatch(this.#host);
     while (!signal.aborted) {
       const isCalm = performance.now() - this.#reconciledAt >= calm.afterMs;
-      await (isCalm ? waitCoalesced(calm.watchMs, signal) : wait(watchMs, signal)).catch(() => {}); // Aborted: the loop ends.
+      await (isCalm ? waitCoalesced(calm.watchMs, signal) : wait(watchMs, signal)).catch(() => {}); // The wait rejects only when aborted, which ends the loop.
       if (signal.aborted) break;
       await (this.#failed ? this.#reconciler.request() : this.#reassert(watch)).catch((error: unknown) => {
         this.#failed = true;
-        this.#options.log("the data path is not as assigned; trying again", error);
+        this.#options.log("failed to reconcile the data plane; retrying", error);
         if (this.#assignments !== this.#succeeded) return;
         this.#brokenAt ??= performance.now();
         if (performance.now() - this.#brokenAt >= cutOffMs) this.#onCutOff(getErrorMessage(error));
@@ -423,10 +427,10 @@ class KernelDataplane implements Dataplane {
     const namespaces = this.#overlays.existing.map((id) => this.#overlays.get(id).path).filter(isNamespace);
     const changed = [...new Set(repairHostSysctls(namespaces))];
     if (changed.length > 0)
-      this.#options.log(`restored sysctls that another program changed: ${changed.slice(0, 10).join(", ")}`);
+      this.#options.log(`restored sysctls that another process changed: ${changed.slice(0, 10).join(", ")}`);
   }
 
-  /** Once for each process, because records can only be lost while no process is running. */
+  /** Runs once per process, because records can be lost only while skeind is not running. */
   async #recoverEndpoints(): Promise<void> {
     const { engineSocket } = this.#options;
     if (this.#recovered || engineSocket === undefined) return;
@@ -448,13 +452,16 @@ class KernelDataplane implements Dataplane {
     return services;
   }
 
-  /** The VXLAN identifiers of the networks that containers are on. */
+  /** Returns the VXLAN identifiers of the networks that have containers attached. */
   #attached(): readonly number[] {
     const networks = [...this.#store.endpoints.values()].map(({ network }) => this.#store.network(network));
     return networks.flatMap((network) => (network?.kind === "overlay" ? [network.vni] : []));
   }
 
-  /** `client` is a mesh address. A container resolves a name before it connects, so this is also the time to add its subnet routes. */
+  /**
+   * `client` is a mesh address. A container resolves a name before it connects, so its subnet routes are added here
+   * too.
+   */
   async #rulesReady(client: string): Promise<void> {
     const sandbox = this.#store.sandboxAt(client);
     if (sandbox === undefined) return;

@@ -3,41 +3,41 @@ import { setImmediate as turn } from "node:timers/promises";
 import { limits } from "../../base/limit.ts";
 import { FrameReader, framed } from "../dns-frames.ts";
 
-/** How long a TCP client may neither send nor receive. */
+/** The idle timeout for TCP clients. */
 const idleMs = 10_000;
 
 type Answering = (message: Uint8Array) => Promise<Uint8Array | undefined>;
 
 /**
- * Answers a client's DNS queries over TCP, one after the other: the next one is read after the client has received the last answer. If
- * `answer` returns undefined, the client does not speak DNS, and the connection is closed. Never rejects.
+ * Serves a client's DNS queries over TCP sequentially: the next query is read only after the previous response is
+ * written. If the handler returns undefined, the message is not DNS and the connection is closed. Never rejects.
  */
 export async function serveStream(stream: Stream, answer: Answering): Promise<void> {
   stream.setTimeout(idleMs, () => stream.destroy());
-  stream.on("error", () => {}); // The client went away.
+  stream.on("error", () => {}); // The client disconnected.
   try {
     await converse(stream, answer);
-    // The client may still be reading. Its further queries are read and dropped, because closing a socket with unread data would discard
-    // answers that are on their way.
+    // The client may still be reading. Further queries are drained, because closing a socket with unread data would
+    // discard responses in flight.
     stream.end();
     stream.resume();
   } catch {
-    stream.destroy(); // The client does not speak DNS, or went away.
+    stream.destroy(); // The client disconnected or sent something other than DNS.
   }
 }
 
-/** Returns when the client has closed its side, or has received the most bytes that one connection may carry. */
+/** Returns when the client closes its side or the connection reaches its byte limit. */
 async function converse(stream: Stream, answer: Answering): Promise<void> {
   const frames = new FrameReader();
   let bytes = 0;
   for await (const chunk of stream.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
     for (const message of frames.take(chunk)) {
       const reply = await answer(message);
-      if (reply === undefined) throw new Error("not DNS");
+      if (reply === undefined) throw new Error("received a message that is not a DNS query");
       await written(stream, framed(reply));
       bytes += reply.length;
       if (bytes > limits.nameConnectionBytesMax) return;
-      await turn(); // One chunk can contain thousands of queries, and other clients wait, too.
+      await turn(); // Yields to other clients, because one chunk can contain thousands of queries.
     }
   }
 }

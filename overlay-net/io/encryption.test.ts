@@ -18,7 +18,7 @@ const forgo = vi.spyOn(options.host, "forgo").mockResolvedValue();
 const node = (slice: number) => ({ nodeId: asId<"node">(`n${slice}`), slice, dataPathAddress: `192.0.2.${slice}` });
 const peers = [{ kind: "peer", ...node(2), wireguard: createKeyPair(`${folder}/other`, 0) }] as const;
 
-/** The preshared keys that a new process gives the device. */
+/** Returns the preshared keys that a newly started process configures on the device. */
 async function startWith(secret: string): Promise<unknown> {
   const encryption = { covers: "mesh", port: 4790, generation: 0, secret } as const;
   const mesh = { meshPool: "10.200.0.0/16", dataPathPort: 4789 };
@@ -28,7 +28,7 @@ async function startWith(secret: string): Promise<unknown> {
   return ensure.mock.lastCall?.[0].peers.map(({ presharedKey }) => presharedKey);
 }
 
-test("the swarm's secret outlasts the process, and after a reboot no peer is set up without it", async () => {
+test("keeps the swarm's secret across restarts, and configures no peers without it after a reboot", async () => {
   const keys = await startWith("secret");
   expect(keys).toHaveLength(1);
   expect(await startWith("")).toEqual(keys);
@@ -36,7 +36,7 @@ test("the swarm's secret outlasts the process, and after a reboot no peer is set
   expect(await startWith("")).toEqual([]);
 });
 
-test("a device that never got into its namespace is removed, too", async () => {
+test("removes a device that was never moved into its namespace", async () => {
   await new Encryption(options).remove();
   expect(forgo).toHaveBeenCalledWith([{ do: "deleteLink", link: "skein-wg" }]);
 });

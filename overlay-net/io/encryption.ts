@@ -12,19 +12,22 @@ import { missingForWireguard } from "./wireguard-programs.ts";
 
 export interface EncryptionOptions extends DeviceOptions {
   readonly log: (message: string, error?: unknown) => void;
-  /** Whether containers are on an encrypted network, even on one that has been removed. */
+  /** Whether any container is attached to an encrypted network, including a removed network. */
   readonly isAttached: () => boolean;
 }
 
-/** After this many failures in a row managers are told, and move tasks away. */
+/** After this many consecutive failures, the node reports the problem and the managers move its tasks away. */
 const failuresMax = 3;
 const slowRetryMs = 10_000;
-/** How long this node waits in its turn for handshakes with those that have new keys: packets that wait for one would be lost. */
+/**
+ * How long this node delays its key rotation to complete handshakes with already rotated peers. Packets waiting for a
+ * handshake would otherwise be lost.
+ */
 const rotationPauseMs = { least: 1_000, most: 12_000 } as const;
 
 /**
- * This node's end of WireGuard: its key pair, and the device while anything is encrypted. A failure of the device is told to the managers
- * and not thrown, because plain networks go on without it.
+ * Manages this node's WireGuard key pair, and the device while anything is encrypted. Device failures are reported to
+ * the managers instead of thrown, because unencrypted networks keep working.
  */
 export class Encryption {
   readonly #options: EncryptionOptions;
@@ -32,10 +35,10 @@ export class Encryption {
   readonly #serial = new SerialQueue();
   #key: KeyPair | undefined;
   #desired: Desired | undefined;
-  /** What the device was last set up from. */
+  /** The inputs of the last device configuration. */
   #inputs: string | undefined;
   #failure: { readonly count: number; readonly message: string; readonly at: number } | undefined;
-  /** Since when it is this node's turn to replace its key. */
+  /** When this node became next in line to rotate its key. */
   #turnAt: number | undefined;
   #listener: (state: NodeEncryption) => void = () => {};
 
@@ -45,7 +48,7 @@ export class Encryption {
     this.#key = readKeyPair(options.keyDir);
   }
 
-  /** For the node's description. */
+  /** Returns the encryption status for the node's description. */
   state(): NodeEncryption {
     const [key, failure] = [this.#key, this.#failure];
     const problem = missingForWireguard() ?? (failure && failure.count >= failuresMax ? failure.message : "");
@@ -68,7 +71,7 @@ export class Encryption {
     await this.#serial.run(() => this.#apply(desired));
   }
 
-  /** To be asked regularly: whether apply() has something to do although the assignments are the same. */
+  /** Poll this regularly. Returns whether apply() has work to do even though the assignments are unchanged. */
   isDue(): boolean {
     if (this.#desired === undefined) return false;
     const failure = this.#failure;
@@ -77,7 +80,7 @@ export class Encryption {
     return this.#inputs === undefined || this.#turnAt !== undefined || this.#isLeftOver(this.#desired);
   }
 
-  /** Removes the device and the key when nothing is encrypted any more. The VXLANs must have left the namespace. */
+  /** Removes the device and the key once nothing is encrypted. The VXLANs must already be gone from the namespace. */
   async removeIfUnused(): Promise<void> {
     if (this.#desired !== undefined && this.#isLeftOver(this.#desired)) await this.remove();
   }
@@ -93,7 +96,7 @@ export class Encryption {
     this.#listener(this.state());
   }
 
-  /** Ends this process's part. Traffic goes on. */
+  /** Releases this process's resources. The device stays in place, so traffic keeps flowing. */
   close(): Promise<void> {
     return this.#serial.run(() => this.#device.close());
   }
@@ -131,7 +134,7 @@ export class Encryption {
     } catch (error) {
       this.#failed(error);
     }
-    // Others learn of a key only when the device has it: a handshake that comes too early is repeated after five seconds.
+    // Publishes the key only after the device has it, because a premature handshake is retried only after five seconds.
     this.#key = key;
     this.#listener(this.state());
   }
@@ -150,7 +153,7 @@ export class Encryption {
 
   #failed(error: unknown): void {
     const message = getErrorMessage(error);
-    if (message !== this.#failure?.message) this.#options.log("this node cannot encrypt; trying again", error);
+    if (message !== this.#failure?.message) this.#options.log("failed to set up WireGuard encryption; retrying", error);
     this.#failure = { count: (this.#failure?.count ?? 0) + 1, message, at: performance.now() };
   }
 }

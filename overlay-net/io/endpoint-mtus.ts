@@ -11,7 +11,7 @@ import type { Overlays } from "./overlays.ts";
 import { setSysctls, taskLinkSettings } from "./sysctl.ts";
 import type { Underlay } from "./underlay.ts";
 
-/** A container's pair of interfaces, and the MTU that it should have. */
+/** A container's veth pair and its desired MTU. */
 interface SizedEndpoint {
   readonly id: string;
   readonly mtu: number;
@@ -21,14 +21,14 @@ interface SizedEndpoint {
   readonly overlay: string | undefined;
 }
 
-/** Gives the interfaces of running containers the MTU that their networks have now. */
+/** Updates the interfaces of running containers when the MTU of their network changes. */
 export class EndpointMtus {
   readonly #store: AttachmentStore;
   readonly #overlays: Overlays;
   readonly #underlay: Underlay;
-  /** The MTU that each endpoint is known to have. */
+  /** The last known MTU of each endpoint. */
   readonly #known = new Map<string, number>();
-  /** The state in which all endpoints were last found to be right. */
+  /** The desired state for which all endpoint MTUs were last verified. */
   #checked: Desired | undefined;
 
   constructor(store: AttachmentStore, overlays: Overlays, underlay: Underlay) {
@@ -37,14 +37,14 @@ export class EndpointMtus {
     this.#underlay = underlay;
   }
 
-  /** The MTU of interfaces on that network. */
+  /** Returns the interface MTU for the network. */
   of(network: NetworkRecord, self: SelfItem, pathMtu = this.#underlay.mtuOf(self.dataPathAddress)): number {
     const inner = innerMtu(pathMtu, self);
     if (network.kind === "gateway") return meshMtu(self, inner);
     return network.mtu ?? mtuForIpv6(network, overlayMtu(inner, network.isEncrypted));
   }
 
-  /** The MTU that the caller is about to create an endpoint with. */
+  /** Returns and records the MTU for an endpoint that the caller is about to create. */
   forNew(id: string, network: NetworkRecord, self: SelfItem): number {
     const mtu = this.of(network, self);
     this.#known.set(id, mtu);
@@ -52,7 +52,9 @@ export class EndpointMtus {
     return mtu;
   }
 
-  /** Does nothing while the state is the same, and asks the kernel only about endpoints that are not known to be right. */
+  /**
+   * Does nothing if the desired state is unchanged. Queries the kernel only for endpoints whose MTU may be outdated.
+   */
   async check(desired: Desired): Promise<void> {
     if (this.#checked === desired) return;
     this.#checked = undefined;
@@ -86,7 +88,10 @@ export class EndpointMtus {
   }
 }
 
-/** False while the engine has not yet moved the interface into the container. The outer end comes last, because it stands for both. */
+/**
+ * Returns false if the engine has not moved the interface into the container yet. The outer end is changed last,
+ * because its MTU marks the pair as done.
+ */
 async function resize(
   { id, mtu, sandbox, overlay }: SizedEndpoint,
   outside: NetworkStack,
@@ -97,7 +102,7 @@ async function resize(
   const outer = links.find(({ name }) => name === link);
   if (outer === undefined || outer.mtu === mtu) return true;
   const isDone = await within(sandbox, async (stack, inside) => {
-    // Under its first name, the engine is about to rename it.
+    // Skips an interface that still has its initial name, because the engine is about to rename it.
     const inner = inside.find(
       ({ index, peer, name }) => index === outer.peer && peer === outer.index && name !== linkNames.container(id),
     );
@@ -106,12 +111,12 @@ async function resize(
   });
   if (isDone !== true) return false;
   await outside.forgo([{ do: "setMtu", link, mtu }]);
-  // An interface that comes from below 1280 gets IPv6 anew, with the default settings.
+  // Raising the MTU from below 1280 re-enables IPv6 on the interface with default settings.
   if (overlay === undefined) setSysctls(taskLinkSettings(link));
   return true;
 }
 
-/** Undefined if the namespace does not exist, yet or any more. */
+/** Runs the job in the namespace. Returns undefined if the namespace does not exist. */
 async function within<Result>(
   namespace: string | undefined,
   job: (stack: NetworkStack, links: readonly Link[]) => Promise<Result>,

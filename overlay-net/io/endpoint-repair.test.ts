@@ -11,7 +11,10 @@ const address = "10.200.1.2";
 /** A container that exits while skeind is stopped leaves its record and its veth pair behind. */
 const [stale, current] = ["a".repeat(64), "b".repeat(64)];
 
-/** Returns the interfaces that a check routes the address to, when the kernel routes it to the endpoint `routed`. */
+/**
+ * Runs a repair while the kernel routes the address to the endpoint `routed`, and returns the interfaces of the
+ * replaced routes.
+ */
 async function repairedRoutes(
   routed: string,
   part: Partial<EndpointRecord> = {},
@@ -28,7 +31,7 @@ async function repairedRoutes(
     links: async () => ids.map((id, index) => ({ name: linkNames.gateway(id), index })),
     routes: async () => [{ to: `${address}/32`, link: ids.indexOf(routed) }],
     forgo: async (more: readonly KernelChange[]) => void changes.push(...more),
-  } as unknown as NetworkStack; // The repair of gateway endpoints uses nothing else.
+  } as unknown as NetworkStack; // Gateway endpoint repair uses no other methods.
   await new EndpointRepair(store, { get: () => expect.unreachable() }, host).check(true);
   return changes.flatMap((change) => (change.do === "replaceRoute" ? [change.link] : []));
 }
@@ -41,6 +44,6 @@ test("keeps the route to an overlay's task when a stale endpoint has its mesh ad
   expect(await repairedRoutes(current, { network: "app", address: "10.0.1.5", mesh: address })).toEqual([]);
 });
 
-test("restores a task's route when it leads to a stale endpoint", async () => {
+test("restores a task's route when it points to a stale endpoint", async () => {
   expect(await repairedRoutes(stale)).toEqual([linkNames.gateway(current)]);
 });

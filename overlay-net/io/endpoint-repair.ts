@@ -6,7 +6,7 @@ import { NetworkStack } from "./kernel/network-stack.ts";
 import { isNamespace } from "./namespace.ts";
 import type { Overlays } from "./overlays.ts";
 
-/** The namespaces of overlays send no notifications to the host, so they are polled. */
+/** Overlay namespaces send no netlink notifications to the host, so they are polled. */
 const overlayCheckMs = 5_000;
 
 type Endpoint = readonly [id: string, record: EndpointRecord];
@@ -28,7 +28,7 @@ export class EndpointRepair {
     this.#host = host;
   }
 
-  /** `hasHostChanged`: another program has changed links or routes of the host since the last call. */
+  /** `hasHostChanged` indicates that another process changed the host's links or routes since the last call. */
   async check(hasHostChanged: boolean, now = performance.now()): Promise<void> {
     if (hasHostChanged || !this.#isHostVerified) {
       this.#isHostVerified = false;

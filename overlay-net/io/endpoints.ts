@@ -23,9 +23,9 @@ export interface EndpointParts {
   readonly sandboxes: Sandboxes;
   readonly resolvers: SandboxResolvers;
   assignments(): Assignments;
-  /** Restricts VXLANs to packets from the cluster's nodes. */
+  /** Restricts the VXLANs to packets from cluster nodes. */
   guard(self: SelfItem): Promise<void>;
-  /** Applies the assignments again. Never rejects: a failure is repeated later. */
+  /** Reapplies the assignments. Never rejects; failures are retried later. */
   reconcile(): Promise<void>;
   removeUnusedOverlays(): Promise<void>;
 }
@@ -41,7 +41,7 @@ export class Endpoints implements EndpointHandler {
   async add(endpointId: string, endpoint: EndpointRecord, network: NetworkRecord): Promise<void> {
     const self = this.#joined();
     const mtu = this.#parts.mtus.forNew(endpointId, network, self);
-    await this.#removeLink(linkNames.container(endpointId)); // What an earlier attempt, which the engine gave up, has left.
+    await this.#removeLink(linkNames.container(endpointId)); // Removes leftovers from an earlier attempt that the engine abandoned.
     if (network.kind === "gateway") {
       await this.#parts.host.change(
         gatewayEndpointLinks({ endpointId, address: endpoint.address, mtu }, network.slice),
@@ -62,7 +62,7 @@ export class Endpoints implements EndpointHandler {
     sandboxes.expect(sandbox, isConnected || isReconnected);
     if (isConnected) {
       await resolvers.expect(sandbox, sandboxes.ready(sandbox));
-      await reconcile(); // For withOtherRoutes.
+      await reconcile(); // Needed so that withOtherRoutes sees the new endpoint.
     }
     if (network.kind === "overlay") await this.setMappings(network);
   }
@@ -94,7 +94,10 @@ export class Endpoints implements EndpointHandler {
     return sliceGateway(self.meshPool, self.slice);
   }
 
-  /** Leads outside for all recorded containers that have their way outside on this overlay. Of several calls at once, the last knows them all. */
+  /**
+   * Sets up egress for all recorded containers whose default route is on this overlay. With concurrent calls, the last
+   * call includes every container.
+   */
   async setMappings(network: OverlayRecord): Promise<void> {
     const self = this.#joined();
     const mappings = [...this.#parts.store.endpoints.values()].flatMap(
@@ -108,7 +111,7 @@ export class Endpoints implements EndpointHandler {
     await this.#parts.overlays.get(network.network).setMappings([...new Map(mappings).values()], uplink, self);
   }
 
-  /** Former versions recorded networks without their gateways, so these are read from the assignments. */
+  /** Older versions did not record a network's gateway, so this falls back to the assignments. */
   gatewayOf({ network, gateway }: OverlayRecord): string {
     const item = this.#parts.assignments().get(`network/${network}`);
     return gateway ?? (item?.kind === "network" ? gatewayWithPrefix(item) : "");
@@ -120,7 +123,7 @@ export class Endpoints implements EndpointHandler {
     return self;
   }
 
-  /** Removes an interface of the host, which also removes its peer. */
+  /** Removes a host interface, which also removes its veth peer. */
   async #removeLink(link: string): Promise<void> {
     if (hostLinks().includes(link)) await this.#parts.host.forgo([{ do: "deleteLink", link }]);
   }

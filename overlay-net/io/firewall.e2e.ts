@@ -3,7 +3,7 @@ import { Lab } from "../../deploy/lab/lab.ts";
 import { until } from "../../deploy/tools/until.ts";
 import { hosts, type Plan, World } from "./test/world.ts";
 
-/* The data path beside the host's own firewall: what an administrator forbids, flushes and reloads. */
+/* Tests the data plane together with the host's firewall as an administrator adds, flushes and reloads rules. */
 
 const [friend, stranger] = ["10.99.0.250", "10.99.0.251"];
 const address = { w1: "10.99.0.101", w2: "10.99.0.102", w3: "10.99.0.103" } as const;
@@ -42,7 +42,7 @@ afterAll(async () => {
   await lab.down();
 });
 
-/** The tasks that answered twenty requests; "none" stands for a request without an answer. */
+/** Returns the tasks that responded to twenty requests. "none" indicates a request without a response. */
 async function servers(from: string, url: string, source = "eth0"): Promise<readonly string[]> {
   const interfaces = from === "client" ? `--interface ${source}` : "";
   const once = `curl -s -m 2 ${interfaces} http://${url}/ || { echo none; break; }`;
@@ -78,7 +78,7 @@ const restriction = {
   },
 } as const;
 
-test.each(["DOCKER-USER", "an nftables chain"] as const)("what %s drops stays dropped, for one port", async (kind) => {
+test.each(["DOCKER-USER", "an nftables chain"] as const)("honors a drop rule in %s for a single port", async (kind) => {
   const { add, remove } = restriction[kind];
   expect(await everywhere()).toEqual(all);
   for (const host of hosts) {
@@ -91,7 +91,7 @@ test.each(["DOCKER-USER", "an nftables chain"] as const)("what %s drops stays dr
   expect(await servers("client", `${address.w3}:${web}`, stranger)).toEqual(["web1", "web2"]);
 });
 
-test("containers on the engine's own bridge are served while its rules are flushed", async () => {
+test("keeps default bridge containers working while Docker's rules are flushed", async () => {
   const ping = (): Promise<string> =>
     world.docker("w1", "run", "--rm", "busybox", "sh", "-c", `ping -c 1 -W 2 ${friend} || :`);
   await world.docker("w1", "run", "-d", "--name", "plain", "-p", "8082:80", "busybox", "httpd", "-f", "-p", "80");
@@ -113,7 +113,7 @@ test.each([
   "ip route flush dev mesh0",
   "for link in $(ls /sys/class/net | grep ^sku); do ip link delete $link; done",
   "echo 0 >/proc/sys/net/ipv4/ip_forward",
-])("published ports are back within seconds after: %s", async (line) => {
+])("restores published ports within seconds after: %s", async (line) => {
   for (const host of hosts) await world.onHost(host, line);
   await untilBack(line);
 });
@@ -148,7 +148,7 @@ describe.each(["iptables", "nftables"] as const)("with only the documented ports
     for (const host of hosts) await world.onHost(host, lenient);
   });
 
-  test("published ports answer, on loopback and in host mode, too", async () => {
+  test("serves published ports, including on loopback and in host mode", async () => {
     expect(await everywhere()).toEqual(all);
     for (const host of hosts) expect(await servers(host, `127.0.0.1:${web}`)).toEqual(["web1", "web2"]);
     expect(await servers("client", `${address.w2}:${near}`)).toEqual(["web2"]);
@@ -156,13 +156,13 @@ describe.each(["iptables", "nftables"] as const)("with only the documented ports
     expect(await world.inTask("web1", "ping -c 1 -W 2 10.0.1.11")).toContain("1 packets received");
   });
 
-  test("names work in tasks", async () => {
+  test("resolves DNS names in tasks", async () => {
     expect(await world.inTask("web1", "nslookup tasks.web 2>&1 || :")).toContain("10.0.1.11");
   });
 });
 
 test.each(["nft", "legacy"])(
-  "the engine sets the policy of FORWARD though Skein was first: iptables-%s",
+  "lets the engine set the FORWARD policy even if Skein started first: iptables-%s",
   async (kind) => {
     await world.onHost("w3", "kill $(pidof dockerd); while pidof dockerd; do sleep 0.1; done");
     await world.agent("w3").kill();

@@ -15,7 +15,7 @@ async function on(host: string, script: string): Promise<string> {
   return (await run(lab.inside(host, ["sh", "-ec", script]))).stdout.trim();
 }
 
-/** The host's /usr gets the files as a layer of its own, and the host a system bus of its own. */
+/** Overlays the files onto the host's /usr and gives the host a private system bus. */
 const install = (files: string) => `
   mkdir -p /run/usr/upper /run/usr/work /run/dbus
   [ ! -d ${files}/lib ] || cp -a ${files}/lib /run/usr/upper/
@@ -47,7 +47,7 @@ beforeAll(async () => {
 
 afterAll(() => lab.down());
 
-/** Prints who has answered twenty requests; "none" stands for a request without an answer. */
+/** Prints the servers that responded to twenty requests. "none" indicates a request without a response. */
 const requests = (url: string) =>
   `for i in $(seq 20); do busybox timeout 2 busybox wget -qO- http://${url} || { echo none; break; }; done | sort -u | xargs`;
 
@@ -65,7 +65,7 @@ async function expectAllFlows(): Promise<void> {
 
 const untilAllFlows = () => vi.waitFor(expectAllFlows, soon);
 
-test("traffic flows after firewalld has started, and the host's other ports are closed", async () => {
+test("keeps traffic flowing after firewalld starts, with the host's other ports closed", async () => {
   const metrics = "busybox nc -w 2 w1 9324 -e true";
   await on("client", metrics);
   await Promise.all(hosts.map(startFirewalld));
@@ -73,12 +73,12 @@ test("traffic flows after firewalld has started, and the host's other ports are 
   await expect(on("client", metrics)).rejects.toThrow();
 });
 
-test("it flows after a reload", async () => {
+test("keeps traffic flowing after a firewalld reload", async () => {
   await Promise.all(hosts.map((host) => on(host, "firewall-cmd --reload")));
   await untilAllFlows();
 });
 
-test("an interface stays in the zone that the administrator has chosen, even if that rejects requests", async () => {
+test("leaves an interface in the administrator's chosen zone, even if that zone rejects requests", async () => {
   await on(
     "w1",
     "firewall-cmd --zone=public --change-interface=mesh0; firewall-cmd --zone=trusted --remove-interface=sku+",
@@ -87,7 +87,7 @@ test("an interface stays in the zone that the administrator has chosen, even if 
   expect(await on("client", requests("m1:8080"))).toContain("none");
 });
 
-test("it flows where firewalld starts before the engine and skeind, as at a boot", async () => {
+test("keeps traffic flowing when firewalld starts before the engine and skeind, as at boot", async () => {
   await on("w1", stop("/run/docker.pid"));
   await lab.killAgent("w1");
   await on("w1", stop("/run/firewalld.pid"));
@@ -97,7 +97,7 @@ test("it flows where firewalld starts before the engine and skeind, as at a boot
   expect(await on("w1", "firewall-cmd --get-zone-of-interface=mesh0")).toMatch(/^(docker|trusted)$/);
 });
 
-test("a node that leaves takes its interfaces out of the zone", async () => {
+test("removes its interfaces from the zone when the node leaves", async () => {
   await on("w1", "docker swarm leave");
   await expect.poll(() => on("w1", "firewall-cmd --get-active-zones"), soon).not.toMatch(/mesh0|sk/);
 });

@@ -3,16 +3,19 @@ import { linkNames } from "../link-name.ts";
 import { CommandError, run } from "./command.ts";
 
 /*
- * firewalld has a table of its own, which rejects all forwarded packets except those that this host has translated and those from a zone that
- * accepts them. Requests that another node has translated are among the rejected ones, and so is all that tasks send outside.
+ * firewalld's table rejects all forwarded packets, except packets that this host DNATed and packets from a zone that
+ * accepts them. That would reject requests DNATed by another node, and all outbound task traffic.
  */
 
-/** Skein's interfaces on the host. To firewalld, "+" stands for any end of a name. */
+/** Skein's interfaces on the host. In firewalld, a trailing "+" is a wildcard. */
 const interfaces: readonly string[] = [linkNames.mesh, linkNames.gateway("+"), "sku+"];
-/** Zones that accept everything: the one that the engine makes for its bridges, and one that is always there. */
+/** Zones that accept all traffic: the zone that the engine creates for its bridges, and a built-in fallback. */
 const [dockerZone, trustedZone] = ["docker", "trusted"];
 
-/** Binds Skein's interfaces to a zone that forwards their packets, for as long as firewalld runs. Those in a zone already stay there. */
+/**
+ * Adds Skein's interfaces to a zone that forwards their packets, in firewalld's runtime configuration. Interfaces that
+ * are already in a zone stay there.
+ */
 export async function joinFirewalldZone(): Promise<void> {
   const zones = await activeZones();
   if (zones === undefined) return;
@@ -39,7 +42,10 @@ async function change(zone: string, verb: "add" | "remove", names: readonly stri
     await run(["firewall-cmd", `--zone=${zone}`, ...names.map((name) => `--${verb}-interface=${name}`)]);
 }
 
-/** The interfaces of each zone; undefined unless firewalld runs. Starts no program on a machine where it has not run since the boot. */
+/**
+ * Returns the interfaces in each zone, or undefined if firewalld is not running. Spawns no process if firewalld has not
+ * run since boot.
+ */
 async function activeZones(): Promise<ReadonlyMap<string, readonly string[]> | undefined> {
   if (!existsSync("/run/firewalld")) return undefined;
   try {

@@ -3,12 +3,12 @@ import type { IpFamily } from "../../base/ip/address.ts";
 import { forwardingChange, forwardingRemoval } from "../forward-rules.ts";
 import { CommandError, run } from "./command.ts";
 
-/** How often a change is looked at again, in case another program changed the same chain meanwhile. */
+/** The number of attempts, in case another process changes the same chain concurrently. */
 const attemptsMax = 3;
 
 /**
- * Makes iptables' FORWARD chain accept Skein's packets, except for those that the administrator drops in DOCKER-USER. To be called again
- * whenever packet rules have changed. Starts the `iptables` or `ip6tables` that Docker uses.
+ * Makes the iptables FORWARD chain accept Skein's packets, unless the administrator drops them in DOCKER-USER. Call
+ * this again whenever firewall rules change. Runs the same `iptables` or `ip6tables` that Docker uses.
  */
 export async function allowForwarding(family: IpFamily = 4): Promise<void> {
   await changeEach(family, (lines) => forwardingChange(lines, family));
@@ -43,18 +43,21 @@ interface Table {
   readonly lines: readonly string[];
 }
 
-/** The rules of the filter table; undefined if this machine has no such program, or the program no such table. */
+/** Returns the rules of the filter table, or undefined if the command or the table does not exist. */
 async function rules(program: string): Promise<Table | undefined> {
   try {
     return { program, lines: (await run([program, "-w", "-S"])).split("\n") };
   } catch (error) {
-    const { code } = error as NodeJS.ErrnoException; // The type of the error that spawn fails with.
+    const { code } = error as NodeJS.ErrnoException; // spawn fails with this error type.
     if (error instanceof CommandError || code === "ENOENT") return undefined;
     throw error;
   }
 }
 
-/** Whether the older of iptables' two kinds of tables is in use. Both are passed then, and asking the older one would create its table. */
+/**
+ * Returns whether iptables-legacy is in use, in which case packets traverse both backends. Reads /proc, because running
+ * iptables-legacy would create its table.
+ */
 function isLegacyUsed(ip: "ip" | "ip6"): boolean {
   const path = `/proc/net/${ip}_tables_names`;
   return existsSync(path) && readFileSync(path, "utf8").split("\n").includes("filter");

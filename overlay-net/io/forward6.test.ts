@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { Ipv6Forwarding, kernelHasIpv6 } from "./forward6.ts";
 import { inside } from "./kernel/foreign.ts";
 
-/* A machine and its router, as two network namespaces of this test. */
+/* A host and its router, simulated with two network namespaces. */
 
 const [machine, router] = [`skein-test-${process.pid}-machine`, `skein-test-${process.pid}-router`];
 const marker = `${tmpdir()}/${machine}`;
@@ -17,7 +17,7 @@ const onMachine = <Result>(work: (forwarding: Ipv6Forwarding) => Result): Result
   inside(`/run/netns/${machine}`, () => work(new Ipv6Forwarding(marker)));
 const defaultRoute = (): string => sh(machine, "ip -6 route show default");
 
-/** Sends a router advertisement (RFC 4861, 4.2) with that lifetime, and returns the machine's default route. */
+/** Sends a router advertisement (RFC 4861, 4.2) with the given lifetime, and returns the host's default route. */
 function advertise(seconds: number): string {
   const program = `import socket as s, struct
 out = s.socket(s.AF_INET6, s.SOCK_RAW, s.IPPROTO_ICMPV6)
@@ -27,7 +27,7 @@ out.sendto(struct.pack("!B5xH8x", 134, ${seconds}), ("ff02::1", 0, 0, s.if_namet
   return defaultRoute();
 }
 
-describe.runIf(process.getuid?.() === 0 && kernelHasIpv6())("forwarding IPv6", { timeout: 60_000 }, () => {
+describe.runIf(process.getuid?.() === 0 && kernelHasIpv6())("IPv6 forwarding", { timeout: 60_000 }, () => {
   beforeEach(() => {
     for (const name of [machine, router]) execFileSync("ip", ["netns", "add", name]);
   });
@@ -36,7 +36,7 @@ describe.runIf(process.getuid?.() === 0 && kernelHasIpv6())("forwarding IPv6", {
     rmSync(marker, { force: true });
   });
 
-  test("keeps the default route from router advertisements, and the machine goes on hearing them", async () => {
+  test("keeps the advertised default route and continues to accept router advertisements", async () => {
     sh(machine, `ip link add eth0 up type veth peer eth0 netns ${router}`);
     sh(router, "ip link set eth0 addrgenmode none; ip link set eth0 up; ip addr add fe80::1/64 dev eth0 nodad");
     await expect.poll(() => advertise(600), { timeout: 20_000 }).toContain("via fe80::1");
@@ -49,7 +49,7 @@ describe.runIf(process.getuid?.() === 0 && kernelHasIpv6())("forwarding IPv6", {
     expect(sh(machine, `cat ${all}`)).toBe("0");
   });
 
-  test.each(["before", "after"])("is left to an administrator who turns it on %s Skein", (when) => {
+  test.each(["before", "after"])("stays enabled if an administrator enables it %s Skein", (when) => {
     if (when === "before") sh(machine, `echo 1 >${all}; echo 0 >${all.replace("all", "default")}`);
     onMachine((forwarding) => forwarding.enable());
     expect(onMachine((forwarding) => forwarding.isForSkeinAlone)).toBe(when === "after");

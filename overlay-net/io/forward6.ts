@@ -2,25 +2,31 @@ import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "no
 
 const folder = "/proc/sys/net/ipv6/conf";
 
-/** False for a kernel that was built or started without IPv6. The setting `disable_ipv6` does not matter: it is one of each interface. */
+/**
+ * Returns false if the kernel was built or booted without IPv6. The per-interface `disable_ipv6` setting is irrelevant
+ * here.
+ */
 export function kernelHasIpv6(): boolean {
   return existsSync(folder);
 }
 
 /**
- * The machine's switch for forwarding IPv6. Only `all/forwarding` decides whether packets are forwarded. Writing it also sets `forwarding` of
- * every interface, which makes the machine behave as a router there: it ignores router advertisements, and drops the routes that it has from
- * them. So these settings are put back.
+ * Controls IPv6 forwarding on the host. Only `all/forwarding` decides whether packets are forwarded, but writing it
+ * also sets `forwarding` on every interface. That makes the host ignore router advertisements and drop the routes
+ * learned from them, so the per-interface settings are restored afterwards.
  */
 export class Ipv6Forwarding {
   readonly #marker: string;
 
-  /** `marker` is a file that tells later processes that Skein has turned forwarding on. */
+  /** `marker` is a file that records, across restarts, that Skein enabled forwarding. */
   constructor(marker: string) {
     this.#marker = marker;
   }
 
-  /** Whether the machine would not forward without Skein. Whoever turns forwarding on after Skein also changes `default`. */
+  /**
+   * Whether forwarding would be off without Skein. Another process that enables it later is detected because it also
+   * changes `default`.
+   */
   get isForSkeinAlone(): boolean {
     return read("all/forwarding") === "0" || (existsSync(this.#marker) && read("default/forwarding") === "0");
   }
@@ -32,14 +38,14 @@ export class Ipv6Forwarding {
       (name) => name === "default" || (name !== "all" && read(`${name}/forwarding`) === "0"),
     );
     const advertised = hosts.filter((name) => read(`${name}/accept_ra`) === "1");
-    // With 2, an interface keeps its routes at the moment when forwarding begins.
+    // With accept_ra=2, an interface keeps its advertised routes when forwarding is enabled.
     for (const name of advertised) write(`${name}/accept_ra`, "2");
     write("all/forwarding", "1");
     for (const name of hosts) write(`${name}/forwarding`, "0");
     for (const name of advertised) write(`${name}/accept_ra`, "1");
   }
 
-  /** Turns forwarding off, unless somebody else wants it. */
+  /** Disables forwarding, unless another process has also enabled it. */
   release(): void {
     if (this.isForSkeinAlone && read("all/forwarding") !== "0") write("all/forwarding", "0");
     rmSync(this.#marker, { force: true });
@@ -54,12 +60,12 @@ function write(setting: string, value: string): void {
   unlessGone(() => writeFileSync(`${folder}/${setting}`, value));
 }
 
-/** Interfaces of containers come and go at any time. */
+/** Ignores ENOENT, because container interfaces can disappear at any time. */
 function unlessGone<Value>(access: () => Value): Value | undefined {
   try {
     return access();
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined; // The type of node:fs's errors.
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined; // node:fs throws this error type.
     throw error;
   }
 }

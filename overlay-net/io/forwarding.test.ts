@@ -6,7 +6,7 @@ function setUp() {
   return { allow, forwarding: new Forwarding({ enable: () => {}, allow }) };
 }
 
-test("iptables is started after packet rules have changed, and never while nothing changes", async () => {
+test("runs iptables only after firewall rules have changed", async () => {
   const { allow, forwarding } = setUp();
   await forwarding.ensure();
   await forwarding.check();
@@ -18,7 +18,7 @@ test("iptables is started after packet rules have changed, and never while nothi
   expect(allow).toHaveBeenCalledTimes(2);
 });
 
-test("after changes of Skein's own only the full check starts iptables, once", async () => {
+test("runs iptables once, in the full check, after Skein's own rule changes", async () => {
   const { allow, forwarding } = setUp();
   await forwarding.ensure();
   forwarding.note({ rules: false, anyRules: true });
@@ -29,7 +29,7 @@ test("after changes of Skein's own only the full check starts iptables, once", a
   expect(allow).toHaveBeenCalledTimes(2);
 });
 
-test("rules that could not be changed are tried again", async () => {
+test("retries rules that failed to apply", async () => {
   const { allow, forwarding } = setUp();
   allow.mockRejectedValueOnce(new Error("busy"));
   await expect(forwarding.ensure()).rejects.toThrow("busy");

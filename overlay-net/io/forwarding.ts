@@ -4,27 +4,32 @@ import { enableForwarding } from "./ip-forward.ts";
 import type { HostChanges } from "./kernel/change-watch.ts";
 
 export interface ForwardingPort {
-  /** Turns on what the kernel needs to forward. Cheap enough for every check. */
+  /** Enables forwarding in the kernel. Cheap enough to call on every check. */
   readonly enable: () => void;
-  /** Lets the packets through iptables' rules. Starts a program. */
+  /** Allows the packets in iptables. Spawns a process. */
   readonly allow: () => Promise<void>;
 }
 
-/** The real machine. A refusal of firewalld is only logged, because the administrator's own rules may let the packets pass. */
+/**
+ * The real host implementation. A firewalld error is only logged, because the administrator's own rules may already
+ * allow the traffic.
+ */
 export function hostForwarding(log: (message: string, error: unknown) => void): ForwardingPort {
   return {
     enable: enableForwarding,
     allow: async () => {
       await allowForwarding();
-      await joinFirewalldZone().catch((error: unknown) => log("firewalld may reject the packets of tasks", error));
+      await joinFirewalldZone().catch((error: unknown) =>
+        log("failed to add interfaces to a firewalld zone; firewalld may reject task traffic", error),
+      );
     },
   };
 }
 
-/** Keeps this machine forwarding packets of the cluster. Starts `iptables` only after packet rules have changed. */
+/** Keeps the host forwarding cluster traffic. Runs `iptables` only after firewall rules have changed. */
 export class Forwarding {
   readonly #port: ForwardingPort;
-  /** False until it is certain, and again when another program may have changed it. */
+  /** True once the rules are verified. Reset when another process may have changed them. */
   #isAllowed = false;
   #hasOwnChanges = false;
 
@@ -32,13 +37,13 @@ export class Forwarding {
     this.#port = port;
   }
 
-  /** To be called with all changes that are noticed. */
+  /** Call this with every detected change. */
   note({ rules, anyRules }: Pick<HostChanges, "rules" | "anyRules">): void {
     if (rules) this.#isAllowed = false;
     this.#hasOwnChanges ||= anyRules;
   }
 
-  /** Lets this machine forward, unless it does so already. */
+  /** Enables forwarding unless it is already known to be enabled. */
   async ensure(): Promise<void> {
     if (this.#isAllowed) return;
     this.#port.enable();
@@ -46,7 +51,10 @@ export class Forwarding {
     this.#isAllowed = true;
   }
 
-  /** Like `ensure`, but also in doubt: a change of another program could have been taken for one of Skein's. */
+  /**
+   * Like `ensure`, but also re-verifies after Skein's own rule changes, because they could have masked a change by
+   * another process.
+   */
   async check(): Promise<void> {
     this.#port.enable();
     if (this.#hasOwnChanges) this.#isAllowed = false;

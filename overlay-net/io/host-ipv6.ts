@@ -13,8 +13,8 @@ interface HostIpv6Options {
 }
 
 /**
- * All that the host does for IPv6: routing, and the relay. A failure is logged and tried again at the next check. It is not passed on, because
- * one service with IPv6 concerns every node, and must not stop the other tasks of a node that cannot serve it.
+ * Manages IPv6 routing and the relay on the host. Failures are logged and retried at the next check instead of thrown.
+ * A single IPv6 service affects every node, and must not block other tasks on a node that cannot serve it.
  */
 export class HostIpv6 {
   readonly #log: HostIpv6Options["log"];
@@ -34,7 +34,7 @@ export class HostIpv6 {
     return this.#serial.run(() => this.#apply());
   }
 
-  /** Puts right what other programs have changed. `rules` says that packet rules are among it. */
+  /** Repairs changes made by other processes. `rules` indicates that firewall rules changed. */
   check(rules: boolean): Promise<void> {
     return this.#serial.run(async () => {
       await this.#router?.doubt(rules);
@@ -42,7 +42,7 @@ export class HostIpv6 {
     });
   }
 
-  /** Ends this process's part, which is the relay. */
+  /** Stops the relay. Kernel state stays in place. */
   stop(): void {
     this.#relay?.close();
   }
@@ -58,7 +58,7 @@ export class HostIpv6 {
       result.status === "rejected" ? [getErrorMessage(result.reason)] : [],
     );
     for (const failure of failures)
-      if (!this.#failures.includes(failure)) this.#log(`IPv6 is not as assigned: ${failure}`);
+      if (!this.#failures.includes(failure)) this.#log(`failed to configure IPv6: ${failure}`);
     this.#failures = failures;
   }
 

@@ -9,20 +9,23 @@ export function hostLinks(): readonly string[] {
 
 const usualMtu = 1_500;
 
-/** The interface by which this node reaches the others. */
+/** The interface that this node uses to reach other nodes. */
 export class UnderlayLink {
   #address: string | undefined;
   #name = "";
   #mtu = usualMtu;
 
-  /** The interface as it was last read. */
+  /** The interface's last known name and MTU. */
   get last(): { readonly name: string; readonly mtu: number } {
     return { name: this.#name, mtu: this.#mtu };
   }
 
-  /** The MTU of the interface with this address. While there is none, or it has no carrier, the last one counts. */
+  /**
+   * Returns the MTU of the interface with this address. Falls back to the last known MTU if the interface is missing or
+   * has no carrier.
+   */
   mtuOf(address: string): number {
-    // Remembered, because the list of all interfaces takes milliseconds, and every change asks.
+    // Cached, because listing all interfaces takes milliseconds and this runs on every change.
     if (this.#address !== address) {
       const name = linkWith(address);
       if (name === undefined) return this.#name === "" ? mtuBehindNat() : this.#mtu;
@@ -31,12 +34,12 @@ export class UnderlayLink {
     try {
       this.#mtu = Number(readFileSync(`/sys/class/net/${this.#name}/mtu`, "utf8"));
     } catch {
-      this.forget(); // The interface has gone since.
+      this.forget(); // The interface was removed.
     }
     return this.#mtu;
   }
 
-  /** To be called when interfaces or addresses have changed. */
+  /** Call this when interfaces or addresses have changed. */
   forget(): void {
     this.#address = undefined;
   }
@@ -49,7 +52,7 @@ export function addressBehindNat(dataPathAddress: string): string | undefined {
   return rows.find(({ address }) => isIpv4(address) && isMachineAddress(address))?.address;
 }
 
-/** Cloud gateways carry no jumbo frames, even if the interface does. */
+/** Capped at 1500, because cloud NAT gateways do not carry jumbo frames even if the interface does. */
 function mtuBehindNat(): number {
   const name = defaultRouteLink();
   try {

@@ -4,8 +4,9 @@ import { overlayNamespaceSettings } from "./namespace.ts";
 import { meshSettings, repairSysctls, taskLinkSettings4 } from "./sysctl.ts";
 
 /**
- * Restores the sysctls of Skein's interfaces and overlay namespaces, and returns the names of those that had another value. udev applies
- * sysctl.d to each new interface a moment after its creation, `sysctl --system` to all interfaces, and br_netfilter may be loaded at any time.
+ * Restores the sysctls of Skein's interfaces and overlay namespaces, and returns the names of the changed settings.
+ * udev applies sysctl.d to each new interface shortly after its creation, `sysctl --system` applies it to all
+ * interfaces, and br_netfilter may be loaded at any time.
  */
 export function repairHostSysctls(overlayNamespaces: readonly string[]): readonly string[] {
   const links = hostLinks();

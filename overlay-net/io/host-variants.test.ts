@@ -7,7 +7,7 @@ import { clientAddress, NamespaceCluster, virtualIp } from "./test/namespace-clu
 const isRoot = process.getuid?.() === 0;
 const patiently = { timeout: 15_000 };
 
-/** Listens on port 53 of all addresses like dnsmasq, and responds with bytes that are no DNS response. */
+/** Listens on port 53 of all addresses like dnsmasq, and responds with bytes that are not valid DNS. */
 const dnsServer = `
   const socket = require("dgram").createSocket("udp4").on("message", (_, from) => socket.send("host", from.port, from.address));
   socket.bind(53, () => require("net").createServer((stream) => stream.end("host")).listen(53, "0.0.0.0", () => console.log("up")))`;
@@ -48,7 +48,7 @@ describe.runIf(isRoot).each([
     await expect.poll(() => cluster.request("task2", virtualIp, 80), patiently).toBe("10.0.1.12");
   });
 
-  test("resolves names when a DNS server had the host's port 53 first, also after a crash", async () => {
+  test("resolves names when a DNS server bound the host's port 53 first, including after a crash", async () => {
     for (const isRestarted of [false, true]) {
       if (isRestarted) await cluster.startNode(1);
       for (const task of ["task1", "gatewayTask"] as const)
@@ -57,7 +57,7 @@ describe.runIf(isRoot).each([
     expect(await cluster.request("client", "10.99.1.2", 53)).toBe("host");
   });
 
-  test("resolves names when another program has taken the resolver's usual port", async () => {
+  test("resolves names when another process has taken the resolver's default port", async () => {
     await cluster.killNode(1);
     await cluster.at.node1.serve([process.execPath, "-e", dnsServer.replaceAll("(53,", "(61053,")]);
     await cluster.startNode(1);
@@ -79,12 +79,12 @@ describe.runIf(isRoot).each([
     await cluster.at.node1.sh("nft delete table ip firewall");
   });
 
-  test("passes the doctor's probes, and leaves no table of the doctor", async () => {
+  test("passes the doctor probes and removes the doctor's tables afterwards", async () => {
     expect(await cluster.diagnose()).toEqual([]);
     expect(await cluster.at.node1.sh("nft list tables")).not.toContain("doctor");
   });
 
-  test("restores its sysctls after another program has hardened every interface", async () => {
+  test("restores its sysctls after another process has hardened every interface", async () => {
     const harden = `cd /proc/sys/net/ipv4; echo 0 | tee fwmark_reflect conf/*/route_localnet
       echo 1 | tee conf/*/arp_ignore conf/all/src_valid_mark conf/*/rp_filter`;
     await cluster.at.node1.sh(harden);
@@ -145,13 +145,13 @@ describe.runIf(isRoot)("when node 2 advertises an address behind 1:1 NAT", { tim
 
   test("carries overlay and mesh traffic", expectTraffic);
 
-  test("carries it when node 2's packets keep their private source address, as within a VPC", async () => {
+  test("carries traffic when node 2's packets keep their private source address, as within a VPC", async () => {
     await cluster.at.router.sh(`nft 'flush chain ip nat outbound
       table ip nat { chain direct { type filter hook prerouting priority -300; ip saddr 10.99.2.2 udp dport 4789 notrack; }; }'`);
     await expectTraffic();
   });
 
-  test("the doctor fails the mesh when only requests with a client's address are dropped", async () => {
+  test("fails the doctor's mesh check when only forwarded client requests are dropped", async () => {
     await cluster.at.node2.sh(`nft 'table ip strict {
       chain filter { type filter hook prerouting priority 0; iifname mesh0 fib saddr . iif oif missing drop; }
     }'`);

@@ -7,8 +7,9 @@ import type { PluginMethod } from "./plugin-server.ts";
 const addressSpace = "skein";
 
 /**
- * Docker's IPAM driver for Skein's networks. It grants every pool and address as requested, because the managers have chosen them. It keeps
- * no state, so networks may overlap with each other and with those of other drivers. `isMesh` recognises gateway addresses.
+ * The Docker IPAM driver for Skein's networks. It grants every requested pool and address, because the managers already
+ * allocated them. It is stateless, so subnets may overlap with each other and with other drivers' networks. `isMesh`
+ * identifies mesh addresses.
  */
 export function ipamDriver(isMesh: (address: string) => boolean): Readonly<Record<string, PluginMethod>> {
   return { ...methods, "/IpamDriver.RequestAddress": (request) => giveAddress(request, isMesh) };
@@ -22,7 +23,7 @@ const methods: Readonly<Record<string, PluginMethod>> = {
   }),
   "/IpamDriver.RequestPool": ({ Pool }) => {
     const pool = text(Pool);
-    if (pool === "") throw refusal("a network of driver skein needs the subnet that its swarm network has");
+    if (pool === "") throw refusal("a network with the skein driver requires the subnet of its swarm network");
     prefixOf(pool);
     return { PoolID: `${addressSpace}/${pool}`, Pool: pool, Data: {} };
   },
@@ -31,14 +32,16 @@ const methods: Readonly<Record<string, PluginMethod>> = {
 function giveAddress({ PoolID, Address, Options }: Parameters<PluginMethod>[0], isMesh: (address: string) => boolean) {
   const prefix = prefixOf(text(PoolID).slice(addressSpace.length + 1));
   const address = text(Address);
-  if (address === "") throw refusal("containers come to a swarm's network by docker run --network");
-  const options = Options as { readonly RequestAddressType?: string } | null; // The options as libnetwork sends them.
+  if (address === "")
+    throw refusal("no address was allocated; use docker run --network to attach a container to a swarm network");
+  const options = Options as { readonly RequestAddressType?: string } | null; // The options format that libnetwork sends.
   const forGateway = options?.RequestAddressType !== undefined;
-  // Gateway addresses get a /32, because they are routed: on that network the task can reach only its own node.
+  // Mesh addresses get a /32 because they are routed. On the gateway network, a task can reach only its own node
+  // directly.
   return { Address: `${address}/${familyOf(address) === 4 && isMesh(address) && !forGateway ? 32 : prefix}`, Data: {} };
 }
 
-/** Throws INVALID for a text that is no subnet. */
+/** Throws INVALID if the string is not a subnet. */
 function prefixOf(pool: string): number {
   return (familyOf(pool) === 4 ? parseInterface(pool) : parseInterface6(pool)).prefix;
 }

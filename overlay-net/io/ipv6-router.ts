@@ -14,15 +14,15 @@ import type { NetworkStack } from "./kernel/network-stack.ts";
 import { ipv6Settings, setSysctls } from "./sysctl.ts";
 import { forgetFlows } from "./udp-flows.ts";
 
-/** Routes IPv6 between the outside, the mesh and this node's tasks, for as long as something needs it. */
+/** Routes IPv6 between external networks, the mesh and local tasks while any task or port needs it. */
 export class Ipv6Router {
   readonly #host: NetworkStack;
   readonly #forwarding: Ipv6Forwarding;
-  /** A file that exists while the kernel may hold something, so that a later process knows to remove it. */
+  /** A file that exists while the kernel may hold IPv6 state, so that the state can be cleaned up after a restart. */
   readonly #marker: string;
   #isUsed: boolean;
   #bridges: readonly number[] = [];
-  /** What was last applied of each part; undefined makes the next call look at it again. */
+  /** The last applied value of each part. Undefined forces the next call to reapply that part. */
   #links: string | undefined;
   #rules: string | undefined;
   #udpPorts: string | undefined;
@@ -44,7 +44,7 @@ export class Ipv6Router {
     const rules = hostRules6(desired, this.#forwarding.isForSkeinAlone ? { bridges: this.#bridges } : undefined);
     if (rules !== this.#rules) await this.#host.nft(rules);
     this.#rules = rules;
-    this.#forwarding.enable(); // Only now, because the rules keep the machine from forwarding for everybody.
+    this.#forwarding.enable(); // Enabled only after the rules are in place, because they stop the host from forwarding arbitrary traffic.
     if (!this.#isAllowed) await allowForwarding(6);
     this.#isAllowed = true;
     const udp = directPorts(desired.ports).filter(({ protocol }) => protocol === "udp");
@@ -53,7 +53,7 @@ export class Ipv6Router {
     this.#udpPorts = JSON.stringify(udp);
   }
 
-  /** Makes the next apply() put right what other programs have changed. `rules` says that packet rules are among it. */
+  /** Makes the next apply() repair changes made by other processes. `rules` indicates that firewall rules changed. */
   async doubt(rules: boolean): Promise<void> {
     this.#links = undefined;
     if (rules) this.#isAllowed = false;
@@ -77,7 +77,7 @@ export class Ipv6Router {
 
   async #applyLinks(desired: Desired): Promise<void> {
     const host = this.#host;
-    // The index tells a mesh0 that was created anew.
+    // The interface index reveals whether mesh0 was recreated.
     const index = readFileSync(`/sys/class/net/${linkNames.mesh}/ifindex`, "utf8");
     const wanted = JSON.stringify([desired.self, desired.peers, index]);
     if (this.#links === wanted) return;
@@ -94,7 +94,10 @@ export class Ipv6Router {
 const linkLocal = "20";
 const tentative = 0x40;
 
-/** The machine's usable IPv6 addresses, except link-local ones. Unlike Node's list, this one has those of interfaces without a carrier. */
+/**
+ * Returns the host's usable IPv6 addresses, excluding link-local addresses. Unlike os.networkInterfaces(), this
+ * includes interfaces without a carrier.
+ */
 export function ownAddresses6(): readonly string[] {
   return readFileSync("/proc/net/if_inet6", "utf8")
     .split("\n")

@@ -7,7 +7,10 @@ import { hostRules } from "../host-rules.ts";
 import { hostRules6 } from "../host-rules6.ts";
 import { NetworkStack } from "./kernel/network-stack.ts";
 
-/* A node with its real packet rules that has lost the routes of its mesh. It is a network namespace whose cable leads nowhere. */
+/*
+ * Simulates a node that has its real nftables rules but has lost its mesh routes, using a namespace with an unconnected
+ * uplink.
+ */
 
 const name = `skein-mesh-only-${process.pid}`;
 const on = (line: string): string =>
@@ -45,7 +48,7 @@ async function leavesByCable(covers: "networks" | "mesh", to: string): Promise<b
   return !counted.includes("packets 0");
 }
 
-describe.runIf(process.getuid?.() === 0)("without the routes of the mesh", () => {
+describe.runIf(process.getuid?.() === 0)("when the mesh routes are missing", () => {
   beforeAll(() => {
     execFileSync("ip", ["netns", "add", name]);
     on(`
@@ -61,11 +64,11 @@ describe.runIf(process.getuid?.() === 0)("without the routes of the mesh", () =>
     ["a request over IPv4", "10.99.0.1/5300"],
     ["a request over IPv6", "fd99::1/5300"],
     ["what the relay sends to a task", `${task}/53`],
-  ])("%s leaves in clear only if the mesh is plain", async (_, to) => {
+  ])("%s leaves in plaintext only if the mesh is unencrypted", async (_, to) => {
     expect([await leavesByCable("networks", to), await leavesByCable("mesh", to)]).toEqual([true, false]);
   });
 
-  test("an address of the mesh's pool that no node has is reached as before", async () => {
+  test("still reaches a mesh pool address that is not assigned to any node", async () => {
     expect(await leavesByCable("mesh", "10.200.250.1/53")).toBe(true);
   });
 });

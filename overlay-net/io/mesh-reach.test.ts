@@ -22,7 +22,7 @@ function start(peers: readonly PeerItem[]) {
   return { world, runSeconds };
 }
 
-test("reports a lost data plane after five failed rounds, and its return at once", async () => {
+test("reports a data plane outage after five failed rounds, and recovery immediately", async () => {
   const { world, runSeconds } = start([manager, worker(3)]);
   world.responding.add(2);
   await runSeconds(20);

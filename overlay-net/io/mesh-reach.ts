@@ -9,13 +9,18 @@ export interface MeshReachOptions {
   readonly log: (message: string) => void;
 }
 
-/** The interval of probes while a manager responds. Otherwise every check probes. */
+/** The probe interval while a manager responds. Otherwise, every check sends probes. */
 const calmMs = 20_000;
-/** How many rounds in a row must fail before that is reported. New nodes are unknown to their peers for a moment. */
+/**
+ * The number of consecutive failed rounds before a failure is reported. Peers need a moment to learn about a new node.
+ */
 const roundsMax = 5;
 const workersPerRound = 16;
 
-/** Measures whether the data plane connects this node to the cluster, so that the leader places no task where its network does not reach. */
+/**
+ * Probes whether this node can reach the cluster over the data plane, so that the leader does not place tasks on an
+ * unreachable node.
+ */
 export class MeshReachMonitor {
   readonly #options: MeshReachOptions;
   #reach: MeshReachability = "probing";
@@ -39,7 +44,7 @@ export class MeshReachMonitor {
     this.#listener = listener;
   }
 
-  /** Starts a round of probes if one is due. The result resolves when the current round has ended. */
+  /** Starts a round of probes if one is due. Resolves when the current round finishes. */
   check(desired: Pick<Desired, "self" | "peers">): Promise<void> {
     const managers = desired.peers.filter(({ isManager }) => isManager);
     const ids = managers.map(({ nodeId }) => nodeId).join();
@@ -55,7 +60,7 @@ export class MeshReachMonitor {
   async #probe({ self, peers }: Pick<Desired, "self" | "peers">, managers: readonly PeerItem[]): Promise<void> {
     const anyResponds = async (nodes: readonly PeerItem[]): Promise<boolean> =>
       (await Promise.all(nodes.map((peer) => this.#options.probe(self, peer)))).includes(true);
-    // The only manager is the reference for all others. If no node responds to it, they may all be down.
+    // A sole manager always counts as reachable. If no node responds to it, the other nodes may all be down.
     if (managers.length === 0 || (await anyResponds(managers))) {
       [this.#failedRounds, this.#hasWorkerResponded, this.#dueAt] = [0, false, this.#options.now() + calmMs];
       return this.#report("managers");
@@ -78,7 +83,7 @@ export class MeshReachMonitor {
   #report(reach: MeshReachability): void {
     if (reach === this.#reach) return;
     if (reach !== "managers")
-      this.#options.log(`no ${reach === "none" ? "node" : "manager"} responds on the routing mesh: run skein doctor`);
+      this.#options.log(`no ${reach === "none" ? "node" : "manager"} responds on the routing mesh; run skein doctor`);
     this.#reach = reach;
     this.#listener(reach);
   }

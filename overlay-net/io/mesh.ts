@@ -30,21 +30,27 @@ export interface MeshOptions {
   readonly host: NetworkStack;
   /** Returns WireGuard's namespace. */
   readonly wireguard: () => Promise<NetworkStack>;
-  /** Returns the current value that is described at Tunnels. */
+  /** Returns the current value of `Tunnels.attached`. */
   readonly attached: () => Tunnels["attached"];
 }
 
-/** This node's part of the mesh: the VXLAN mesh0, the routes to the other nodes, and the rules for published ports. */
+/**
+ * Manages this node's part of the routing mesh: the mesh0 VXLAN, the routes to other nodes, and the rules for published
+ * ports.
+ */
 export class Mesh {
   readonly #options: MeshOptions;
-  /** Runs one nft script at a time. Each is made just before it runs, so that it keeps what the one before has added. */
+  /**
+   * Serializes nft scripts. Each script is built just before it runs, so that it includes the previous script's
+   * changes.
+   */
   readonly #scripts = new SerialQueue();
   #opening: string | undefined;
   #links: string | undefined;
   #applied: { readonly desired: Desired; readonly mtu: number } | undefined;
-  /** What the kernel has: the state that the rules were made from, and its `fixedHostRules`. */
+  /** The applied rules: the desired state that they were built from, and its `fixedHostRules`. */
   #rules: { readonly desired: Desired; readonly others: string } | undefined;
-  /** What `#rules` was made from. */
+  /** The serialized inputs of `#rules`. */
   #inputs: string | undefined;
   /** The published UDP ports for which stale conntrack entries were last removed. */
   #udpPorts: string | undefined;
@@ -84,8 +90,8 @@ export class Mesh {
   }
 
   /**
-   * False if another program removed rules or routes of Skein's, for example a firewall that begins with "flush ruleset", or a network
-   * manager that restarted.
+   * Returns false if another process removed Skein's rules or routes, such as a firewall that runs "flush ruleset" or a
+   * restarted network manager.
    */
   async isIntact(): Promise<boolean> {
     if (this.#rules !== undefined && !(await this.#options.host.hasTables(hostTables))) return false;
@@ -119,7 +125,7 @@ export class Mesh {
     enableForwarding();
     setSysctls({ ...meshSettings, ...ipv6Settings(linkNames.mesh, routesIpv6(desired)) });
     const found = await host.peers();
-    // IPv6 neighbours are Ipv6Router's.
+    // IPv6 neighbours are managed by Ipv6Router.
     const neighbours = found.neighbours.filter(({ address = "", mac }) => familyOf(address) === 4 && mac !== legacyMac);
     await host.change(peerChange(observedTable({ ...found, neighbours }, meshLinks), meshPeers(desired), meshLinks));
     this.#links = wanted;
@@ -143,12 +149,12 @@ export class Mesh {
       const { self, peers, ports, tasks, networks, resolverPort } = desired;
       const vnis = [...networks.values()].map(({ id, vni }) => [id, vni]);
       const inputs = JSON.stringify([self, peers, ports, tasks, vnis, attached, resolverPort]);
-      // Most changes are about the services of a network, which the host's rules say nothing of.
+      // Most changes affect only a network's services, which do not appear in the host's rules.
       if (this.#rules !== undefined && this.#inputs === inputs) return;
       const others = fixedHostRules(desired, attached);
       const before = this.#rules;
       const isChanged = before?.others === others && (await this.#changeRules(before.desired, desired));
-      // Meanwhile forget() may have been called.
+      // The cache may have been invalidated concurrently.
       if (!isChanged || this.#rules !== before) {
         this.#rules = undefined;
         await this.#options.host.nft(hostRules(desired, attached));
@@ -163,7 +169,10 @@ export class Mesh {
     this.#udpPorts = udpPorts;
   }
 
-  /** False if the tables must be replaced instead, as when another program has just removed them. */
+  /**
+   * Updates the rules incrementally. Returns false if the tables must be replaced instead, such as when another process
+   * has just removed them.
+   */
   async #changeRules(before: Desired, next: Desired): Promise<boolean> {
     const ports = portRulesChange(before.ports, next.ports);
     if (ports === undefined) return false;

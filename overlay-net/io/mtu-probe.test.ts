@@ -9,7 +9,7 @@ import { peerChange, tableOf } from "../peer-table.ts";
 import { NetworkStack } from "./kernel/network-stack.ts";
 import { probePathMtus } from "./mtu-probe.ts";
 
-/* Two nodes with their real mesh and packet rules, and a router between them, each a network namespace of this test. */
+/* Two nodes with their real mesh and nftables rules, connected by a router. Each runs in a network namespace. */
 
 const nameOf = (host: number): string => `skein-mtu-${process.pid}-${host}`;
 const router = 0;
@@ -63,7 +63,7 @@ describe.runIf(process.getuid?.() === 0).each([
     for (const host of [router, 1, 2]) execFileSync("ip", ["netns", "del", nameOf(host)]);
   });
 
-  test("a narrow link behind a router is found, and jumbo frames again once it is wide", async () => {
+  test("detects a low MTU behind a router, and jumbo frames after the MTU is raised", async () => {
     await expect.poll(() => measured(), { timeout: 20_000 }).toBe(9_000); // New links take a moment to come up.
     on(router, "ip link set to2 mtu 1420");
     expect(await measured()).toBe(1_420);
@@ -71,12 +71,12 @@ describe.runIf(process.getuid?.() === 0).each([
     expect(await measured()).toBe(9_000);
   });
 
-  test("so is one that drops packets without an ICMP error", async () => {
+  test("detects a low-MTU link that drops packets without an ICMP error", async () => {
     on(router, "nft 'table inet t { chain c { type filter hook forward priority 0; meta length > 1371 drop; }; }'");
     expect(await measured()).toBe(1_371);
   });
 
-  test("the same packets from an address that is no node's are not let in", async () => {
+  test("drops probe packets from an address that is not a node", async () => {
     on(1, `ip address add ${at(1, 3)}/${prefix} dev eth0 nodad`);
     expect(await measured(at(1, 3))).toBeUndefined();
   });

@@ -16,20 +16,20 @@ export interface ProbeRequest {
   readonly peers: readonly PeerItem[];
   /** The MTU of this node's interface. */
   readonly most: number;
-  /** Earlier results by slice. One that still holds takes a single burst. */
+  /** Previous results by node index. Confirming an unchanged result takes a single burst. */
   readonly before?: ReadonlyMap<number, number>;
-  /** The node's network namespace; this process's own if absent. */
+  /** The node's network namespace. Defaults to this process's namespace. */
   readonly namespace?: string;
-  /** WireGuard's namespace. Without it, the nodes of an encrypted swarm do not answer. */
+  /** The WireGuard namespace. Required to get responses in an encrypted swarm. */
   readonly tunnel?: string | undefined;
 }
 
-/** What an encrypted packet has more than a plain one: an IPv4 header, UDP's and WireGuard's. Its padding makes results up to 15 too small. */
+/** WireGuard overhead: the IPv4, UDP and WireGuard headers. Padding can make results up to 15 bytes too low. */
 const wireguardBytes = 60;
-/** The pauses in which a burst is waited for; about half a second in all. */
+/** The delays between polls for a burst's responses, about half a second in total. */
 const pausesMs = [10, 20, 40, 80, 160, 200] as const;
 
-/** The path MTU to each peer that answers, by its slice. Rejects while this node has no mesh. */
+/** Measures the path MTU to each responding peer, keyed by node index. Rejects if this node has no mesh yet. */
 export async function probePathMtus(request: ProbeRequest, signal: AbortSignal): Promise<ReadonlyMap<number, number>> {
   const answers = new Answers(request);
   const found = new Map<number, number>();
@@ -37,7 +37,7 @@ export async function probePathMtus(request: ProbeRequest, signal: AbortSignal):
     const mtu = await search(peer, request, answers, signal);
     if (mtu !== undefined) found.set(peer.slice, mtu);
   });
-  await Promise.allSettled(searches); // None may read from a closed socket.
+  await Promise.allSettled(searches); // All searches must finish before the socket is closed.
   await answers.close();
   await Promise.all(searches);
   return found;
@@ -52,7 +52,7 @@ async function search(
   const { self, most, before, namespace, tunnel } = request;
   const isEncrypted = tunnel !== undefined && isMeshEncrypted(self);
   const { slice } = peer;
-  // One for each peer, because packets to a dead one stay in the socket's buffer.
+  // Uses one socket per peer, because packets to a dead peer stay in the socket's send buffer.
   const socket = inside(isEncrypted ? tunnel : namespace, () => unfragmentedSocket(vxlanSource(self, isEncrypted)));
   try {
     const bursts = searchMtu(most, before?.get(slice));
@@ -71,7 +71,7 @@ async function search(
   }
 }
 
-/** The resets that come back over the mesh. */
+/** Collects the TCP resets that return over the mesh. */
 class Answers {
   readonly nonce = randomInt(2 ** 31);
   readonly #socket: number;
@@ -83,7 +83,10 @@ class Answers {
     this.#socket = inside(namespace, () => captureSocket(linkNames.mesh, unusedAddress(self.meshPool, self.slice)));
   }
 
-  /** The sizes that a peer has answered since the last call, as soon as `last` is among them or the time is up. */
+  /**
+   * Returns the probe sizes that a peer has acknowledged since the last call. Waits until `last` is acknowledged or the
+   * timeout expires.
+   */
   async take(slice: number, last: number, signal: AbortSignal): Promise<readonly number[]> {
     const sizes = this.#sizes.get(slice) ?? [];
     for (const pause of pausesMs) {

@@ -13,7 +13,7 @@ export function isNamespace(path: string): boolean {
   }
 }
 
-/** Settings of a new overlay namespace: bridged packets do not pass the firewall, and the bridge itself sends no IPv6 packets. */
+/** Sysctls for a new overlay namespace: bridged packets bypass the firewall, and the bridge sends no IPv6 packets. */
 export const overlayNamespaceSettings = {
   "net/bridge/bridge-nf-call-arptables": "0",
   "net/bridge/bridge-nf-call-iptables": "0",
@@ -21,7 +21,7 @@ export const overlayNamespaceSettings = {
   "net/ipv6/conf/default/disable_ipv6": "1",
 };
 
-/** Creates a network namespace and mounts it at `folder/name`, unless it exists; returns the path. */
+/** Creates and mounts a named network namespace in the directory unless it exists. Returns its path. */
 export async function ensureNamespace(folder: string, name: string): Promise<string> {
   const path = `${folder}/${name}`;
   if (isNamespace(path)) return path;
@@ -37,7 +37,7 @@ export async function removeNamespace(path: string): Promise<void> {
   rmSync(path, { force: true });
 }
 
-/** The names in a folder of namespaces, including files that a power loss left without a mount. */
+/** Lists the namespaces in a directory, including files that a power loss left unmounted. */
 export function namespacesIn(folder: string): readonly string[] {
   return existsSync(folder) ? readdirSync(folder) : [];
 }

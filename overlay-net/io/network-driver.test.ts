@@ -38,7 +38,7 @@ const assignments: Assignments = new Map(items.map((item) => [getItemKey(item), 
 
 const store = new AttachmentStore(folder);
 const nothing = async (): Promise<void> => {};
-/** The containers that were recorded each time when one could be led to. */
+/** The recorded containers at each call of `added`. */
 const recorded: string[][] = [];
 const methods = networkDriver(store, {
   add: nothing,
@@ -52,7 +52,7 @@ const methods = networkDriver(store, {
 const createEndpoint = async (NetworkID: string, Address: string): Promise<unknown> =>
   await methods["/NetworkDriver.CreateEndpoint"]?.({ NetworkID, EndpointID: Address, Interface: { Address } });
 
-test("a network whose record is lost is known again by the first container that comes to it", async () => {
+test("recovers a lost network record when the first container joins the network", async () => {
   await createEndpoint("engine-app", "10.0.1.10/24");
   await createEndpoint("engine-gateway", "10.200.3.10/32");
   expect(store.endpointWithNetwork("10.0.1.10/24")?.network).toEqual({
@@ -69,7 +69,7 @@ test("a network whose record is lost is known again by the first container that 
   });
 });
 
-test("a container that comes to a known network waits for no disk", async () => {
+test("does not sync to disk when a container joins a known network", async () => {
   await store.setNetwork("engine-known", { kind: "overlay", network: asId("n-app"), vni: 4_097 });
   const written = (): number => statSync(join(folder, "networks.json")).ino; // Each write creates a new file.
   const before = written();
@@ -77,7 +77,7 @@ test("a container that comes to a known network waits for no disk", async () => 
   expect(written()).toBe(before);
 });
 
-test("one that no network of this node explains is refused, with what to do about it", async () => {
+test("rejects a container on an unknown network and suggests a fix", async () => {
   await expect(createEndpoint("engine-other", "10.0.9.10/24")).rejects.toThrow("remove it from the engine");
 });
 
@@ -91,7 +91,7 @@ test.each([
       StaticRoutes: [{ Destination: "10.200.3.1/32", RouteType: 0, NextHop: "10.0.1.1" }],
     },
   ],
-])("a container joins an overlay: %s", async (_, wishes, routes) => {
+])("joins a container to an overlay: %s", async (_, wishes, routes) => {
   const Options = { "skein.mesh-address": "10.200.3.20", "skein.interface": "eth", ...wishes };
   const call = { NetworkID: "engine-app", EndpointID: "joining", SandboxKey: "/run/docker/netns/x" };
   await methods["/NetworkDriver.CreateEndpoint"]?.({ ...call, Interface: { Address: "10.0.1.20/24" }, Options });
@@ -102,7 +102,7 @@ test.each([
   expect(store.endpoint("joining")).toMatchObject({ mesh: "10.200.3.20", sandbox: call.SandboxKey });
 });
 
-test("its further networks lead nowhere else, and their interfaces come after eth0", async () => {
+test("adds no default route for additional networks and orders their interfaces after eth0", async () => {
   const call = { NetworkID: "engine-app", EndpointID: "further", SandboxKey: "/run/docker/netns/x" };
   const Options = { "skein.interface": "eth1" };
   await methods["/NetworkDriver.CreateEndpoint"]?.({ ...call, Interface: { Address: "10.0.1.21/24" }, Options });
@@ -112,7 +112,7 @@ test("its further networks lead nowhere else, and their interfaces come after et
   });
 });
 
-test("a container on the engine's bridge that publishes a port later goes outside through the mesh from then on", async () => {
+test("routes egress through the mesh after a default bridge container publishes a port", async () => {
   const call = { NetworkID: "engine-gateway", EndpointID: "later", SandboxKey: "/run/docker/netns/x" };
   const Options = { "skein.default-route": "override" };
   await methods["/NetworkDriver.CreateEndpoint"]?.({ ...call, Interface: { Address: "10.200.3.21/32" }, Options });
@@ -123,7 +123,7 @@ test("a container on the engine's bridge that publishes a port later goes outsid
   });
 });
 
-test("a network that a former version recorded leads outside as well", async () => {
+test("provides a default route on a network recorded by an older version", async () => {
   await store.setNetwork("engine-former", { kind: "overlay", network: asId("n-former"), vni: 4_098 });
   const call = { NetworkID: "engine-former", EndpointID: "newcomer", SandboxKey: "/run/docker/netns/x" };
   const Options = { "skein.mesh-address": "10.200.3.22", "skein.interface": "eth" };
@@ -131,7 +131,7 @@ test("a network that a former version recorded leads outside as well", async () 
   expect(await methods["/NetworkDriver.Join"]?.(call)).toMatchObject({ Gateway: "10.0.9.1" });
 });
 
-test("of containers that join at once, the last finds all recorded, so that none is left without its way outside", async () => {
+test("sets up egress for every container when several join concurrently", async () => {
   const sandboxes = ["/run/docker/netns/a", "/run/docker/netns/b", "/run/docker/netns/c"];
   const join = async (SandboxKey: string, at: number): Promise<void> => {
     const call = { NetworkID: "engine-app", EndpointID: `at-once-${at}`, SandboxKey };
@@ -142,7 +142,7 @@ test("of containers that join at once, the last finds all recorded, so that none
   expect(recorded.at(-1)).toEqual(expect.arrayContaining(sandboxes));
 });
 
-test("no option of a user's turns an overlay into a gateway network, which the host routes in clear", () => {
+test("prevents user options from turning an overlay into an unencrypted gateway network", () => {
   const options = { "skein.slice": "1", encrypted: "", "skein.network": "app", "skein.vni": "4097" };
   const record = networkRecord({ options, subnet: "10.0.1.0/24", gateway: "10.0.1.1" });
   expect(record).toMatchObject({ kind: "overlay", isEncrypted: true });

@@ -12,21 +12,21 @@ import { isMtu, word } from "../script.ts";
 import type { AttachmentStore, EndpointRecord, NetworkRecord, OverlayRecord } from "./attachment-store.ts";
 import type { PluginMethod } from "./plugin-server.ts";
 
-/** The kernel's side of the driver: what to do when the engine connects and disconnects containers. */
+/** Performs the kernel changes when the engine connects and disconnects containers. */
 export interface EndpointHandler {
   /** Creates the endpoint's interfaces. */
   add(endpointId: string, endpoint: EndpointRecord, network: NetworkRecord): Promise<void>;
-  /** The endpoint was recorded, and can be led to. The namespace of its container may not exist yet. */
+  /** Called after the endpoint is recorded and can receive traffic. The container's namespace may not exist yet. */
   added(sandbox: string, network: NetworkRecord): Promise<void>;
   /** Removes the endpoint's interfaces. `network` is undefined if the record is lost. */
   remove(endpointId: string, network: NetworkRecord | undefined): Promise<void>;
-  /** The engine has removed a network. */
+  /** Called after the engine removes a network. */
   networkRemoved(network: NetworkRecord): Promise<void>;
-  /** The options of the engine network that contains the address, as last assigned. */
+  /** Returns the last assigned definition of the engine network that contains the address. */
   networkAt(address: string): Announced | undefined;
   /** An overlay's gateway with its prefix length; "" if it is unknown. */
   gatewayOf(network: OverlayRecord): string;
-  /** The address at which containers ask for names. */
+  /** Returns the address of the DNS server for containers. */
   resolver(): string;
 }
 
@@ -40,7 +40,10 @@ interface Call {
   readonly Interface?: { readonly Address?: string; readonly AddressIPv6?: string; readonly MacAddress?: string };
 }
 
-/** Docker's network driver `skein`: stores what the engine's calls say, and passes the kernel work to `endpoints`. */
+/**
+ * The `skein` Docker network driver. It records the engine's calls and delegates kernel changes to the endpoint
+ * handler.
+ */
 export function networkDriver(
   store: AttachmentStore,
   attaching: EndpointHandler,
@@ -56,7 +59,7 @@ export function networkDriver(
     CreateEndpoint: (call) => createEndpoint(store, attaching, call),
     EndpointOperInfo: () => ({ Value: {} }),
     Join: (call) => join(store, attaching, call),
-    // The packet rules disappear with the container's namespace, or are updated at the next change.
+    // The nftables rules disappear with the container's namespace, or are updated at the next change.
     Leave: ({ EndpointID }) => store.leaveSandbox(EndpointID),
     DeleteEndpoint: async ({ EndpointID }) => {
       const known = store.endpointWithNetwork(EndpointID);
@@ -64,7 +67,7 @@ export function networkDriver(
       await attaching.remove(EndpointID, known?.network);
     },
   };
-  // The cast: requests have the shape of Docker's plugin protocol, and only the engine can reach the socket.
+  // The cast is safe because requests follow Docker's plugin protocol and only the engine can reach the socket.
   const entries = Object.entries(methods).map(([name, method]): [string, PluginMethod] => [
     `/NetworkDriver.${name}`,
     (request) => method(request as unknown as Call),
@@ -82,25 +85,25 @@ function announced({ Options, IPv4Data, IPv6Data }: Call): NetworkRecord {
   return networkRecord({ options, ...byFamily(pools) });
 }
 
-/** What the engine knows of a network. */
+/** A network as the engine describes it. */
 type Announced = Pick<EngineNetwork, "options" | "subnet" | "gateway" | "morePools"> & { readonly ipv6?: Pool };
 
-/** Sorts the pools that the engine lists for a network. */
+/** Groups a network's pools by address family. */
 export function byFamily(pools: readonly Pool[]): Omit<Announced, "options"> {
   const [first = { subnet: "", gateway: "" }, ...morePools] = pools.filter(({ subnet }) => familyOf(subnet) === 4);
   const ipv6 = pools.find(({ subnet }) => familyOf(subnet) === 6);
   return { ...first, morePools, ...(ipv6 !== undefined && { ipv6 }) };
 }
 
-/** The record of a network, read from the options that it was created with. */
+/** Builds a network's record from its creation options. */
 export function networkRecord({ options, subnet, gateway, morePools = [], ipv6 }: Announced): NetworkRecord {
   const slice = options[networkOption.slice];
   const network = options[networkOption.network];
-  // An overlay also has the options of its user, whatever their names.
+  // An overlay also carries user options, which can have any name.
   if (slice !== undefined && network === undefined) return { kind: "gateway", slice: Number(slice), gateway };
   const vni = Number(options[networkOption.vni]);
   if (network === undefined || !(vni > 0)) {
-    const reason = "networks of driver skein belong to a swarm network: use docker network create --driver overlay";
+    const reason = "the skein driver cannot be used directly; use docker network create --driver overlay";
     throw new SkeinError("BAD_REQUEST", { reason });
   }
   word.id(network);
@@ -119,7 +122,7 @@ export function networkRecord({ options, subnet, gateway, morePools = [], ipv6 }
   };
 }
 
-/** The gateway's address as an interface has it; "" for a network without a gateway. */
+/** Returns the gateway address with its prefix length, or "" if the network has no gateway. */
 export function gatewayWithPrefix({ subnet, gateway }: Pick<Announced, "subnet" | "gateway">): string {
   return gateway === "" || subnet === "" ? "" : `${bareAddress(gateway)}/${subnet.split("/")[1]}`;
 }
@@ -130,8 +133,10 @@ async function createEndpoint(store: AttachmentStore, attaching: EndpointHandler
   const mac = macOf(address);
   const asked = Interface?.MacAddress ?? "";
   if (asked !== "" && asked !== mac) {
-    // The MAC must follow from the address, because other nodes compute it.
-    throw new SkeinError("BAD_REQUEST", { reason: `on a swarm network the MAC of ${address} is ${mac}` });
+    // The MAC address must be derived from the IP address, because other nodes compute it.
+    throw new SkeinError("BAD_REQUEST", {
+      reason: `custom MAC addresses are not supported on swarm networks; ${address} must use ${mac}`,
+    });
   }
   if (store.network(NetworkID) === undefined) await store.setNetwork(NetworkID, recovered(attaching, call, address));
   const ipv6 = Interface?.AddressIPv6 && { ipv6Address: bareAddress(Interface.AddressIPv6) };
@@ -139,7 +144,7 @@ async function createEndpoint(store: AttachmentStore, attaching: EndpointHandler
   return { Interface: asked === "" ? { MacAddress: mac } : {} };
 }
 
-/** What the driver options of a container's connection to a network ask for. */
+/** Parses an endpoint's driver options. */
 export function endpointWishes(options: Readonly<Record<string, unknown>>): Partial<EndpointRecord> {
   const { [endpointOption.mesh]: mesh, [endpointOption.prefix]: prefix, [defaultRouteOption]: defaultRoute } = options;
   return {
@@ -164,10 +169,10 @@ async function join(store: AttachmentStore, attaching: EndpointHandler, call: Ca
   return { InterfaceName: names, ...routesOf(endpoint, known.network, attaching) };
 }
 
-/** libnetwork's types of routes. */
+/** libnetwork's route types. */
 const [overNextHop, connected] = [0, 1];
 
-/** Otherwise the engine would add a bridge of its own as the way outside. */
+/** Otherwise the engine would attach its own gateway bridge for egress. */
 const nothing = { DisableGatewayService: true };
 
 function through(NextHop: string, ...subnets: readonly string[]): readonly object[] {
@@ -190,24 +195,24 @@ function overlayRoutes(endpoint: EndpointRecord, network: OverlayRecord, attachi
   return { Gateway, ...near, ...(ipv6 && endpoint.ipv6Address && { GatewayIPv6: bareAddress(ipv6.gateway) }) };
 }
 
-/** The part of the answer to "Join" that says where the container's packets go. */
+/** Returns the routing fields of the Join response. */
 function routesOf(endpoint: EndpointRecord, network: NetworkRecord, attaching: EndpointHandler): object {
   if (network.kind === "overlay") return overlayRoutes(endpoint, network, attaching);
   const { gateway } = network;
   const toGateway = { Destination: `${gateway}/32`, RouteType: connected };
   if (endpoint.isAside) return { ...nothing, StaticRoutes: [toGateway] };
   if (!endpoint.isOverride) return { StaticRoutes: [toGateway], Gateway: gateway };
-  // Two halves of all addresses come before the default route that the container already has.
+  // Two /1 routes take precedence over the container's existing default route.
   return { ...nothing, StaticRoutes: [toGateway, ...through(gateway, "0.0.0.0/1", "128.0.0.0/1")] };
 }
 
 /**
- * The record of a network that the store has lost, or that is newer than a restored backup. The engine does not announce a network twice,
- * so the record is made from the assignments.
+ * Rebuilds the record of a network that is missing from the store, because the record was lost or a backup was
+ * restored. The engine never announces a network twice, so the assignments are used.
  */
 function recovered(attaching: EndpointHandler, { NetworkID }: Call, address: string): NetworkRecord {
   const network = attaching.networkAt(address);
   if (network !== undefined) return networkRecord(network);
-  const reason = `Skein does not know network ${NetworkID}: remove it from the engine and let Skein make it again`;
+  const reason = `unknown network ${NetworkID}: remove it from the engine so that Skein can recreate it`;
   throw new SkeinError("PRECONDITION", { reason });
 }

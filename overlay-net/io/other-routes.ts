@@ -1,7 +1,9 @@
 import type { Desired } from "../desired.ts";
 import type { AttachmentStore } from "./attachment-store.ts";
 
-/** Marks the containers that users have connected to a network of the engine, of which the managers know nothing. */
+/**
+ * Marks containers that users connected directly to an engine network. The managers are unaware of these connections.
+ */
 export function withOtherRoutes(desired: Desired, { endpoints }: AttachmentStore): Desired {
   const aside = new Set(
     [...endpoints.values()].flatMap(({ isAside, address, mesh = address }) => (isAside ? [mesh] : [])),

@@ -21,7 +21,7 @@ export interface OverlayShape {
   readonly ipv6?: object;
 }
 
-/** What all overlays of a node share. */
+/** Dependencies shared by all overlays on a node. */
 export interface OverlayContext extends Pick<UplinkOptions, "host" | "listen"> {
   /** Returns WireGuard's namespace. */
   readonly wireguard: () => Promise<NetworkStack>;
@@ -36,12 +36,12 @@ export class Overlay {
   readonly #serial = new SerialQueue();
   #stack: NetworkStack | undefined;
   #uplink: Uplink | undefined;
-  /** What setMappings() was last called with. */
+  /** The arguments of the last setMappings() call. */
   #mappings: Parameters<Uplink["set"]> | undefined;
-  /** What is known to be in the kernel after the last successful change; undefined means that the kernel must be read again. */
+  /** The kernel state after the last successful change. Undefined if the kernel must be read again. */
   #shape: string | undefined;
   #table: PeerTable | undefined;
-  /** What `#table` was made from. */
+  /** The serialized input of `#table`. */
   #remotes: string | undefined;
   /** The gateways for which routing is known to be enabled. */
   #routed: string | undefined;
@@ -80,12 +80,15 @@ export class Overlay {
     });
   }
 
-  /** Makes exactly these tasks of other nodes reachable. */
+  /** Sets the remote tasks that are reachable on this overlay. */
   setRemotes(remotes: readonly RemoteEndpoint[]): Promise<void> {
     return this.#serial.run(() => this.#setRemotes(remotes));
   }
 
-  /** Leads outside for exactly these local tasks. Of several calls that wait, the first does what the last one wants. */
+  /**
+   * Sets the local tasks whose egress goes through this overlay. Queued calls are coalesced and use the latest
+   * arguments.
+   */
   setMappings(mappings: readonly AddressMapping[], network: UplinkNetwork, self: SelfItem): Promise<void> {
     this.#mappings = [mappings, network, self];
     return this.#serial.run(async () => {
@@ -108,7 +111,7 @@ export class Overlay {
     });
   }
 
-  /** Makes the next calls look at the kernel again, because other programs may have changed it. */
+  /** Invalidates the cached kernel state, because another process may have changed it. */
   async doubt(): Promise<void> {
     await this.#serial.run(async () => {
       this.#forget();
@@ -116,7 +119,7 @@ export class Overlay {
     });
   }
 
-  /** Ends this process's part. The network stays. */
+  /** Releases this process's resources. The network stays in place. */
   close(): Promise<void> {
     return this.#serial.run(() => this.#close());
   }
@@ -144,7 +147,7 @@ export class Overlay {
       isBehindNat,
     ]);
     if (this.#shape === wanted && isNamespace(this.path)) return;
-    if (!isNamespace(this.path)) await this.#close(); // What is open belongs to a namespace that somebody has removed.
+    if (!isNamespace(this.path)) await this.#close(); // Any open connections belong to a namespace that another process has removed.
     this.#forget();
     const namespace = await ensureNamespace(this.#folder, this.#name);
     const stack = this.#open();

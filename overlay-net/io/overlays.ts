@@ -7,8 +7,8 @@ import { inParallel } from "./parallel.ts";
 const parallelMax = 4;
 
 /**
- * The overlay networks of this node. Each has a namespace that is mounted in this data path's own folder, so that several nodes on one
- * machine stay apart.
+ * The overlay networks on this node. Their namespaces are mounted in the data plane's own directory, so that several
+ * nodes can share a host.
  */
 export class Overlays {
   readonly #folder: string;
@@ -26,17 +26,17 @@ export class Overlays {
     return known;
   }
 
-  /** The overlays that exist on this node, including those of an earlier process. */
+  /** The overlays that exist on this node, including overlays created before a restart. */
   get existing(): readonly NetworkId[] {
     return namespacesIn(this.#folder).map((name) => asId<"network">(name));
   }
 
-  /** Makes all overlays look at the kernel again at their next change. */
+  /** Invalidates the cached kernel state of all overlays. */
   async doubt(): Promise<void> {
     await Promise.all([...this.#known.values()].map((overlay) => overlay.doubt()));
   }
 
-  /** Ends this process's part. The networks stay. */
+  /** Releases this process's resources. The networks stay in place. */
   async close(): Promise<void> {
     await Promise.all([...this.#known.values()].map((overlay) => overlay.close()));
   }
@@ -54,7 +54,7 @@ export class Overlays {
   async #remove(id: NetworkId): Promise<void> {
     const overlay = this.get(id);
     await overlay.remove();
-    // If another caller has requested the overlay meanwhile, all callers must go on using the same object.
+    // If another caller requested the overlay concurrently, all callers must keep using the same object.
     if (overlay.isIdle) this.#known.delete(id);
   }
 }

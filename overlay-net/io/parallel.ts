@@ -1,4 +1,6 @@
-/** Runs the job for each item, at most `limit` at a time. When all have ended, rejects with the first failure, if any. */
+/**
+ * Runs the job for each item, at most `limit` at a time. After all jobs finish, rejects with the first failure, if any.
+ */
 export async function inParallel<Item>(
   items: readonly Item[],
   limit: number,

@@ -26,7 +26,7 @@ function ask(name: string): Promise<string> {
   });
 }
 
-test("who is started a second time takes the engine's driver from nobody", async () => {
+test("does not take over the socket of a running plugin when started twice", async () => {
   const start = (who: string) =>
     listenAsPlugin({ folder, name: "twice", methods: { "/Plugin.Activate": () => ({ who }) }, log: () => undefined });
   const first = await start("first");
@@ -40,14 +40,14 @@ test("who is started a second time takes the engine's driver from nobody", async
 
 const joinCall = "/NetworkDriver.Join";
 
-/** A plugin that has the given method Join, and the engine's client. */
+/** Starts a plugin with the given Join handler, and returns it with a client that acts as the engine. */
 async function serve(name: string, method: PluginMethod) {
   const methods = { [joinCall]: method, "/NetworkDriver.GetCapabilities": () => ({ Scope: "local" }) };
   const server = await listenAsPlugin({ folder, name, methods, log: () => undefined });
   return { server, engine: new EngineClient(join(folder, `${name}.sock`)) };
 }
 
-test("the engine closes each connection after its call, and the plugin closes none", async () => {
+test("leaves it to the engine to close each connection", async () => {
   const { server, engine } = await serve("open", (call) => call);
   const sockets: Socket[] = [];
   server.on("connection", (socket: Socket) => sockets.push(socket));
@@ -60,7 +60,7 @@ test("the engine closes each connection after its call, and the plugin closes no
   await once(server.close(), "close");
 });
 
-test("closing, it answers the calls that have begun", async () => {
+test("completes in-flight calls while closing", async () => {
   const begun = Promise.withResolvers<void>();
   const result = Promise.withResolvers<unknown>();
   const { server, engine } = await serve("begun", () => {
@@ -75,7 +75,7 @@ test("closing, it answers the calls that have begun", async () => {
   await closed;
 });
 
-test("closing, it answers calls on connections that it has not accepted yet", async () => {
+test("serves connections that are not yet accepted while closing", async () => {
   const { server, engine } = await serve("waiting", (call) => call);
   const calls = Array.from({ length: 50 }, (_, number) => ({ number }));
   const answers = calls.map((call) => engine.call(joinCall, call));
@@ -84,7 +84,7 @@ test("closing, it answers calls on connections that it has not accepted yet", as
   await closed;
 });
 
-test("a call while nobody listens reaches the next process in full", async () => {
+test("delivers a complete call to the next process if it was made during a restart", async () => {
   const first = await serve("restart", () => "first");
   await first.engine.call(joinCall, { EndpointID: "e0" });
   await once(first.server.close(), "close");
@@ -97,11 +97,11 @@ test("a call while nobody listens reaches the next process in full", async () =>
   await once(second.server.close(), "close");
 });
 
-test("a call that is repeated without its arguments is refused, and one that has none is answered", async () => {
+test("rejects a retried call with a missing body, but serves calls that take no arguments", async () => {
   const calls: unknown[] = [];
   const { server, engine } = await serve("killed", (call) => {
     calls.push(call);
-    server.closeAllConnections(); // As when the process is killed.
+    server.closeAllConnections(); // Simulates the process being killed.
   });
   const answer = await engine.call(joinCall, { EndpointID: "e1" }, async () => undefined);
   expect(answer).toEqual({ status: 500, body: { Err: brokenCall } });
@@ -121,7 +121,7 @@ test.each([
     "with other letters than ASCII's",
     [`POST ${joinCall} HTTP/1.1\r\nHost: x\r\nContent-Length: 13\r\n\r\n{"id":"\u00f6ne"}`],
   ],
-])("a request that comes %s is answered", async (_, pieces) => {
+])("responds to a request that arrives %s", async (_, pieces) => {
   const { server } = await serve("pieces", (call) => call);
   const socket = connect(join(folder, "pieces.sock")).setEncoding("utf8");
   const heard = new Promise<string>((resolve) => {

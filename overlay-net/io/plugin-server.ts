@@ -18,8 +18,8 @@ export interface PluginServerOptions {
 }
 
 /**
- * Listens where the engine looks for the plugin of that name. The socket of a killed process is replaced. If another process still listens,
- * as when skeind is started twice, this throws UNAVAILABLE.
+ * Listens on the named plugin's socket, replacing a stale socket from a killed process. Throws UNAVAILABLE if another
+ * process is still listening, such as when skeind is started twice.
  */
 export async function listenAsPlugin({ folder, name, methods, log }: PluginServerOptions): Promise<Server> {
   mkdirSync(folder, { recursive: true });
@@ -40,7 +40,7 @@ export async function listenAsPlugin({ folder, name, methods, log }: PluginServe
   return server;
 }
 
-/** How long calls may go on after the server was told to close. */
+/** The grace period for in-flight calls after close(). */
 const lastCallsMs = 5_000;
 
 interface Reply {
@@ -52,16 +52,17 @@ interface Reply {
 type Answering = (path: string, body: string | Promise<string>) => Promise<Reply>;
 
 /**
- * Never closes a connection on which the engine may be sending. The engine keeps the arguments of a call until it has written them to a
- * connection. If that connection then breaks, it repeats the call without them. If it finds nobody listening, it repeats the whole call.
+ * Never closes a connection on which the engine may be sending. The engine discards a call's body once it is written,
+ * so it retries without the body if the connection breaks. If the connection attempt itself fails, the engine retries
+ * the complete call.
  *
- * Each container takes ten calls, and each call a connection. The usual kind of request is therefore answered without Node.js's HTTP server,
- * which needs two to three times the processor time for it; that server gets all others.
+ * Each container needs ten calls, each on a new connection. Typical requests therefore bypass Node.js's HTTP server,
+ * which needs two to three times as much CPU time. All other requests fall back to that server.
  */
 class PluginServer extends Server {
   readonly #path: string;
   readonly #answer: Answering;
-  /** The connections that the HTTP server knows nothing of. */
+  /** The connections that bypass the HTTP server. */
   readonly #plain = new Set<Socket>();
 
   constructor(path: string, answering: Answering) {
@@ -74,7 +75,7 @@ class PluginServer extends Server {
     this.removeAllListeners("connection").on("connection", (socket: Socket) => {
       this.#meet(socket, () => byHttp?.call(this, socket));
     });
-    // Each answer tells the engine to close the connection, and Node.js leaves that to the engine. So no connection is idle when skeind stops.
+    // Each response asks the engine to close the connection, so that no connection is idle when skeind stops.
     this.maxRequestsPerSocket = 1;
   }
 
@@ -86,13 +87,13 @@ class PluginServer extends Server {
   #meet(socket: Socket, handOver: () => void): void {
     const end = (): void => void socket.end();
     this.#plain.add(socket);
-    socket.on("error", () => undefined); // The engine has given up the call.
+    socket.on("error", () => undefined); // The engine aborted the call.
     socket.on("close", () => this.#plain.delete(socket));
     socket.once("end", end);
     socket.once("data", (packet: Buffer) => {
       const call = callIn(packet);
       if (call !== undefined) {
-        socket.resume(); // To hear when the engine closes the connection.
+        socket.resume(); // Keep reading to detect when the engine closes the connection.
         void this.#answer(call.path, call.body).then(
           ({ status, body }) => socket.writable && socket.write(replyTo(status, body)),
         );
@@ -111,7 +112,7 @@ class PluginServer extends Server {
     response.writeHead(status, { "content-type": contentType }).end(body);
   }
 
-  /** Accepts no more connections, and answers the calls on those that exist. */
+  /** Stops accepting connections and completes the calls on existing connections. */
   override close(callback?: (error?: Error) => void): this {
     void this.#acceptLast().then(() => {
       super.close(callback);
@@ -120,15 +121,15 @@ class PluginServer extends Server {
     return this;
   }
 
-  /** Closing the socket would break connections that the engine has opened and this process has not accepted yet. */
+  /** Drains the accept queue, because closing the socket would break connections that are not yet accepted. */
   async #acceptLast(): Promise<void> {
     const hidden = `${this.#path}.closing`;
     try {
-      renameSync(this.#path, hidden); // From now on the engine finds nobody.
+      renameSync(this.#path, hidden); // New connection attempts fail from here on.
     } catch {
-      return; // Somebody has removed the socket's file, so nobody can have connected since.
+      return; // The socket file was already removed, so there can be no new connections.
     }
-    // Connections are accepted in their order, so this one is the last.
+    // Connections are accepted in order, so the queue is empty once this request completes.
     await new Promise<void>((resolve) => {
       const last = request({ socketPath: hidden, method: "POST", agent: false }, (response) => response.resume());
       last.on("error", () => undefined).on("close", resolve);
@@ -138,7 +139,7 @@ class PluginServer extends Server {
   }
 }
 
-/** A call describes one endpoint at most, so it is short. */
+/** A call describes at most one endpoint, so its body is small. */
 const bodyLengthMax = 1024 * 1024;
 
 /** The calls that the engine makes without arguments. */
@@ -153,15 +154,15 @@ async function bodyOf(request: IncomingMessage): Promise<string> {
   let body = "";
   for await (const chunk of request.setEncoding("utf8")) {
     body += String(chunk);
-    if (body.length > bodyLengthMax) throw new Error(`a call has at most ${bodyLengthMax} characters`);
+    if (body.length > bodyLengthMax) throw new Error(`request body exceeds ${bodyLengthMax} characters`);
   }
   return body;
 }
 
 async function answer(methods: PluginServerOptions["methods"], path: string, body: string): Promise<unknown> {
   const method = methods[path];
-  if (method === undefined) return {}; // Some calls of the protocol are optional. An empty answer means "nothing to add".
+  if (method === undefined) return {}; // Some calls in the protocol are optional, and an empty response is valid for them.
   if (bareCalls.has(path)) return await method({});
   if (body.trim() === "") throw new SkeinError("UNAVAILABLE", { reason: brokenCall });
-  return await method(JSON.parse(body) as Record<string, unknown>); // The shape of the plugin protocol.
+  return await method(JSON.parse(body) as Record<string, unknown>); // Plugin requests are always JSON objects.
 }

@@ -20,7 +20,7 @@ function port(publishedPort: number, tasks: readonly number[], more: Partial<Por
   return { kind: "port", protocol: "tcp", publishedPort, serviceId: asId("s"), backends, ...more };
 }
 
-/** The kernel's chains, sets and maps, in an order that does not tell when they were made. */
+/** Lists the kernel's chains, sets and maps, independent of creation order. */
 function listed(): readonly string[] {
   const blocks = on("nft list table ip skein").match(/^\t\w.*?^\t}/gms) ?? [];
   return blocks.toSorted();
@@ -28,11 +28,11 @@ function listed(): readonly string[] {
 
 const only = { on: ["10.99.0.0/24"] };
 
-test("ports that stay the same need no change", () => {
+test("generates no change when the ports are unchanged", () => {
   expect(portRulesChange([port(80, [2, 3]), port(81, [])], [port(80, [2, 3])])).toBe("");
 });
 
-test("the tables are replaced when a port opens on all addresses", () => {
+test("replaces the tables when a port's address restriction is removed", () => {
   expect(portRulesChange([port(80, [2], only)], [port(80, [2])])).toBeUndefined();
 });
 
@@ -57,7 +57,7 @@ describe.runIf(process.getuid?.() === 0)("in the kernel", () => {
     ["the other protocol", [port(80, [2])], [port(80, [2]), port(80, [3, 4], { protocol: "udp" })]],
     ["a first task on some addresses", [], [port(80, [2], only)]],
     ["other tasks on other addresses", [port(80, [2], only)], [port(80, [3, 4], { on: ["10.98.0.1/32"] })]],
-  ])("a change to %s leaves what new tables would have", async (_, before, next) => {
+  ])("an incremental change to %s matches a full table replacement", async (_, before, next) => {
     await stack.nft(rulesOf(next));
     const wanted = listed();
     await stack.nft(rulesOf(before));
@@ -95,7 +95,7 @@ describe.runIf(process.getuid?.() === 0)("in the kernel", () => {
   });
 
   test.each([[[]], [[port(80, [2])]]])(
-    "after a flush a change fails, and leaves no part of a table",
+    "fails an incremental change after a flush without leaving a partial table",
     async (before) => {
       on("nft flush ruleset");
       await expect(stack.nft(portRulesChange(before, [port(80, [2, 3])]) ?? script``)).rejects.toThrow("refused");

@@ -7,18 +7,18 @@ import { sliceGateway } from "../slice.ts";
 
 export interface ProberOptions {
   readonly log: (message: string) => void;
-  /** Called when a node has fallen silent, or answers again: `heard` returns something else now. */
+  /** Called when a node becomes unresponsive or recovers, which changes the filtered desired state. */
   readonly onChange: () => void;
 }
 
-/** How long a node may take to answer. */
+/** The probe timeout. */
 const answerMs = 500;
-/** Any port would do, because the address is what is refused. */
+/** Any port works, because the peer rejects every connection to the probe address. */
 const port = 9;
 
 /**
- * Asks the nodes with tasks that this node sends requests to for signs of life, over the same mesh as the requests. So requests avoid nodes
- * that are gone even while no leader changes the assignments.
+ * Sends liveness probes over the routing mesh to the nodes that host this node's backends. This lets traffic avoid
+ * failed nodes even when there is no leader to update the assignments.
  */
 export class Prober {
   readonly #options: ProberOptions;
@@ -32,7 +32,7 @@ export class Prober {
     this.#options = options;
   }
 
-  /** The desired state without tasks on silent nodes. From now on, the nodes in `desired` are the ones that are asked. */
+  /** Starts probing the nodes in `desired`, and returns the desired state without the tasks on unresponsive nodes. */
   heard(desired: Desired): Desired {
     this.#desired = desired;
     this.#nodes.watch(slicesInUse(desired), realClock.monotonic());
@@ -74,16 +74,16 @@ export class Prober {
     this.#schedule();
   }
 
-  /** TCP, because kernels limit how many ICMP errors they send, but not how many resets. */
+  /** Uses TCP because the kernel rate-limits ICMP errors but not TCP resets. */
   #connect(
     { from, to }: { readonly from: string; readonly to: string },
     done: (result: "answered" | "missed" | "failed") => void,
   ): void {
-    // With the address that only the mesh has, so that nobody else is asked while the mesh is missing.
+    // Binds to the node's mesh address, so that no other host is probed while the mesh is missing.
     const socket = connect({ host: to, port, localAddress: from });
     this.#open.add(socket);
     let result: "answered" | "missed" | "failed" = "failed";
-    // After a busy moment of this process, timers run before answers are read: setImmediate lets those come first.
+    // After an event loop stall, timers fire before pending I/O. setImmediate lets a response be read first.
     const timer = setTimeout(() => {
       setImmediate(() => {
         if (!socket.destroyed) result = "missed";
@@ -110,8 +110,9 @@ export class Prober {
     const back = [...this.#silent].filter((slice) => !silent.has(slice));
     if (fallen.length + back.length === 0) return;
     this.#silent = silent;
-    for (const slice of fallen) this.#say(slice, "does not answer on the mesh: requests go to tasks on other nodes");
-    for (const slice of back) this.#say(slice, "answers on the mesh again");
+    for (const slice of fallen)
+      this.#say(slice, "is not responding on the routing mesh; sending requests to tasks on other nodes");
+    for (const slice of back) this.#say(slice, "is responding on the routing mesh again");
     this.#options.onChange();
   }
 

@@ -10,7 +10,7 @@ import { recoverEndpoints } from "./recover-endpoints.ts";
 const folder = mkdtempSync(join(tmpdir(), "skein-recover-"));
 const socket = join(folder, "engine.sock");
 
-/** The engine's answers by the end of the request's path. */
+/** The engine's responses, keyed by request path suffix. */
 const answers: Readonly<Record<string, unknown>> = {
   "/networks": [{ Id: "app" }, { Id: "gateway" }],
   "/networks/app": {
@@ -42,7 +42,7 @@ afterAll(() => {
   rmSync(folder, { recursive: true });
 });
 
-test("running containers whose records are lost are known again, with their networks; others stay as recorded", async () => {
+test("restores the lost records of running containers and their networks, and keeps existing records", async () => {
   const store = new AttachmentStore(join(folder, "state"));
   const recorded = { network: "app", address: "10.0.1.11", sandbox: "/run/docker/netns/c2" };
   store.setEndpoint("e2-app", recorded);
@@ -57,7 +57,7 @@ test("running containers whose records are lost are known again, with their netw
   expect(store.network("gateway")).toEqual({ kind: "gateway", slice: 3, gateway: "10.200.3.1" });
 });
 
-test("an engine is not asked while all legs are known", async () => {
+test("does not query the engine when all endpoints are known", async () => {
   const store = new AttachmentStore(join(folder, "known"));
   store.setEndpoint("e1", { network: "gateway", address: "10.200.3.10" });
   expect(await recoverEndpoints(store, join(folder, "nobody.sock"), ["eth0", "skge1"])).toBe(false);

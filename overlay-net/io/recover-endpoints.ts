@@ -5,9 +5,9 @@ import { engineContainer, engineNetworks } from "./engine-networks.ts";
 import { byFamily, endpointWishes, networkRecord } from "./network-driver.ts";
 
 /**
- * Restores the records of running containers from the engine, after they were lost, for example with an old backup. Without a record, a
- * container's virtual IPs would never be updated, and it would lose its way outside. The engine is asked only if one of the interfaces
- * (`links`) belongs to no known endpoint. Returns whether any record was restored.
+ * Restores lost records of running containers from the engine, such as after an old backup is restored. Without a
+ * record, a container's virtual IPs would never be updated and it would lose egress. The engine is queried only if an
+ * interface in `links` belongs to no known endpoint. Returns whether any record was restored.
  */
 export async function recoverEndpoints(
   store: AttachmentStore,

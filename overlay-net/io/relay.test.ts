@@ -26,7 +26,7 @@ async function udpTask(name: string): Promise<Backend> {
   return { taskId: asId(name), ...socket.address() };
 }
 
-/** A relay for two clients, on the port of ::1 that the first task has on its own address. */
+/** Starts a relay with a limit of two clients. It listens on ::1, on the same port as the first backend. */
 async function relayed(backends: readonly Backend[], more: Partial<RelayedPort> = {}) {
   const relay = new Relay(2);
   onTestFinished(() => relay.close());
@@ -41,21 +41,21 @@ async function relayed(backends: readonly Backend[], more: Partial<RelayedPort> 
   return { relay, port, dial: () => connect(port.publishedPort, "::1") };
 }
 
-describe.runIf(kernelHasIpv6() && ownAddresses6().includes("::1"))("the relay", () => {
-  test("passes all data in both directions, also after the client has ended its half", async () => {
+describe.runIf(kernelHasIpv6() && ownAddresses6().includes("::1"))("IPv6 relay", () => {
+  test("forwards all data in both directions, even after the client half-closes", async () => {
     const { dial } = await relayed([await tcpTask((socket) => socket.pipe(socket))]);
     const sent = randomBytes(8_000_000);
     expect((await buffer(dial().end(sent))).equals(sent)).toBe(true);
   });
 
-  test("passes a reset on", async () => {
+  test("propagates a connection reset", async () => {
     const { dial } = await relayed([await tcpTask((socket) => socket.once("data", () => socket.resetAndDestroy()))]);
     const client = dial();
     client.write("?");
     await expect(text(client)).rejects.toThrow("ECONNRESET");
   });
 
-  test("turns clients away beyond its limit, and lets open connections outlive their port", async () => {
+  test("rejects clients over the limit, and keeps open connections after their port is removed", async () => {
     const { dial, relay } = await relayed([await tcpTask((socket) => socket.pipe(socket).write("hello"))]);
     const [first, second] = [dial(), dial()];
     await Promise.all([once(first, "data"), once(second, "data")]);
@@ -65,7 +65,7 @@ describe.runIf(kernelHasIpv6() && ownAddresses6().includes("::1"))("the relay", 
     for (const client of [first, second]) expect(await text(client.end("still here"))).toBe("still here");
   });
 
-  test("keeps a sticky client with one task, and spreads others", async () => {
+  test("keeps a sticky client on one task and spreads other clients", async () => {
     const tasks = await Promise.all(
       ["127.0.0.1", "127.0.0.2"].map((address) => tcpTask((socket) => socket.resume().end(address), address)),
     );
@@ -80,7 +80,7 @@ describe.runIf(kernelHasIpv6() && ownAddresses6().includes("::1"))("the relay", 
     expect(await answering()).toBe(1);
   });
 
-  test("tells of a port that is taken, and opens the others", async () => {
+  test("reports a port that is in use and still opens the other ports", async () => {
     const { dial, relay, port } = await relayed([await tcpTask((socket) => socket.end("hello"))]);
     const taken = await tcpTask(() => {}, "::1");
     await relay.set([]);
@@ -88,7 +88,7 @@ describe.runIf(kernelHasIpv6() && ownAddresses6().includes("::1"))("the relay", 
     expect(await text(dial())).toBe("hello");
   });
 
-  test("keeps a UDP conversation that goes on while others come, until its task goes", async () => {
+  test("keeps an active UDP flow while other clients arrive, until its task is removed", async () => {
     const { relay, port } = await relayed([await udpTask("a")], { protocol: "udp" });
     const open = (): UdpSocket => {
       const socket = createSocket("udp6");

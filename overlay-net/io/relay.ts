@@ -23,25 +23,28 @@ interface Conversation {
   readonly timer: NodeJS.Timeout;
 }
 
-/** As long as connection tracking remembers a UDP conversation. */
+/** Matches the conntrack timeout for UDP flows. */
 const silenceMs = 120_000;
-/** Keep-alives free the places of clients that have vanished. */
+/** TCP keepalives free the slots of clients that have disappeared. */
 const tcpOptions = { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: 60_000 } as const;
 
-/** Passes TCP connections and UDP conversations from IPv6 clients on to tasks over IPv4. */
+/** Proxies TCP connections and UDP flows from IPv6 clients to tasks over IPv4. */
 export class Relay {
   readonly #clientsMax: number;
   readonly #listeners = new Map<string, Listener>();
   readonly #connections = new Set<Socket>();
-  /** The one whose client has been silent longest comes first. */
+  /** Ordered from least to most recently used. */
   readonly #conversations = new Map<string, Conversation>();
 
-  /** `clientsMax` limits each protocol, so that clients cannot use up the files and memory of skeind. */
+  /** `clientsMax` is a per-protocol limit, so that clients cannot exhaust skeind's file descriptors and memory. */
   constructor(clientsMax = 2_048) {
     this.#clientsMax = clientsMax;
   }
 
-  /** Listens on exactly these ports; TCP connections go on in any case. Throws if one is taken, after all others have been opened. */
+  /**
+   * Listens on exactly these ports. Existing TCP connections are kept. If a port is in use, opens all other ports and
+   * then throws.
+   */
   async set(ports: readonly RelayedPort[]): Promise<void> {
     const wanted = new Map(ports.map((port) => [keyOf(port), port]));
     this.#keepOnly(wanted);
@@ -73,12 +76,12 @@ export class Relay {
     const server = createServer(tcpOptions, (client) => this.#connect(client, listener.port));
     const listener: Listener = { port, close: () => void server.close() };
     await once(server.listen(port.publishedPort, port.address), "listening");
-    server.on("error", () => {}); // One client could not be accepted.
+    server.on("error", () => {}); // Ignores a failure to accept one client.
     return listener;
   }
 
   #connect(client: Socket, port: RelayedPort): void {
-    client.on("error", () => {}); // "close" follows.
+    client.on("error", () => {}); // Cleanup happens in the "close" handler.
     if (this.#connections.size >= this.#clientsMax) {
       abort(client);
       return;
@@ -89,7 +92,7 @@ export class Relay {
     task.on("error", () => abort(client));
     client.on("close", () => {
       this.#connections.delete(client);
-      // After an orderly end, the task still gets what is on its way.
+      // After a graceful close, the task still receives any buffered data.
       if (!(client.readableEnded && task.readableEnded)) abort(task);
     });
     client.pipe(task).pipe(client);
@@ -98,9 +101,9 @@ export class Relay {
   async #listenUdp(port: RelayedPort): Promise<Listener> {
     const outer = createSocket("udp6");
     const listener: Listener = { port, close: () => void outer.close() };
-    outer.on("error", () => {}); // One packet is lost.
+    outer.on("error", () => {}); // An error only means that one packet was lost.
     outer.on("message", (data, client) => {
-      if (client.port === 0) return; // Nothing can be sent there.
+      if (client.port === 0) return; // Replies cannot be sent to port 0.
       const { socket, backend } = this.#conversation(listener, outer, client);
       socket.send(data, backend.port, backend.address);
     });
@@ -143,7 +146,10 @@ export class Relay {
   }
 }
 
-/** A reset keeps the other side from taking half of the data for all of it. Only a connection that is still open for writing can send one. */
+/**
+ * Resets the connection so that the peer does not mistake truncated data for a complete stream. Only a writable
+ * connection can send a reset.
+ */
 function abort(socket: Socket): void {
   if (socket.connecting || !socket.writable) socket.destroy();
   else socket.resetAndDestroy();
@@ -156,7 +162,7 @@ function choose({ backends, isSticky }: RelayedPort, client: string): Backend {
         backends.map(({ address }) => parseAddress(address)),
       )
     : randomInt(backends.length);
-  return assertPresent(backends[index], "a task behind a relayed port");
+  return assertPresent(backends[index], "a backend for the relayed port");
 }
 
 function isSame(left: Pick<Backend, "address" | "port">, right: Backend): boolean {

@@ -14,7 +14,10 @@ import type { Zone } from "../dns-zone.ts";
 import { run } from "./command.ts";
 import { Resolver } from "./resolver.ts";
 
-/* A resolver with real sockets on the loopback interface, where each task has an address. Its nameserver is a mock of this test. */
+/*
+ * Tests the resolver with real sockets on the loopback interface, where each task has its own address. The upstream
+ * nameserver is a mock.
+ */
 
 const isRoot = process.getuid?.() === 0;
 const folder = mkdtempSync(join(tmpdir(), "skein-resolver-"));
@@ -63,8 +66,8 @@ afterEach(async () => {
   await resolver.close();
 });
 
-describe.runIf(isRoot)("names", () => {
-  test("outside is asked for tasks and for the node itself, and for nobody else", async () => {
+describe.runIf(isRoot)("name resolution", () => {
+  test("forwards external queries only for tasks and the node itself", async () => {
     assigned.resolve(zone);
     const asked: string[] = [];
     server.on("message", (message, { port, address }) => {
@@ -84,7 +87,7 @@ describe.runIf(isRoot)("names", () => {
     expect(asked.sort()).toEqual(["web", "x0.example", "x1.example"]);
   });
 
-  test("a question that comes before the first assignments waits for them", async () => {
+  test("holds a query until the first assignments arrive", async () => {
     const asked = codeOf(await udp(task), "web");
     const complaint = await udp(neighbour);
     complaint.send(Buffer.alloc(12), 53, own);
@@ -94,8 +97,8 @@ describe.runIf(isRoot)("names", () => {
   });
 });
 
-describe.runIf(isRoot)("a nameserver that is silent", () => {
-  test("one task's questions take so many sockets; over that they are refused, and the neighbour's are asked", async () => {
+describe.runIf(isRoot)("with an unresponsive nameserver", () => {
+  test("refuses a task's queries over the per-task limit and still forwards another task's queries", async () => {
     assigned.resolve(zone);
     const client = await udp(task);
     const asked: string[] = [];
@@ -107,7 +110,7 @@ describe.runIf(isRoot)("a nameserver that is silent", () => {
     };
     server.on("message", note(asked));
     client.on("message", note(answered));
-    // One after the other, because datagrams that arrive too fast are lost.
+    // Sends queries one at a time, because a burst of datagrams could be dropped.
     for (let count = 0; answered.length < 20; count += 1) {
       arrived = Promise.withResolvers();
       client.send(ask(`x${count}.example`), 53, own);
@@ -121,7 +124,7 @@ describe.runIf(isRoot)("a nameserver that is silent", () => {
     expect(await codeOf(beside, "web")).toBe("NOERROR");
   });
 
-  test("to close ends what is on its way", async () => {
+  test("aborts in-flight queries on close", async () => {
     assigned.resolve(zone);
     const client = await udp(task);
     client.send(ask("x.example"), 53, own);
@@ -132,11 +135,11 @@ describe.runIf(isRoot)("a nameserver that is silent", () => {
   });
 });
 
-describe.runIf(isRoot)("by TCP", () => {
-  test("who does not take the answers is not read any further", async () => {
+describe.runIf(isRoot)("over TCP", () => {
+  test("stops reading from a client that does not read its responses", async () => {
     assigned.resolve(zone);
     const question = framed(ask("tasks.web"));
-    const questions = Buffer.concat(Array<Uint8Array>(200_000).fill(question)); // The answers would take 3 GB.
+    const questions = Buffer.concat(Array<Uint8Array>(200_000).fill(question)); // The responses would total 3 GB.
     const before = process.memoryUsage().rss;
     const streams = [await tcp(task), await tcp(task), await tcp(task)];
     for (const stream of streams) stream.write(questions);
@@ -147,12 +150,12 @@ describe.runIf(isRoot)("by TCP", () => {
       const sizes: number[] = [];
       for await (const chunk of stream as AsyncIterable<Buffer>) sizes.push(chunk.length);
       const sum = sizes.reduce((total, size) => total + size);
-      expect(sum).toBeGreaterThan(limits.nameConnectionBytesMax); // Every answer that was sent arrives.
+      expect(sum).toBeGreaterThan(limits.nameConnectionBytesMax); // Every response that was sent is received.
       expect(sum).toBeLessThan(limits.nameConnectionBytesMax + 20_000);
     }
   });
 
-  test("all questions are answered in their order, even if the client has closed its side", async () => {
+  test("responds to all queries in order, even after the client half-closes", async () => {
     assigned.resolve(zone);
     const stream = await tcp(task);
     const names = Array.from({ length: 50 }, (_, index) => (index % 2 === 0 ? "web" : "tasks.web"));
@@ -167,7 +170,7 @@ describe.runIf(isRoot)("by TCP", () => {
     );
   });
 
-  test("one task has so many connections; the next is closed, and the neighbour's is not", async () => {
+  test("closes a task's connections over the per-task limit and still accepts another task's connections", async () => {
     assigned.resolve(zone);
     for (let count = 0; count < limits.nameConnectionsPerTaskMax; count += 1) await tcp(task);
     const next = await tcp(task);
@@ -179,8 +182,8 @@ describe.runIf(isRoot)("by TCP", () => {
   });
 });
 
-describe.runIf(isRoot)("what is no question", () => {
-  test("whatever comes by either way: the next question is answered", async () => {
+describe.runIf(isRoot)("malformed input", () => {
+  test("keeps serving queries after arbitrary input over UDP or TCP", async () => {
     assigned.resolve(zone);
     const client = await udp(confined);
     const broken = fc.array(fc.uint8Array({ minLength: 1, maxLength: 100 }), { minLength: 1, maxLength: 5 });
@@ -199,9 +202,10 @@ describe.runIf(isRoot)("what is no question", () => {
     );
   });
 
-  test("a question from port 0, where nobody can be answered", async () => {
+  test("survives a query from source port 0, which cannot receive a response", async () => {
     assigned.resolve(zone);
-    // Perl can send raw packets and is on every Debian. This is a UDP header from port 0 to 53, without a checksum.
+    // Perl can send raw packets and is installed on every Debian system. This is a UDP header from port 0 to port 53,
+    // without a checksum.
     const script = `use Socket; socket(my $s, PF_INET, SOCK_RAW, 17) or die $!;
       bind($s, sockaddr_in(0, inet_aton("${task}"))) or die $!; my $m = pack("H*", "${ask("web").toString("hex")}");
       send($s, pack("n4", 0, 53, 8 + length($m), 0) . $m, 0, sockaddr_in(0, inet_aton("${own}"))) or die $!;`;
@@ -220,7 +224,7 @@ async function udp(address: string): Promise<Socket> {
 async function tcp(localAddress: string): Promise<Stream> {
   const stream = connect({ host: own, port: 53, localAddress, allowHalfOpen: true });
   clients.push(stream);
-  stream.on("error", () => {}); // The resolver destroys the connection in the end.
+  stream.on("error", () => {}); // The resolver eventually destroys the connection.
   await once(stream, "connect");
   return stream;
 }
@@ -233,7 +237,7 @@ function nameIn(message: Buffer): string {
   return decode(message).questions?.[0]?.name ?? "";
 }
 
-/** Sends a query, and skips answers until the one to this query. */
+/** Sends a query and returns its response code, skipping responses to other queries. */
 async function codeOf(client: Socket, name: string): Promise<unknown> {
   client.send(ask(name), 53, own);
   for (;;) {

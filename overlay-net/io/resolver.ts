@@ -14,15 +14,15 @@ import { askUpstream, type DnsRequest, type UpstreamOptions } from "./upstream.t
 
 /** How long a query waits for the first assignments. */
 const zoneMs = 4_000;
-/** How long a query waits for the packet rules of a container that is starting. */
+/** How long a query waits for the nftables rules of a starting container. */
 const rulesMs = 2_000;
 
 export interface ResolverOptions extends UpstreamOptions {
-  /** Resolves when the first assignments have arrived, so that queries that arrive during a start wait for their answer. */
+  /** Resolves once the first assignments arrive, so that queries received during startup can wait. */
   readonly zone: () => Promise<Zone>;
-  /** Resolves when the client's packet rules are in place, so that it can connect to a virtual IP. */
+  /** Resolves when the client's nftables rules are in place, so that it can connect to a virtual IP. */
   readonly ready: (client: string) => Promise<void>;
-  /** Whether the client's container is also on a network that is not Skein's and leads outside. */
+  /** Returns whether the client's container also has egress through a non-Skein network. */
   readonly hasWayOut: (client: string) => boolean;
 }
 
@@ -30,7 +30,7 @@ export interface Listener {
   close(): Promise<void>;
 }
 
-/** The DNS server for this node's tasks. The client's address decides which networks' names it gets. */
+/** The DNS server for this node's tasks. The client's address determines which networks' names it can resolve. */
 export class Resolver {
   readonly #options: ResolverOptions;
   readonly #questions = new FairLimiter({ eachMax: limits.nameQuestionsPerTaskMax, allMax: limits.nameQuestionsMax });
@@ -53,8 +53,8 @@ export class Resolver {
   }
 
   /**
-   * Listens on the first free port of `address` on the host, and stops listening on any other address there. Resolves to the port, and rejects
-   * if none is free.
+   * Listens on the first free port of the host address, replacing any listener on another address. Resolves to the
+   * port, or rejects if all ports are in use.
    */
   async listen(address: string, ports: readonly number[] = resolverPorts): Promise<number> {
     if (this.#host?.address === address) return this.#host.port;
@@ -72,8 +72,8 @@ export class Resolver {
   }
 
   /**
-   * Answers in a network namespace until the result is closed, on port 53 of all its addresses. `clientOf` tells by the sender's address who
-   * asks.
+   * Serves DNS on port 53 of all addresses in a network namespace until the listener is closed. The callback maps a
+   * sender's address to the client's mesh address.
    */
   async listenIn(namespace: string, clientOf: (sender: string) => string | undefined): Promise<Listener> {
     const [datagrams, streams] = inside(namespace, () => [boundSocket("datagram", 53), boundSocket("stream", 53)]);
@@ -93,7 +93,7 @@ export class Resolver {
     socket.on("message", (message, sender) => {
       this.#answer(message, clientOf(sender.address), "udp").then(
         (reply) => reply !== undefined && send(socket, reply, sender),
-        () => {}, // #answer never rejects.
+        () => {}, // The handler never rejects.
       );
     });
     try {
@@ -104,8 +104,8 @@ export class Resolver {
       server.close();
       throw error;
     }
-    socket.on("error", () => {}); // An answer could not be delivered; the client asks again.
-    server.on("error", () => {}); // A connection could not be accepted; the client connects again.
+    socket.on("error", () => {}); // If a response cannot be delivered, the client retries.
+    server.on("error", () => {}); // If a connection cannot be accepted, the client reconnects.
     const listener = {
       close: async (): Promise<void> => {
         if (!this.#listeners.delete(listener)) return;
@@ -119,7 +119,7 @@ export class Resolver {
     return listener;
   }
 
-  /** Never rejects. Undefined means that no answer is sent. */
+  /** Returns undefined if no response should be sent. Never rejects. */
   async #answer(
     message: Uint8Array,
     client: string,
@@ -136,7 +136,7 @@ export class Resolver {
       const answer = await this.#answerTo({ question, message, protocol }, client, given.signal);
       return answer instanceof Uint8Array ? answer : messageOf(question, answer, options);
     } catch {
-      // The query was dropped in favour of another client's, or the resolver closes.
+      // The query was evicted in favor of another client's query, or the resolver is closing.
       return messageOf(question, { code: "serverFailure" }, options);
     } finally {
       leave();
@@ -144,7 +144,8 @@ export class Resolver {
   }
 
   /**
-   * Resolves to an answer from the cluster's own names, or to the host's nameserver's message, unchanged. Rejects when the signal aborts.
+   * Resolves to an answer for a cluster name, or to the raw response of an upstream nameserver. Rejects when the signal
+   * aborts.
    */
   async #answerTo(
     request: DnsRequest & { readonly question: Question },
@@ -169,15 +170,15 @@ export class Resolver {
     return assigned.aborted ? this.#options.zone() : undefined;
   }
 
-  /** Without its packet rules, the task could not connect to the virtual IP that the answer contains. */
+  /** Waits for the task's nftables rules, without which it could not connect to the virtual IP in the response. */
   async #rulesReady(client: string, signal: AbortSignal): Promise<void> {
     const ready = this.#options.ready(client);
-    // On timeout the answer is sent anyway, because the rules may be there by the time the task connects.
+    // On timeout the response is sent anyway, because the rules may be in place by the time the task connects.
     await withTimeout(rulesMs, signal, (patience) => abortable(ready, patience)).catch(() => {});
   }
 
   #serve(stream: Stream, clientOf: (sender: string) => string): void {
-    const client = clientOf(stream.remoteAddress ?? ""); // Undefined if the client has gone.
+    const client = clientOf(stream.remoteAddress ?? ""); // remoteAddress is undefined if the client has disconnected.
     const leave = this.#connections.acquire(client, () => stream.destroy());
     if (leave === undefined) {
       stream.destroy();
@@ -194,13 +195,13 @@ function hasRecords({ addresses = [], pointer }: Answer): boolean {
 
 function send(socket: Socket, reply: Uint8Array, { port, address }: RemoteInfo): void {
   try {
-    socket.send(reply, port, address, () => {}); // The client may have gone.
+    socket.send(reply, port, address, () => {}); // Ignores send errors, because the client may have disconnected.
   } catch {
-    // The resolver has closed meanwhile, or the query came from port 0, which cannot be answered.
+    // The resolver was closed concurrently, or the query came from port 0.
   }
 }
 
-/** Resolves when one of the signals aborts. Unlike Promise.race, this leaves no listener on the others. */
+/** Resolves when any of the signals aborts. Unlike Promise.race, this removes its listeners from the other signals. */
 async function eitherAborted(...signals: readonly AbortSignal[]): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   const end = (): void => resolve();
@@ -210,7 +211,7 @@ async function eitherAborted(...signals: readonly AbortSignal[]): Promise<void> 
   for (const signal of signals) signal.removeEventListener("abort", end);
 }
 
-/** Where to listen: at an address of the host, or with sockets that are bound already. */
+/** Either a host address to bind, or sockets that are already bound. */
 type Place =
   | { readonly address: string; readonly port: number }
   | { readonly datagrams: number; readonly streams: number };

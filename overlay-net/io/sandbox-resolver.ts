@@ -15,17 +15,17 @@ import { NetworkStack } from "./kernel/network-stack.ts";
 import { createProcessTable } from "./process-table.ts";
 import { forgetFlows } from "./udp-flows.ts";
 
-/** The addresses of the engine's resolver and of this one, in every container. */
+/** The in-container addresses of the engine's resolver and of this resolver. */
 const [engine, own] = ["127.0.0.11", "127.0.0.12"];
-/** The engine gives each of three nameservers four seconds. */
+/** The engine allows four seconds for each of up to three nameservers. */
 const answerMs = 13_000;
 
-/** Undefined for a name that the cluster does not know. */
+/** Resolves to undefined for a name that is not a cluster name. */
 type Lookup = (question: Question) => Promise<Answer | undefined>;
 
 /**
- * Answers the cluster's names inside of one container. A container's DNS servers are fixed when it is created, so this one stands in front of
- * the engine's resolver, and passes all other questions on to it.
+ * Resolves cluster names inside a single container. A container's DNS servers are fixed at creation, so this resolver
+ * intercepts queries to the engine's resolver and forwards all non-cluster queries to it.
  */
 export class SandboxResolver {
   readonly #sandbox: string;
@@ -54,7 +54,10 @@ export class SandboxResolver {
     }
   }
 
-  /** A container that `hasLeft` its last overlay loses the virtual IPs, too: those addresses may be anybody's now. */
+  /**
+   * If the container `hasLeft` its last overlay, its virtual IP rules are removed too, because those addresses may be
+   * reused.
+   */
   async close({ hasLeft }: { readonly hasLeft: boolean }): Promise<void> {
     try {
       await this.#stack.nft(script`delete table ${table}`);
@@ -71,7 +74,9 @@ export class SandboxResolver {
     await this.#stack.close();
   }
 
-  /** A client that keeps its socket, as nginx does, would go on asking whoever it has asked first. */
+  /**
+   * Otherwise a client that reuses its socket, such as nginx, would stay pinned to the previous resolver by conntrack.
+   */
   #forgetQuestions(): Promise<void> {
     return forgetFlows(this.#stack, ({ address }) => address === engine);
   }
@@ -81,12 +86,12 @@ export class SandboxResolver {
     const socket = createSocket({ type: "udp4", signal }, (message, { port, address }) => {
       this.#answer(message, "udp")
         .then((reply) => reply !== undefined && socket.send(reply, port, address))
-        .catch(() => {}); // The resolver has closed meanwhile.
+        .catch(() => {}); // The resolver was closed concurrently.
     });
     const listening = once(
       socket.on("error", () => {}),
       "listening",
-    ); // A client whose answer is lost asks again.
+    ); // If a response is lost, the client retries.
     socket.bind({ fd: this.#socket("datagram") });
     await listening;
     return socket.address().port;
@@ -98,16 +103,16 @@ export class SandboxResolver {
       void serveStream(stream, (message) => this.#answer(message, "tcp"));
     });
     server.maxConnections = limits.nameConnectionsPerTaskMax;
-    server.on("error", () => {}); // A connection could not be accepted; the client connects again.
+    server.on("error", () => {}); // If a connection cannot be accepted, the client reconnects.
     this.#closed.signal.addEventListener("abort", () => server.close());
     await once(server.listen({ fd: this.#socket("stream") }), "listening");
-    return (server.address() as AddressInfo).port; // It is a TCP socket.
+    return (server.address() as AddressInfo).port; // A TCP server's address is always an AddressInfo.
   }
 
   async #answer(message: Uint8Array, protocol: "udp" | "tcp"): Promise<Uint8Array | undefined> {
     const question = questionOf(message);
     if (question === undefined) return formatErrorOf(message);
-    // The query's id is random, and so is the address that comes first.
+    // Uses the random query id to choose which address comes first.
     const say = (answer: Answer): Uint8Array =>
       messageOf(question, answer, { protocol, turn: viewOf(message).getUint16(0) });
     if (this.#questions >= limits.nameQuestionsPerTaskMax) return say({ code: "refused" });
@@ -137,13 +142,13 @@ export class SandboxResolver {
   }
 
   async #askByTcp(message: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
-    // Node would otherwise begin to read before the socket is connected.
+    // Node.js would otherwise start reading before the socket is connected.
     const options = { fd: this.#socket("stream"), signal, pauseOnCreate: true };
     const socket = new Socket(options).connect(53, engine);
     socket.write(framed(message));
     const frames = new FrameReader();
     for await (const chunk of socket as AsyncIterable<Buffer>) for (const reply of frames.take(chunk)) return reply;
-    throw new Error("the engine's resolver gave no answer");
+    throw new Error("the engine's resolver closed the connection without a response");
   }
 
   #socket(kind: "datagram" | "stream"): number {
@@ -153,7 +158,7 @@ export class SandboxResolver {
 
 const table = script`ip skein-names`;
 
-/** The table is removed when this process exits, and the engine's resolver gets the queries again. */
+/** The table is removed when this process exits, so that queries go to the engine's resolver again. */
 function redirection(ports: Readonly<Record<"udp" | "tcp", number>>): Script {
   const asked = script`ip saddr != ${word.address(own)} ip daddr ${word.address(engine)}`;
   const rules = (["udp", "tcp"] as const).map(

@@ -13,7 +13,7 @@ interface Options {
   readonly log: (message: string, error?: unknown) => void;
 }
 
-/** Keeps a resolver in each running container that `docker network connect` has put on an overlay. */
+/** Runs a resolver in each running container that was attached to an overlay with `docker network connect`. */
 export class SandboxResolvers {
   readonly #options: Options;
   readonly #open = new Map<string, SandboxResolver>();
@@ -28,13 +28,16 @@ export class SandboxResolvers {
     return this.#endpointsIn(sandbox).some(({ isConnected }) => isConnected);
   }
 
-  /** Answers in the namespace once it is `ready`. Waits only if it exists: for a container that starts, the engine makes it later. */
+  /**
+   * Starts the resolver once the namespace is `ready`. Waits only if the namespace exists, because the engine creates a
+   * starting container's namespace later.
+   */
   async expect(sandbox: string, ready: Promise<void>): Promise<void> {
     const applied = ready.then(() => this.apply());
     if (isNamespace(sandbox)) await applied;
   }
 
-  /** Never rejects, because one container must not fail the node's data path. The next call tries again. */
+  /** Never rejects, because one container must not fail the node's data plane. The next call retries. */
   apply(): Promise<void> {
     return this.#job.request();
   }
@@ -53,7 +56,7 @@ export class SandboxResolvers {
         if (!wanted.has(sandbox)) await this.#stopIn(sandbox);
         else if (!this.#open.has(sandbox) && isNamespace(sandbox)) await this.#startIn(sandbox);
       } catch (error) {
-        if (isNamespace(sandbox)) log(`the names in the container at ${sandbox} are not as assigned`, error);
+        if (isNamespace(sandbox)) log(`failed to configure DNS in the container at ${sandbox}`, error);
       }
     }
   }

@@ -3,7 +3,7 @@ import type { VirtualService } from "../vip-rules.ts";
 import { NetworkStack } from "./kernel/network-stack.ts";
 import { Sandboxes } from "./sandboxes.ts";
 
-/** A namespace that exists, and is not changed. */
+/** An existing namespace that the test does not modify. */
 const sandbox = "/proc/self/ns/net";
 
 let nft: ReturnType<typeof vi.spyOn<NetworkStack, "nft">>;
@@ -17,7 +17,7 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-test("while tasks start one after the other, a container's rules follow in rising pauses; a task that goes, at once", async () => {
+test("applies added tasks with increasing delays, and removed tasks immediately", async () => {
   let services: readonly VirtualService[] = [];
   const serve = async (count: number): Promise<number> => {
     const backends = Array.from({ length: count }, (_, index) => ({ address: `10.0.1.${index + 10}` }));
@@ -32,7 +32,7 @@ test("while tasks start one after the other, a container's rules follow in risin
     await serve(count);
     await vi.advanceTimersByTimeAsync(100);
   }
-  expect(nft).toHaveBeenCalledTimes(5); // Five seconds with pauses of 250 ms, 500 ms, 1 s and 2 s.
+  expect(nft).toHaveBeenCalledTimes(5); // Five seconds, with delays of 250 ms, 500 ms, 1 s and 2 s.
   await vi.advanceTimersByTimeAsync(2_000);
   expect(nft).toHaveBeenCalledTimes(6);
   expect(await serve(50)).toBe(6);
@@ -40,7 +40,7 @@ test("while tasks start one after the other, a container's rules follow in risin
   await sandboxes.stop();
 });
 
-test("the more containers a node has, the more new tasks their rules get at once", async () => {
+test("batches more new tasks per update when the node has more containers", async () => {
   const ten = Array.from({ length: 10 }, (_, index) => sandbox.replace("/self", `${"/.".repeat(index)}/self`));
   let services: readonly VirtualService[] = [];
   const sandboxes = new Sandboxes({ servicesFor: () => services, log: () => undefined });
@@ -51,7 +51,7 @@ test("the more containers a node has, the more new tasks their rules get at once
     await vi.advanceTimersByTimeAsync(100);
   }
   await vi.advanceTimersByTimeAsync(100);
-  expect(nft).toHaveBeenCalledTimes(3 * ten.length); // At once, and after two and four seconds.
+  expect(nft).toHaveBeenCalledTimes(3 * ten.length); // Immediately, and after two and four seconds.
   expect(nft.mock.lastCall?.[0]).toContain("10.0.1.49");
   await sandboxes.stop();
 });

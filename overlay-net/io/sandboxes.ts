@@ -10,13 +10,16 @@ import { inParallel } from "./parallel.ts";
 import { SerialQueue } from "./serial-queue.ts";
 import { detectVipTableSupport, VipScripts } from "./vip-scripts.ts";
 
-/** How many namespaces are changed at the same time. */
+/** The maximum number of namespaces updated concurrently. */
 const parallelMax = 4;
-/** How long the rules may lack tasks that have been added to a service. */
+/** The debounce delay for adding new tasks to the rules. */
 const followMs = { firstMs: 250, mostMs: 2_000 } as const;
-/** The same for each container of this node, up to `mostMs`: the rules are written once for each. */
+/**
+ * The minimum debounce delay per local container, capped at the maximum delay, because each container's rules are
+ * written separately.
+ */
 const followMsPerSandbox = 200;
-/** How long the engine may take from the driver's "Join" to the container's namespace. */
+/** The timeout between the driver's Join call and the creation of the container's namespace. */
 const namespaceMs = 60_000;
 
 /** The services that were last written to a namespace. */
@@ -35,19 +38,19 @@ interface Comparison {
 
 export interface SandboxesOptions {
   /**
-   * The services that the container with this namespace can connect to; undefined while that is unknown. The same array as for others whose
-   * services are the same.
+   * Returns the services that the container in this namespace can reach, or undefined if they are not known yet.
+   * Containers with the same services get the same array.
    */
   readonly servicesFor: (sandbox: string) => readonly VirtualService[] | undefined;
   readonly log: (message: string, error?: unknown) => void;
 }
 
-/** Maintains the packet rules in the network namespaces of this node's containers. */
+/** Maintains the nftables rules in the network namespaces of this node's containers. */
 export class Sandboxes {
   readonly #options: SandboxesOptions;
   readonly #applied = new Map<string, Applied>();
   readonly #serials = new Map<string, SerialQueue>();
-  /** Kept open while the container runs, because the kernel takes its time to close one after rules were deleted. */
+  /** Kept open while the container runs, because closing a connection is slow after rules were deleted. */
   readonly #stacks = new Map<string, NetworkStack>();
   readonly #starting = new Map<string, Promise<void>>();
   readonly #stopped = new AbortController();
@@ -66,8 +69,8 @@ export class Sandboxes {
   }
 
   /**
-   * Updates the rules in these namespaces. Namespaces that do not exist yet, or any more, are skipped. Where services only get more tasks, the
-   * update follows a moment later: while many tasks start, each of them would change the rules of all others.
+   * Updates the rules in these namespaces, skipping namespaces that do not exist. Updates that only add backends are
+   * debounced, because otherwise every starting task would trigger an update in every other container.
    */
   async apply(sandboxes: readonly string[]): Promise<void> {
     this.keepOnly(sandboxes);
@@ -77,16 +80,19 @@ export class Sandboxes {
     await inParallel(now, parallelMax, (sandbox) => this.#refresh(sandbox));
   }
 
-  /** Lets go of the namespaces of all other containers: they live on for as long as somebody has them open. */
+  /** Releases the namespaces of all other containers, because an open handle keeps a namespace alive. */
   keepOnly(sandboxes: readonly string[]): void {
     const kept = new Set(sandboxes);
     for (const known of this.#applied.keys()) if (!kept.has(known)) this.#forget(known);
   }
 
-  /** True if the rules need no change. The namespace then shares the current services with the others, and so their next script. */
+  /**
+   * Returns true if the rules need no change. The namespace then adopts the current services array, so that it shares
+   * the next cached script.
+   */
   #skipIfUnchanged(sandbox: string): boolean {
     const [before, services] = [this.#applied.get(sandbox), this.#options.servicesFor(sandbox)];
-    // A running update may be about to change the rules to older services.
+    // An update in progress may be about to write older services.
     if (before === undefined || before.isNew || this.#serials.get(sandbox)?.isIdle === false) return false;
     if (services === undefined || this.#scripts.change(before.services, services) !== "") return false;
     this.#applied.set(sandbox, { services });
@@ -100,7 +106,7 @@ export class Sandboxes {
     return services !== undefined && this.#compare(before.services, services).onlyGains;
   }
 
-  /** Containers on the same networks are compared one after the other, so the last result is kept. */
+  /** Caches the last result, because containers on the same networks are compared consecutively. */
   #compare(before: readonly VirtualService[], after: readonly VirtualService[]): Comparison {
     if (this.#compared?.before !== before || this.#compared.after !== after)
       this.#compared = {
@@ -117,7 +123,7 @@ export class Sandboxes {
       this.#following = undefined;
       inParallel([...this.#applied.keys()], parallelMax, (sandbox) => this.#refresh(sandbox)).catch(
         (error: unknown) => {
-          this.#options.log("the rules of some containers lack new tasks; trying again", error);
+          this.#options.log("failed to add new tasks to the load balancing rules of some containers; retrying", error);
           if (!this.#stopped.signal.aborted) this.#follow();
         },
       );
@@ -130,8 +136,8 @@ export class Sandboxes {
   }
 
   /**
-   * Writes the rules as soon as the namespace exists. The engine creates it between the driver's "Join" and the start of the container's
-   * process, without telling the driver. The process starts a tenth of a second after that, and the rules take a tenth of that time.
+   * Writes the rules as soon as the namespace exists. The engine creates it after the driver's Join call without
+   * notifying the driver. The container's process starts about 100 ms later, and writing the rules takes about 10 ms.
    */
   expect(sandbox: string, mayHaveRules = false): void {
     if (!mayHaveRules && !this.#applied.has(sandbox)) this.#applied.set(sandbox, { services: [], isNew: true });
@@ -140,7 +146,8 @@ export class Sandboxes {
       .then(() => untilNamespace(sandbox, AbortSignal.any([this.#stopped.signal, AbortSignal.timeout(namespaceMs)])))
       .then(() => this.#refresh(sandbox))
       .catch((error: unknown) => {
-        if (!this.#stopped.signal.aborted) this.#options.log(`no rules for the container at ${sandbox}`, error);
+        if (!this.#stopped.signal.aborted)
+          this.#options.log(`failed to write load balancing rules for the container at ${sandbox}`, error);
       })
       .finally(() => {
         if (this.#starting.get(sandbox) === born) this.#starting.delete(sandbox);
@@ -148,7 +155,7 @@ export class Sandboxes {
     this.#starting.set(sandbox, born);
   }
 
-  /** Resolves when the rules of a namespace that is being created are in place; at once for all others. */
+  /** Resolves when the rules of a starting container are in place. Resolves immediately for other containers. */
   async ready(sandbox: string): Promise<void> {
     await this.#starting.get(sandbox);
   }
@@ -178,7 +185,7 @@ export class Sandboxes {
       } catch (error) {
         this.#applied.delete(sandbox);
         this.#close(sandbox);
-        // Otherwise the container ended before the rules were written.
+        // If the namespace is gone, the container exited before the rules were written.
         if (isNamespace(sandbox)) throw error;
       }
     });
@@ -190,7 +197,7 @@ export class Sandboxes {
     try {
       if (change !== undefined) return await stack.nft(change);
     } catch {
-      // A process in the container has changed or flushed the table, so the table is written again.
+      // A process in the container changed or flushed the table, so the whole table is rewritten.
     }
     await stack.nft(this.#scripts.write(services, before?.isNew === true));
     const hadIpv6 = before === undefined ? await stack.hasTables([vipTable6]) : familiesOf(before.services).includes(6);
@@ -204,7 +211,7 @@ export class Sandboxes {
   }
 
   #close(sandbox: string): void {
-    void this.#stacks.get(sandbox)?.close(); // Nobody has to wait for that.
+    void this.#stacks.get(sandbox)?.close(); // No caller needs to wait for the close.
     this.#stacks.delete(sandbox);
   }
 }
@@ -219,7 +226,7 @@ async function deleteStaleFlows(stack: NetworkStack, services: readonly VirtualS
 /** Resolves when a network namespace is mounted at the path; rejects with the signal's reason. */
 async function untilNamespace(path: string, signal: AbortSignal): Promise<void> {
   const folder = dirname(path);
-  mkdirSync(folder, { recursive: true }); // The engine creates this folder with its first container.
+  mkdirSync(folder, { recursive: true }); // The engine does not create this directory until its first container starts.
   const events = watch(folder);
   try {
     const created = new Promise<void>((resolve, reject) => {
@@ -229,9 +236,9 @@ async function untilNamespace(path: string, signal: AbortSignal): Promise<void> 
       events.on("error", reject);
       signal.addEventListener("abort", () => reject(signal.reason), { once: true });
     });
-    created.catch(() => {}); // Nobody awaits this promise if the namespace already exists.
+    created.catch(() => {}); // This promise is never awaited if the namespace already exists.
     if (!isNamespace(path)) await created;
-    // The file appears first and the mount a moment later, and a mount raises no event.
+    // Polls, because the mount follows the file's creation and raises no event.
     while (!isNamespace(path)) await wait(1, signal);
   } finally {
     events.close();

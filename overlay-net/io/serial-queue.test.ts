@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { SerialQueue } from "./serial-queue.ts";
 
-test("jobs run in order, and go on after a failure", async () => {
+test("runs jobs in order and continues after a failure", async () => {
   const queue = new SerialQueue();
   const seen: number[] = [];
   const failing = queue.run(() => Promise.reject(new Error("no")));

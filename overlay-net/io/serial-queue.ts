@@ -1,4 +1,4 @@
-/** Runs jobs one after the other, in the order of the calls, so that two callers do not change the same kernel object at once. */
+/** Runs jobs sequentially in call order, so that two callers never change the same kernel object concurrently. */
 export class SerialQueue {
   #tail: Promise<unknown> = Promise.resolve();
   #jobs = 0;

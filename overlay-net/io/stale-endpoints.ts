@@ -5,8 +5,8 @@ import type { NetworkStack } from "./kernel/network-stack.ts";
 import type { Overlays } from "./overlays.ts";
 
 /**
- * Compares the endpoints that an earlier process recorded with the interfaces that exist, and removes what has no counterpart. A power loss
- * removes the interfaces, and containers may have ended while no skeind was running.
+ * Compares the endpoints recorded before a restart with the existing interfaces, and removes any without a counterpart.
+ * A power loss removes the interfaces, and containers may have exited while skeind was not running.
  */
 export async function removeStaleEndpoints(
   store: AttachmentStore,
@@ -18,7 +18,7 @@ export async function removeStaleEndpoints(
     await Promise.all(overlays.existing.map(async (id) => [id, await overlays.get(id).linkNames()] as const)),
   );
   for (const [id, endpoint] of store.endpoints) {
-    if (endpoint.sandbox === undefined) continue; // The container has not joined the network yet, so there is no interface to look for.
+    if (endpoint.sandbox === undefined) continue; // The container has not joined the network yet, so it has no interface.
     const network = store.network(endpoint.network);
     const alive =
       network?.kind === "overlay"
@@ -26,7 +26,8 @@ export async function removeStaleEndpoints(
         : host.has(linkNames.gateway(id));
     if (!alive) store.dropEndpoint(id);
   }
-  // Removes interfaces that are still on the host. One that was moved into a container is in use, even if its record was lost.
+  // Removes only interfaces that are still on the host. An interface inside a container is in use, even if its record
+  // was lost.
   const known = new Set([...store.endpoints.keys()].map(linkNames.container));
   await removeLinks(stack, (link) => link.startsWith(linkNames.container("")) && !known.has(link));
 }

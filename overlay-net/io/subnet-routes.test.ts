@@ -11,7 +11,7 @@ import { NetworkStack } from "./kernel/network-stack.ts";
 import { Overlay } from "./overlay.ts";
 import { SubnetRoutes } from "./subnet-routes.ts";
 
-/* Six network namespaces stand for containers on the bridge of an overlay with two subnets. */
+/* Six network namespaces simulate containers on the bridge of an overlay with two subnets. */
 
 const prefix = `skein-routes-${process.pid}`;
 const addresses = ["10.0.1.10", "10.0.1.11", "10.0.1.12", "10.0.1.200", "10.0.2.10", "10.0.2.200"];
@@ -62,7 +62,10 @@ function withContainers(count: number): Pick<Desired, "networks"> {
   return { networks: new Map([[network, desired]]) };
 }
 
-/** Connects each container to all others, and counts the ARP entries in all namespaces. A refusal proves both directions. */
+/**
+ * Connects each container to all others, and counts the ARP entries in all namespaces. A refused connection proves that
+ * both directions work.
+ */
 function countEntriesAfterCalls(): number {
   const all = ["overlay", ...addresses];
   for (const name of all) sh(name, "ip -4 neigh flush all");

@@ -15,7 +15,10 @@ export interface SubnetRoutesOptions {
   log(message: string, error?: unknown): void;
 }
 
-/** Routes the running containers of large overlays through the local bridge. A container keeps its routes when the network shrinks. */
+/**
+ * Routes the traffic of containers on large overlays through the local bridge. A container keeps these routes when the
+ * network shrinks.
+ */
 export class SubnetRoutes {
   readonly #options: SubnetRoutesOptions;
   /** The attempts that are running or have finished, by endpoint id and namespace. */
@@ -58,7 +61,7 @@ export class SubnetRoutes {
     await attempt.done;
   }
 
-  /** False while the engine has not set up the container's interface. */
+  /** Returns false if the engine has not set up the container's interface yet. */
   async #addRoutes(
     { id, sandbox, address }: { readonly id: string; readonly sandbox: string; readonly address: string },
     network: OverlayRecord,

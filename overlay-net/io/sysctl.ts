@@ -3,11 +3,11 @@ import { linkNames } from "../link-name.ts";
 import { inside } from "./kernel/foreign.ts";
 
 /**
- * Writes kernel settings of a network namespace, such as { "net/ipv4/ip_forward": "1" }; without a path, of the host's. Settings that this
- * kernel lacks are skipped.
+ * Writes sysctls, such as { "net/ipv4/ip_forward": "1" }, in a network namespace (by default, the host's). Settings
+ * that the kernel lacks are skipped.
  */
 export function setSysctls(settings: Readonly<Record<string, string>>, namespace?: string): void {
-  // The kernel shows each thread the settings of its own namespace.
+  // /proc/sys/net reflects the calling thread's network namespace.
   inside(namespace, () => {
     for (const [name, value] of Object.entries(settings)) {
       const path = `/proc/sys/${name}`;
@@ -16,7 +16,7 @@ export function setSysctls(settings: Readonly<Record<string, string>>, namespace
   });
 }
 
-/** Writes the settings that have another value, and returns their names. Settings that do not exist (any more) are skipped. */
+/** Rewrites the sysctls whose value differs, and returns their names. Missing settings are skipped. */
 export function repairSysctls(settings: Readonly<Record<string, string>>, namespace?: string): readonly string[] {
   return inside(namespace, () =>
     Object.entries(settings).flatMap(([name, value]) => {
@@ -32,10 +32,10 @@ export function repairSysctls(settings: Readonly<Record<string, string>>, namesp
   );
 }
 
-/** The IPv4 settings of all of Skein's interfaces on the host. */
+/** The IPv4 sysctls common to all of Skein's host interfaces. */
 function linkSettings(link: string): Readonly<Record<string, string>> {
   return {
-    // For published ports on 127.0.0.1; the chain "guard" closes all other loopback addresses.
+    // Needed for published ports on 127.0.0.1. The "guard" chain blocks all other access to loopback addresses.
     [`net/ipv4/conf/${link}/route_localnet`]: "1",
     [`net/ipv4/conf/${link}/send_redirects`]: "0",
     [`net/ipv4/conf/${link}/forwarding`]: "1",
@@ -43,25 +43,27 @@ function linkSettings(link: string): Readonly<Record<string, string>> {
 }
 
 export const meshSettings: Readonly<Record<string, string>> = {
-  // Sends a refusal for a task that has ended back through the node that the client connected to.
+  // Routes the rejection for an exited task back through the node that the client connected to.
   "net/ipv4/fwmark_reflect": "1",
-  // Requests arrive from addresses that are routed elsewhere, so the filter must be loose. The higher of this value and that of `all` applies.
+  // Reverse-path filtering must be loose, because client addresses are routed over other interfaces. The kernel uses
+  // the maximum of this value and `all`.
   [`net/ipv4/conf/${linkNames.mesh}/rp_filter`]: "2",
   ...linkSettings(linkNames.mesh),
 };
 
-/** The IPv4 settings of an interface that leads from the host to tasks. */
+/** The IPv4 sysctls for a task-facing host interface. */
 export function taskLinkSettings4(link: string): Readonly<Record<string, string>> {
-  // A task's gateway address is on mesh0, so 1 or 2 in `all` would leave its ARP requests without a reply. The higher value applies.
+  // A task's gateway address is on mesh0, so a value of 1 or 2 in `all` would leave its ARP requests unanswered. The
+  // kernel uses the higher value.
   return { ...linkSettings(link), [`net/ipv4/conf/${link}/arp_ignore`]: "3" };
 }
 
-/** The settings of an interface that leads from the host to tasks. */
+/** The IPv4 and IPv6 sysctls for a task-facing host interface. */
 export function taskLinkSettings(link: string, hasIpv6 = false): Readonly<Record<string, string>> {
   return { ...taskLinkSettings4(link), ...ipv6Settings(link, hasIpv6) };
 }
 
-/** Switches IPv6 on or off on one of Skein's interfaces, whatever the machine's default is. Nothing there is configured by neighbours. */
+/** Enables or disables IPv6 on a Skein interface, regardless of the host's default. Autoconfiguration is turned off. */
 export function ipv6Settings(link: string, isOn: boolean): Readonly<Record<string, string>> {
   const folder = `net/ipv6/conf/${link}`;
   if (!isOn) return { [`${folder}/disable_ipv6`]: "1" };

@@ -2,7 +2,7 @@ import type { IpFamily } from "../../base/ip/address.ts";
 import type { UdpFlow } from "../udp-flow.ts";
 import type { NetworkStack } from "./kernel/network-stack.ts";
 
-/** Makes connection tracking forget stale UDP conversations, so that the clients' next packets are translated by the current rules. */
+/** Deletes stale UDP conntrack entries, so that the clients' next packets use the current NAT rules. */
 export async function forgetFlows(
   stack: NetworkStack,
   isStale: (flow: UdpFlow) => boolean,

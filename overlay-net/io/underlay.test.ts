@@ -2,7 +2,7 @@ import { expect, test, vi } from "vitest";
 import { asId } from "../../base/id.ts";
 import { Underlay } from "./underlay.ts";
 
-test("a measurement that cannot list the interfaces is logged, and does not end the process", async () => {
+test("logs an error instead of crashing when a measurement cannot list the interfaces", async () => {
   const log = vi.fn();
   const underlay = new Underlay({ log, signal: new AbortController().signal, onChange: () => {} });
   vi.spyOn(underlay.link, "mtuOf").mockImplementation(() => {
@@ -12,5 +12,5 @@ test("a measurement that cannot list the interfaces is logged, and does not end 
   const self = { kind: "self", nodeId: asId<"node">("n1"), hostname: "", wantedRole: "worker", ...place } as const;
   underlay.check({ self, peers: [], networks: new Map(), ports: [], tasks: [] }, true);
   await underlay.idle();
-  expect(log).toHaveBeenCalledWith("the path MTU cannot be measured: too many open files");
+  expect(log).toHaveBeenCalledWith("failed to measure the path MTU: too many open files");
 });

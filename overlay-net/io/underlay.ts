@@ -13,15 +13,15 @@ export interface UnderlayOptions extends Pick<ProbeRequest, "tunnel"> {
   readonly onChange: () => void;
 }
 
-/** The time from one measurement to the next: while nothing is known to have changed, and at least. */
+/** The interval between measurements: normally, and after a suspected change. */
 const [calmMs, doubtMs] = [60_000, 3_000];
 
-/** The network between the nodes, and the size of the packets that it carries. */
+/** Tracks the path MTU of the underlay network between the nodes. */
 export class Underlay {
   readonly link = new UnderlayLink();
   readonly #options: UnderlayOptions;
   #peers: readonly PeerItem[] = [];
-  /** The path MTUs that are below the interface's, by slice. A silent peer keeps its own. */
+  /** The path MTUs that are below the interface MTU, by node index. An unresponsive peer keeps its last value. */
   #narrow: ReadonlyMap<number, number> = new Map();
   #measuring: Promise<void> | undefined;
   #measuredAt = Number.NEGATIVE_INFINITY;
@@ -35,7 +35,7 @@ export class Underlay {
     this.#options = options;
   }
 
-  /** What this node tells the others: the smallest MTU of its interface and its paths. */
+  /** Returns the MTU that this node reports: the smallest MTU of its interface and its paths. */
   ownMtu(address: string): number {
     return Math.min(this.link.mtuOf(address), pathMtuMax, ...this.#narrow.values());
   }
@@ -44,12 +44,12 @@ export class Underlay {
     this.#onOwnMtu = listener;
   }
 
-  /** The MTU that this node's tunnels have to fit into. */
+  /** Returns the MTU that this node's tunnel packets must fit into. */
   mtuOf(address: string): number {
     return sharedMtu(this.ownMtu(address), this.#peers) ?? this.link.mtuOf(address);
   }
 
-  /** Takes note of what the other nodes have found, and returns `mtuOf` this node. */
+  /** Records the path MTUs that other nodes reported, and returns the resulting MTU for this node. */
   follow(assignments: Assignments): number {
     const self = assignments.get("self");
     const own = self?.kind === "self" ? self.nodeId : undefined;
@@ -63,7 +63,7 @@ export class Underlay {
     return this.mtuOf(self?.kind === "self" ? self.dataPathAddress : "");
   }
 
-  /** Starts a measurement if one is due. `hasNews`: interfaces, addresses or routes have changed. */
+  /** Starts a measurement if one is due. The flag indicates that interfaces, addresses or routes have changed. */
   check(desired: Desired, hasNews: boolean): void {
     if (hasNews) this.link.forget();
     this.#isInDoubt ||= hasNews;
@@ -94,7 +94,7 @@ export class Underlay {
       const mtu = found.get(slice) ?? before.get(slice) ?? most;
       if (mtu < most) narrow.set(slice, mtu);
       if (narrow.get(slice) === before.get(slice)) continue;
-      log(`the path to node ${nodeId} (${dataPathAddress}) carries packets of ${mtu} bytes`);
+      log(`path MTU to node ${nodeId} (${dataPathAddress}) is ${mtu} bytes`);
       isChanged = true;
     }
     this.#narrow = narrow;
@@ -114,7 +114,7 @@ export class Underlay {
 
   #failed(error: unknown): void {
     const { log, signal } = this.#options;
-    const failure = `the path MTU cannot be measured: ${getErrorMessage(error)}`;
+    const failure = `failed to measure the path MTU: ${getErrorMessage(error)}`;
     if (!signal.aborted && failure !== this.#failure) log(failure);
     this.#failure = failure;
   }

@@ -21,7 +21,9 @@ import { createProcessTable, type ProcessTable } from "./process-table.ts";
 import { ipv6Settings, setSysctls, taskLinkSettings } from "./sysctl.ts";
 import { forgetFlows } from "./udp-flows.ts";
 
-/** Answers names inside of a network namespace until it is closed. `meshOf` tells which task asks, by its mesh address. */
+/**
+ * Serves DNS inside a network namespace until closed. The callback maps a sender's overlay address to its mesh address.
+ */
 type ListenIn = (
   namespace: string,
   meshOf: (address: string) => string | undefined,
@@ -35,11 +37,14 @@ export interface UplinkOptions {
   readonly listen: ListenIn;
 }
 
-/** The way between an overlay's namespace and the host: a pair of interfaces, and the translation of the tasks' addresses. */
+/**
+ * Connects an overlay's namespace to the host with a veth pair, and applies NAT between the tasks' overlay and mesh
+ * addresses.
+ */
 export class Uplink {
   readonly #options: UplinkOptions;
   #mappings: readonly AddressMapping[] = [];
-  /** What the kernel was given last; undefined means that it must be given everything again. */
+  /** The last applied state. Undefined if everything must be reapplied. */
   #applied: { readonly shape: string; readonly mappings: readonly AddressMapping[] } | undefined;
   #listener: { close(): Promise<void> } | undefined;
   #redirect: ProcessTable | undefined;
@@ -78,7 +83,7 @@ export class Uplink {
     await this.#answerNames(self);
   }
 
-  /** Makes the next call give the kernel everything again. */
+  /** Makes the next call reapply everything. */
   doubt(): void {
     this.#applied = undefined;
   }
@@ -90,7 +95,7 @@ export class Uplink {
     this.#listener = undefined;
   }
 
-  /** The mesh addresses that the host has routes for, perhaps from an earlier process. */
+  /** Returns the mesh addresses that the host has routes for, including routes added before a restart. */
   async #routed({ vni, ipv6 }: UplinkNetwork): Promise<readonly string[]> {
     const { host } = this.#options;
     const link = (await host.links()).find(({ name }) => name === linkNames.uplink(vni));
@@ -101,7 +106,7 @@ export class Uplink {
     return routes.map(({ to }) => bareAddress(to));
   }
 
-  /** Tasks have gone: their addresses may soon be others', whom their UDP conversations must not reach. */
+  /** Removes the routes and UDP flows of exited tasks, because their addresses may soon be reused. */
   async #leave(left: ReadonlySet<string>, network: UplinkNetwork): Promise<void> {
     const { host, own } = this.#options;
     await host.forgo([...left].flatMap((mesh) => taskRouteRemoval(mesh, network.vni)));
@@ -117,14 +122,14 @@ export class Uplink {
     try {
       this.#redirect = await createProcessTable(own, nameRedirectTable, nameRedirect(self));
     } catch (error) {
-      await listener.close(); // The next call tries both again.
+      await listener.close(); // The next call retries both steps.
       throw error;
     }
     this.#listener = listener;
   }
 }
 
-/** The overlay's namespace forwards packets, also those whose sender it would look for elsewhere. */
+/** The overlay's namespace forwards packets, with reverse-path filtering disabled. */
 export const forwardingSettings = {
   "net/ipv4/ip_forward": "1",
   "net/ipv4/conf/all/rp_filter": "0",

@@ -23,10 +23,10 @@ const lies = [
   Buffer.from("00028180000100000000000001610000010001", "hex"), // A different id.
   Buffer.from("00018180000100000000000001620000010001", "hex"), // A different name.
   Buffer.from("0001", "hex"),
-  message, // A query instead of an answer.
+  message, // A query instead of a response.
 ];
 
-describe.runIf(isRoot)("on a host of its own", () => {
+describe.runIf(isRoot)("in an isolated network namespace", () => {
   test.each([
     ["a nameserver to which there is no way does not answer", "true", "nameserver 127.0.0.1", [], "nobody"],
     ["an IPv6 nameserver", "ip link set lo up", "nameserver ::1", ["::1"], "::1"],
@@ -60,23 +60,23 @@ describe.runIf(isRoot)("on a host of its own", () => {
   });
 });
 
-describe.runIf(isRoot)("of several nameservers", () => {
+describe.runIf(isRoot)("with multiple nameservers", () => {
   test.each([
     ["refuses", 5],
     ["fails", 2],
     ["does not know the name", 3],
     ["cannot read the question", 1],
-  ])("one that %s is not the last to be asked", async (_, code) => {
+  ])("tries the next nameserver when the first %s", async (_, code) => {
     const [first, second] = [
       await nameserver("127.0.0.76", () => coded(code)),
       await nameserver("127.0.0.77", () => answer),
     ];
     expect(await ask(["127.0.0.76", "127.0.0.77"], "udp")).toEqual(answer);
-    expect(await ask(["127.0.0.76"], "udp")).toEqual(coded(code)); // Without a better one, the client gets this reply.
+    expect(await ask(["127.0.0.76"], "udp")).toEqual(coded(code)); // The client receives this response if there is no better one.
     for (const socket of [first, second]) socket.close();
   });
 
-  test("one that is silent is asked after the others, once that is known", async () => {
+  test("moves a nameserver to the end once it is known to be unresponsive", async () => {
     const asked: string[] = [];
     const noted = (address: string, reply?: Buffer) =>
       nameserver(address, () => {
@@ -92,7 +92,7 @@ describe.runIf(isRoot)("of several nameservers", () => {
     for (const socket of sockets) socket.close();
   });
 
-  test("the file says at each question whom to ask", async () => {
+  test("rereads resolv.conf for every query", async () => {
     const sockets = [await nameserver("127.0.0.76", () => coded(5)), await nameserver("127.0.0.77", () => answer)];
     const memory = new NameserverMemory();
     expect(await ask(["127.0.0.76"], "udp", { memory })).toEqual(coded(5));
@@ -101,20 +101,20 @@ describe.runIf(isRoot)("of several nameservers", () => {
   });
 });
 
-test.runIf(isRoot)("a datagram that is lost is sent again", async () => {
+test.runIf(isRoot)("resends a lost datagram", async () => {
   let count = 0;
   const socket = await nameserver("127.0.0.78", () => (++count === 2 ? answer : undefined));
   expect(await ask("127.0.0.78", "udp")).toEqual(answer);
   socket.close();
 });
 
-test.runIf(isRoot)("a nameserver without TCP is asked by UDP", async () => {
+test.runIf(isRoot)("falls back to UDP when a nameserver does not support TCP", async () => {
   const socket = await nameserver("127.0.0.79", () => answer);
   expect(await ask("127.0.0.79", "tcp")).toEqual(answer);
   socket.close();
 });
 
-test.runIf(isRoot)("what does not answer the question is not taken for its answer, nor what others send", async () => {
+test.runIf(isRoot)("ignores responses that do not match the query or come from another sender", async () => {
   const [server, other] = [await listen("127.0.0.71"), await listen("127.0.0.72")];
   server.on("message", (_, { port, address }: RemoteInfo) => {
     other.send(answer, port, address, () => {
@@ -125,22 +125,25 @@ test.runIf(isRoot)("what does not answer the question is not taken for its answe
   for (const socket of [server, other]) socket.close();
 });
 
-test.runIf(isRoot)("nor by TCP, however it is cut; after it the connection ends", async () => {
-  const server = createServer({ noDelay: true }, (stream) => {
-    stream.on("close", () => server.close());
-    stream.once("data", () => {
-      for (const byte of Buffer.concat([...lies, answer].map(framed))) stream.write(Uint8Array.of(byte));
+test.runIf(isRoot)(
+  "ignores mismatched TCP responses regardless of chunking, and closes the connection afterwards",
+  async () => {
+    const server = createServer({ noDelay: true }, (stream) => {
+      stream.on("close", () => server.close());
+      stream.once("data", () => {
+        for (const byte of Buffer.concat([...lies, answer].map(framed))) stream.write(Uint8Array.of(byte));
+      });
     });
-  });
-  server.listen(53, "127.0.0.73");
-  await once(server, "listening");
-  const closed = once(server, "close");
-  expect(Buffer.from((await ask("127.0.0.73", "tcp")) ?? [])).toEqual(answer);
-  await closed;
-});
+    server.listen(53, "127.0.0.73");
+    await once(server, "listening");
+    const closed = once(server, "close");
+    expect(Buffer.from((await ask("127.0.0.73", "tcp")) ?? [])).toEqual(answer);
+    await closed;
+  },
+);
 
 test.runIf(isRoot).each(["udp", "tcp"] as const)(
-  "who gives up waits no longer, and no socket stays (%s)",
+  "stops waiting and closes its sockets when aborted (%s)",
   async (how) => {
     const silent = await listen("127.0.0.74");
     const server = createServer().listen(53, "127.0.0.74");
@@ -170,11 +173,11 @@ function ask(
       .join(""),
   );
   const question = questionOf(message);
-  if (question === undefined) throw new Error("it is a question");
+  if (question === undefined) throw new Error("failed to parse the test query");
   return askUpstream({ question, message, protocol }, { resolvConf, isOurs: () => false, ...more }, signal);
 }
 
-/** The answer's message, with a code instead of the answer. */
+/** Returns a response with the given error code and no records. */
 function coded(code: number): Buffer {
   const reply = Buffer.from(answer);
   reply[3] = 0x80 | code;

@@ -9,22 +9,25 @@ import { fitted, verdictOf } from "../dns-reply.ts";
 import { Inquiry, NameserverMemory, type Verdict } from "../nameserver-order.ts";
 import { isSystemdStub, nameserversOf, parseResolvConf, type ResolvConf } from "../resolv-conf.ts";
 
-/** How long all nameservers together may take. The engine, which forwards the tasks' queries, gives up after four seconds. */
+/**
+ * The total timeout across all nameservers. The engine, which forwards the tasks' queries, times out after four
+ * seconds.
+ */
 const patienceMs = 3_800;
 
 export interface UpstreamOptions {
   readonly resolvConf: string;
-  /** The file with the nameservers that systemd-resolved asks, used if `resolvConf` names only its stub. */
+  /** systemd-resolved's upstream nameserver file, used if `resolvConf` lists only the stub resolver. */
   readonly systemdResolvConf?: string;
   /** Whether an IPv4 address belongs to Skein's own resolvers, which would forward the query back. */
   readonly isOurs: (address: string) => boolean;
-  /** The nameservers for a host that has none; without them, such a host resolves no names. */
+  /** The nameservers to use if the host has none. Without a fallback, such a host resolves no names. */
   readonly fallback?: readonly string[];
-  /** What earlier queries showed of the nameservers. */
+  /** Nameserver health learned from earlier queries. */
   readonly memory?: NameserverMemory;
 }
 
-/** A client's query, and the protocol that it came by. */
+/** A client's query and its transport protocol. */
 export interface DnsRequest {
   readonly question: Pick<Question, "head"> & Partial<Pick<Question, "datagramMax">>;
   readonly message: Uint8Array;
@@ -32,9 +35,9 @@ export interface DnsRequest {
 }
 
 /**
- * Asks the host's nameservers, from the host's network namespace. Resolves to the best reply, which may say that there is no such name or that
- * the nameserver refuses; to undefined if none replies. Rejects with the signal's reason. Leaves no socket and no timer behind, however it
- * ends.
+ * Queries the host's nameservers from the host's network namespace. Resolves to the best response, which may be
+ * NXDOMAIN or REFUSED, or to undefined if no server responds. Rejects with the signal's reason. Always closes its
+ * sockets and timers.
  */
 export async function askUpstream(
   request: DnsRequest,
@@ -56,7 +59,7 @@ export async function askUpstream(
 }
 
 export function configuredNameservers(options: UpstreamOptions): { host: ResolvConf; servers: readonly string[] } {
-  // Read for every query, because DHCP clients and VPNs rewrite the files; they are small.
+  // The files are small and are read for every query, because DHCP clients and VPNs rewrite them.
   const host = parseResolvConf(read(options.resolvConf));
   const systemd = isSystemdStub(host)
     ? parseResolvConf(read(options.systemdResolvConf ?? "/run/systemd/resolve/resolv.conf"))
@@ -68,11 +71,11 @@ export function configuredNameservers(options: UpstreamOptions): { host: ResolvC
 interface Course {
   readonly host: ResolvConf;
   readonly inquiry: Inquiry;
-  /** The first reply of each kind. */
+  /** The first response for each outcome. */
   readonly replies: Map<Verdict, Uint8Array>;
 }
 
-/** Asks whom the inquiry says, until it is over or the signal aborts. Never rejects. */
+/** Sends the queries that the scheduler selects, until it finishes or the signal aborts. Never rejects. */
 async function inquire(request: DnsRequest, { host, inquiry, replies }: Course, signal: AbortSignal): Promise<void> {
   const over = new AbortController();
   const running: Promise<void>[] = [];
@@ -94,7 +97,7 @@ async function inquire(request: DnsRequest, { host, inquiry, replies }: Course, 
     if (step.isOver) break;
     const { promise } = news;
     const wake = step.wakeInMs ?? patienceMs;
-    await withTimeout(wake, signal, (patience) => abortable(promise, patience)).catch(() => {}); // It is time to look again.
+    await withTimeout(wake, signal, (patience) => abortable(promise, patience)).catch(() => {}); // A timeout just means that the next step is due.
     news = Promise.withResolvers();
   }
   inquiry.end(performance.now());
@@ -102,7 +105,7 @@ async function inquire(request: DnsRequest, { host, inquiry, replies }: Course, 
   await Promise.all(running);
 }
 
-/** Uses a new socket for each query, so that an attacker who wants to forge an answer has to guess its port. */
+/** Uses a new socket for each query, so that an attacker must guess the source port to forge a response. */
 async function askByUdp(
   { question, message }: DnsRequest,
   server: string,
@@ -113,7 +116,7 @@ async function askByUdp(
   const { promise, resolve, reject } = Promise.withResolvers<Uint8Array>();
   const socket = createSocket(server.includes(":") ? "udp6" : "udp4");
   signal.addEventListener("abort", () => reject(signal.reason), { once: true });
-  socket.on("error", reject); // "Connection refused" arrives here, without delay.
+  socket.on("error", reject); // ECONNREFUSED is reported here immediately.
   socket.on("message", (reply) => {
     if (isAnswerTo(question, reply)) resolve(reply);
   });
@@ -128,7 +131,7 @@ async function askByUdp(
   socket.connect(53, server, (error?: Error) => {
     if (error !== undefined) return reject(error);
     if (signal.aborted) return;
-    repeat = setInterval(send, timeoutMs); // Datagrams get lost.
+    repeat = setInterval(send, timeoutMs); // Retransmits, because datagrams can be lost.
     send();
   });
   try {
@@ -139,7 +142,9 @@ async function askByUdp(
   }
 }
 
-/** Some nameservers do not speak TCP. By UDP they may still send all of a long answer. */
+/**
+ * Falls back to UDP, because some nameservers do not support TCP but can still send a complete long response over UDP.
+ */
 async function askByTcp(
   request: DnsRequest,
   server: string,
@@ -157,10 +162,10 @@ async function askStream({ question, message }: DnsRequest, server: string, sign
   for await (const chunk of socket as AsyncIterable<Buffer>) {
     for (const reply of frames.take(chunk)) if (isAnswerTo(question, reply)) return reply;
   }
-  throw new Error("closed without an answer");
+  throw new Error("connection closed without a response");
 }
 
-/** The nameservers in an order that differs from query to query: the query's id, which is random, says who is the first. */
+/** Rotates the nameserver list, using the random query id to choose the first server. */
 function rotated(servers: readonly string[], { question: { head } }: DnsRequest): readonly string[] {
   const first = (head[1] ?? 0) % Math.max(1, servers.length);
   return [...servers.slice(first), ...servers.slice(0, first)];
@@ -170,6 +175,6 @@ function read(path: string): string {
   try {
     return readFileSync(path, "utf8");
   } catch {
-    return ""; // A host without resolv.conf names no nameservers.
+    return ""; // A host without resolv.conf has no nameservers.
   }
 }

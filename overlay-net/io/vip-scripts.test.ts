@@ -5,7 +5,10 @@ import { supportsVipTable } from "../vip-table.ts";
 import { NetworkStack } from "./kernel/network-stack.ts";
 import { Sandboxes } from "./sandboxes.ts";
 
-/* Real rules and real connections in a network namespace. All backends are local addresses, and one server reports which was called. */
+/*
+ * Tests real rules and connections in a network namespace. All backends are local addresses, and a single server
+ * reports which address was called.
+ */
 
 const name = `skein-vip-${process.pid}`;
 const sandbox = `/run/netns/${name}`;
@@ -77,7 +80,7 @@ test("balances over exactly the current backends after each incremental update",
     "10.3.0.1",
     "fd00::d",
   ]);
-  expect(nft).toHaveBeenCalledTimes(2); // A failed update would have been followed by the whole table.
+  expect(nft).toHaveBeenCalledTimes(2); // A failed incremental update would have triggered a full table rewrite.
   expect(exec("nft", "list", "ruleset").match(/chain random-\d+/g)).toEqual(["chain random-1", "chain random-1"]);
 });
 

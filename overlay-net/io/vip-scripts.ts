@@ -11,8 +11,8 @@ export async function detectVipTableSupport(): Promise<boolean> {
 }
 
 /**
- * Makes the nft scripts for containers. Containers on the same networks pass the same array of services, so each script is made once for
- * all of them.
+ * Builds the nft scripts for containers. Containers on the same networks pass the same services array, so each script
+ * is built once and cached.
  */
 export class VipScripts {
   readonly #isIncremental: boolean;
@@ -25,7 +25,7 @@ export class VipScripts {
     this.#isIncremental = isIncremental;
   }
 
-  /** The script that writes the whole table. `isNew` is described at vipRules. */
+  /** Returns the script that writes the whole table. See vipRules for `isNew`. */
   write(services: Services, isNew: boolean): Script {
     return cached(this.#whole[isNew ? "fresh" : "replacing"], services, () =>
       this.#isIncremental ? writeVipTable(this.#tableOf(services), isNew) : vipRules(services, isNew),

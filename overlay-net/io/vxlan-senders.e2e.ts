@@ -6,8 +6,8 @@ import { resolverPorts } from "../resolver-rules.ts";
 import { hosts, type Plan, type PlannedTask, World } from "./test/world.ts";
 
 /*
- * Tests with real packets which senders a node accepts VXLAN packets from. The lab's client is on the same wire as the nodes, but is not a
- * node.
+ * Uses real packets to test which senders a node accepts VXLAN traffic from. The lab's client is on the same network as
+ * the nodes but is not a node.
  */
 
 const client = "10.99.0.250";
@@ -41,7 +41,7 @@ afterAll(async () => {
   await lab.down();
 });
 
-test("a stranger's frames reach no overlay and not the mesh, whether the agent runs or not; a new node's do at once", async () => {
+test("drops VXLAN frames from non-nodes even while the agent is down, and accepts a new node's frames immediately", async () => {
   // The client uses the right identifiers, addresses and MACs.
   const ways = [
     { link: "vx1", vni: 4_097, from: "10.0.1.99", to: "10.0.1.10", mac: "02:42:0a:00:01:0a" },
@@ -54,7 +54,10 @@ test("a stranger's frames reach no overlay and not the mesh, whether the agent r
       ...[`route add ${to} dev ${link} src ${from}`, `neigh add ${to} lladdr ${mac} dev ${link}`],
     ]);
   }
-  /** The echo requests that the task receives: one by each route, and then one from a node. Replies have no route back to the client. */
+  /**
+   * Counts the echo requests that the task receives after sending one over each route and then one from a node. Replies
+   * have no route back to the client.
+   */
   const arriving = async (): Promise<number> => {
     const before = await echoesTo("near");
     for (const { to } of ways) await world.onHost("client", `ping -c 1 -W 1 ${to}`);
@@ -71,7 +74,7 @@ test("a stranger's frames reach no overlay and not the mesh, whether the agent r
   expect(await arriving()).toBe(1);
 });
 
-test("a VXLAN of other software on the same port hears whom it likes", async () => {
+test("does not filter another program's VXLAN on the same port", async () => {
   const end = (own: string, local: string, remote: string): readonly string[] => [
     `link add vx9 type vxlan id 42 dstport 4789 local ${local} remote ${remote}`,
     ...[`address add ${own}/24 dev vx9`, "link set vx9 up"],
@@ -81,7 +84,7 @@ test("a VXLAN of other software on the same port hears whom it likes", async () 
   expect(await world.onHost("client", "ping -c 2 -W 2 172.31.0.1")).toContain(" 0% packet loss");
 });
 
-test("the resolver answers its node's tasks alone", async () => {
+test("serves DNS only to the node's own tasks", async () => {
   await ip("client", [`route add 10.200.1.1 via ${w1}`]);
   const script = (port: number): string => `
     const { Resolver } = require("dns").promises;
@@ -103,7 +106,7 @@ test("the resolver answers its node's tasks alone", async () => {
   expect(await world.inTask("near", "nslookup -type=a web")).toContain("10.0.1.100");
 });
 
-test("a node whose address is none keeps nothing else from being applied", async () => {
+test("applies all other assignments when one node has an invalid address", async () => {
   const fetch = `curl -s -m 3 http://${w1}:8080/`;
   await world.apply({ ...base, tasks: [near, { ...web, ready: false }] });
   expect(await world.onHost("client", fetch)).toBe("");

@@ -4,8 +4,8 @@ import type { NetworkStack } from "./kernel/network-stack.ts";
 const localTable = 255;
 
 /**
- * Finds out whether the data path address belongs to this host. Behind 1:1 NAT it does not, and Linux would drop every packet with that
- * source address. VXLANs and probes then leave the choice to the routing table.
+ * Detects whether the data path address is assigned to this host. Behind 1:1 NAT it is not, and Linux would drop every
+ * packet with that source address. VXLANs and probes then let the routing table choose the source.
  */
 export class VxlanSource {
   readonly #host: Pick<NetworkStack, "routes">;
@@ -21,8 +21,8 @@ export class VxlanSource {
   }
 
   /**
-   * Whether the host has got the address since the last call, as from DHCP after a boot. The loss of an address is ignored, so that an
-   * interface that is briefly down does not make every VXLAN be created twice.
+   * Returns whether the address was assigned to the host since the last call, such as by DHCP after boot. Losing the
+   * address is ignored, so that a brief interface outage does not recreate every VXLAN twice.
    */
   async hasAppeared(): Promise<boolean> {
     const known = this.#known;
@@ -31,7 +31,10 @@ export class VxlanSource {
     return true;
   }
 
-  /** Node's list of interfaces omits those without a carrier, and bind() accepts any address with `ip_nonlocal_bind`. */
+  /**
+   * Checks the local routing table, because os.networkInterfaces() omits interfaces without a carrier and bind()
+   * accepts any address with `ip_nonlocal_bind`.
+   */
   async #hasAddress(address: string): Promise<boolean> {
     const family = familyOf(address);
     const alone = `${address}/${family === 4 ? 32 : 128}`;

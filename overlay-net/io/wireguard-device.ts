@@ -12,17 +12,19 @@ import { addWireguardLink } from "./wireguard-programs.ts";
 
 export interface DeviceOptions {
   readonly host: NetworkStack;
-  /** Where the namespace is mounted. */
+  /** The directory where the namespace is mounted. */
   readonly folder: string;
-  /** The folder for files with keys. */
+  /** The directory for key files. */
   readonly keyDir: string;
 }
 
-/** The VXLANs limit the size of packets. So the device needs no change when the MTU between the nodes changes. */
+/**
+ * The VXLANs already limit the packet size, so a large MTU lets the device stay unchanged when the path MTU changes.
+ */
 const deviceMtu = 65_000;
 const newsBytes = 4_096;
 
-/** WireGuard's device and its network namespace. One call at a time. */
+/** Manages the WireGuard device and its network namespace. Calls must not overlap. */
 export class WireguardDevice {
   readonly #options: DeviceOptions;
   readonly #path: string;
@@ -34,7 +36,7 @@ export class WireguardDevice {
     this.#path = tunnelNamespace(options.folder);
   }
 
-  /** The connection to the namespace, which is created if it is missing. */
+  /** Returns the connection to the namespace, creating the namespace if necessary. */
   async namespace(): Promise<NetworkStack> {
     if (!isNamespace(this.#path)) await this.close();
     if (this.#open === undefined) {
@@ -46,19 +48,19 @@ export class WireguardDevice {
     return this.#open.stack;
   }
 
-  /** Whether links, addresses or routes of the namespace have changed since the last question. */
+  /** Returns whether the namespace's links, addresses or routes have changed since the last call. */
   hasChanged(): boolean {
     let found = false;
     while (this.#open !== undefined && receive(this.#open.news, this.#open.buffer) !== undefined) found = true;
     return found;
   }
 
-  /** Creates or repairs the device, and gives it these settings. */
+  /** Creates or repairs the device and applies the configuration. */
   async ensure(wanted: WireguardConfig, slice: number): Promise<void> {
     const stack = await this.namespace();
     if (!(await stack.links()).some(({ name }) => name === link)) await this.#create();
     await this.#configure(wanted);
-    // The kernel keeps this route exactly while the device is up and has its address.
+    // This route exists only while the device is up and has its address.
     if ((await stack.routes()).some(({ to }) => to === `${tunnelAddress(0)}/16`)) return;
     await stack.change([
       { do: "addAddress", link, address: `${tunnelAddress(slice)}/16` },
@@ -71,14 +73,14 @@ export class WireguardDevice {
   }
 
   async remove(): Promise<void> {
-    // The device goes first, because wireguard-go keeps the namespace alive.
+    // Deletes the device first, because wireguard-go keeps the namespace alive.
     if (isNamespace(this.#path)) await (await this.namespace()).forgo([{ do: "deleteLink", link }]);
-    await this.#options.host.forgo([{ do: "deleteLink", link }]); // Its creation may have ended halfway.
+    await this.#options.host.forgo([{ do: "deleteLink", link }]); // An interrupted creation may have left the device on the host.
     await this.close();
     await removeNamespace(this.#path);
   }
 
-  /** Ends this process's part. The device stays. */
+  /** Releases this process's resources. The device stays in place. */
   async close(): Promise<void> {
     const open = this.#open;
     this.#open = undefined;
@@ -87,12 +89,15 @@ export class WireguardDevice {
     await open.stack.close();
   }
 
-  /** A device keeps its UDP socket in the namespace that it was created in. */
+  /**
+   * Creates the device on the host and then moves it, because its UDP socket stays in the namespace where it was
+   * created.
+   */
   async #create(): Promise<void> {
     const { host } = this.#options;
-    // An earlier process may have ended between the two steps.
+    // A previous process may have exited between the two steps.
     if (!(await host.links()).some(({ name }) => name === link)) await addWireguardLink(link);
-    await this.#wg(undefined, "show", link, "listen-port"); // Waits for wireguard-go, which looks for its device on the host as it starts.
+    await this.#wg(undefined, "show", link, "listen-port"); // Waits for wireguard-go, which needs its device on the host during startup.
     await run(["ip", "link", "set", link, "netns", this.#path, "mtu", `${deviceMtu}`]);
   }
 
@@ -101,7 +106,7 @@ export class WireguardDevice {
     if (observed.port !== wanted.port) await requireFreePort(wanted.port);
     const { text, gone } = configChange(observed, wanted, this.#configured);
     if (text !== "") {
-      // By a file, because every user can read a program's arguments.
+      // Uses a file, because command-line arguments are visible to all users.
       const file = `${this.#options.keyDir}/change.conf`;
       writeFileSync(file, text, { mode: 0o600 });
       await this.#wg(this.#path, "addconf", link, file).finally(() => rmSync(file, { force: true }));
@@ -111,18 +116,18 @@ export class WireguardDevice {
   }
 
   #wg(namespace: string | undefined, ...words: readonly string[]): Promise<string> {
-    return inside(namespace, () => run(["timeout", "20", "wg", ...words])); // It would wait for ever for a wireguard-go that hangs.
+    return inside(namespace, () => run(["timeout", "20", "wg", ...words])); // Without the timeout, wg would wait forever for a hung wireguard-go.
   }
 }
 
-/** wireguard-go says nothing if it cannot have its port. */
+/** Checks the port first, because wireguard-go fails silently if the port is in use. */
 async function requireFreePort(port: number): Promise<void> {
   const socket = createSocket("udp4").bind(port);
   try {
     await once(socket, "listening");
   } catch (cause) {
-    const remedy = "free it, or choose another one with skein swarm update --encryption-port";
-    throw new Error(`another program has UDP port ${port}: ${remedy}`, { cause });
+    const remedy = "free it, or choose another port with skein swarm update --encryption-port";
+    throw new Error(`UDP port ${port} is in use by another process; ${remedy}`, { cause });
   } finally {
     socket.close();
   }

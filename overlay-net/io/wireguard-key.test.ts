@@ -6,12 +6,12 @@ import { createKeyPair, presharedKeys, readKeyPair } from "./wireguard-key.ts";
 const folder = mkdtempSync(`${tmpdir()}/skein-key-`);
 afterAll(() => rmSync(folder, { recursive: true }));
 
-test("the next process finds the key, and no other user does", () => {
+test("stores the key so that it survives a restart and is unreadable by other users", () => {
   const pair = createKeyPair(folder, 3);
   expect([readKeyPair(folder), statSync(`${folder}/key.json`).mode & 0o777]).toEqual([pair, 0o600]);
 });
 
-test("a preshared key is the same at both ends, and depends on the pair and on the swarm's secret", () => {
+test("derives the same preshared key at both ends, unique to the node pair and the swarm's secret", () => {
   const [left, right, third] = [createKeyPair(folder, 0), createKeyPair(folder, 0), createKeyPair(folder, 0)];
   const key = presharedKeys(left, "secret")(right.publicKey);
   expect(presharedKeys(right, "secret")(left.publicKey)).toBe(key);

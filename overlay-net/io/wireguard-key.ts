@@ -8,13 +8,13 @@ export interface KeyPair {
   readonly generation: number;
 }
 
-/** What comes before the 32 bytes of a key in DER. */
+/** The DER prefix that precedes the 32 key bytes. */
 const derPrefix = { pkcs8: "302e020100300506032b656e04220420", spki: "302a300506032b656e032100" } as const;
 
-/** Makes a key pair, which replaces the one in the folder. */
+/** Generates a key pair and stores it in the directory, replacing any previous key pair. */
 export function createKeyPair(folder: string, generation: number): KeyPair {
   const bytes = randomBytes(32);
-  // Clamped as WireGuard does it, so that the device shows the very key that it was given.
+  // Clamps the key as WireGuard does, so that the device reports exactly the key that it was given.
   bytes.writeUInt8(bytes.readUInt8(0) & 248, 0);
   bytes.writeUInt8((bytes.readUInt8(31) & 127) | 64, 31);
   const privateKey = bytes.toString("base64");
@@ -28,13 +28,13 @@ export function readKeyPair(folder: string): KeyPair | undefined {
   try {
     return JSON.parse(readFileSync(`${folder}/key.json`, "utf8")) as KeyPair; // Only createKeyPair writes it.
   } catch {
-    return undefined; // There is none yet, or the machine has restarted.
+    return undefined; // No key has been created yet, or the host has rebooted.
   }
 }
 
 /**
- * Returns the swarm's secret, and keeps it beside the key, because assignments that were read from a disk have an empty one. Undefined from
- * a reboot until a leader is reached.
+ * Returns the swarm's secret and stores it next to the key, because the secret is redacted in assignments loaded from
+ * disk. Returns undefined after a reboot until a leader is reached.
  */
 export function keepSecret(folder: string, assigned: string): string | undefined {
   const kept = existsSync(`${folder}/secret`) ? readFileSync(`${folder}/secret`, "utf8") : undefined;
@@ -50,8 +50,9 @@ function store(folder: string, name: string, content: string): void {
 }
 
 /**
- * Returns the function that gives the preshared key with another node, or undefined if its public key is unusable. Both nodes compute the
- * same. Managers and other nodes lack the private keys for it; an outsider who could break X25519 lacks the swarm's secret.
+ * Returns a function that derives the preshared key for a peer, or undefined if the peer's public key is invalid. Both
+ * nodes derive the same key. Managers and other nodes lack the private keys, and an outsider who could break X25519
+ * lacks the swarm's secret.
  */
 export function presharedKeys(own: KeyPair, secret: string): (publicKey: string) => string | undefined {
   const privateKey = createPrivateKey(der("pkcs8", own.privateKey));
@@ -60,7 +61,7 @@ export function presharedKeys(own: KeyPair, secret: string): (publicKey: string)
       const shared = diffieHellman({ privateKey, publicKey: createPublicKey(der("spki", other)) });
       return Buffer.from(hkdfSync("sha256", shared, secret, "skein preshared key", 32)).toString("base64");
     } catch {
-      return undefined; // A point of low order, which no honest node has.
+      return undefined; // The key is a low-order point, which no legitimate node uses.
     }
   };
 }

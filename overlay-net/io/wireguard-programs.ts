@@ -4,15 +4,18 @@ import { closeSync, existsSync, openSync, readdirSync, statSync } from "node:fs"
 import { release } from "node:os";
 import { run } from "./command.ts";
 
-/** What this machine lacks for WireGuard, with the remedy. Starts no program, because every description of the node asks. */
+/**
+ * Returns the missing WireGuard prerequisite and how to install it, if any. Spawns no process, because this runs for
+ * every node description.
+ */
 export function missingForWireguard(): string | undefined {
-  if (!isInstalled("wg")) return "the program wg is missing: install wireguard-tools";
+  if (!isInstalled("wg")) return "the wg command is missing; install wireguard-tools";
   const modules = ["/sys/module/wireguard", `/lib/modules/${release()}/kernel/drivers/net/wireguard`];
   if (modules.some((path) => existsSync(path)) || isInstalled("wireguard-go")) return undefined;
-  return "its kernel has no WireGuard: load the module wireguard, or install wireguard-go";
+  return "its kernel does not support WireGuard; load the wireguard module, or install wireguard-go";
 }
 
-/** Creates a WireGuard device on the host: the kernel's own if it has that, else one of wireguard-go. */
+/** Creates a WireGuard device on the host, using the kernel module if available and wireguard-go otherwise. */
 export async function addWireguardLink(link: string): Promise<void> {
   try {
     await run(["ip", "link", "add", link, "type", "wireguard"]);
@@ -22,11 +25,12 @@ export async function addWireguardLink(link: string): Promise<void> {
   }
 }
 
-/** The program goes into the background once its device exists. It outlives this process, and ends when the device is deleted. */
+/** wireguard-go daemonizes once its device exists. It outlives this process and exits when the device is deleted. */
 async function startWireguardGo(link: string): Promise<void> {
   const nothing = openSync("/dev/null", "r+");
   try {
-    // Covers every open descriptor: those of libnftables are inherited, and would keep namespaces and owned tables alive.
+    // Overrides every open descriptor, because libnftables descriptors would be inherited and keep namespaces and owned
+    // tables alive.
     const length = Math.max(...readdirSync("/proc/self/fd").map(Number)) + 1;
     const stdio = Array.from({ length }, () => nothing);
     const child = spawn("wireguard-go", [link], {
@@ -36,7 +40,8 @@ async function startWireguardGo(link: string): Promise<void> {
       env: { PATH: process.env["PATH"] },
     });
     await once(child, "exit");
-    if (child.exitCode !== 0) throw new Error(`wireguard-go does not start: "wireguard-go -f ${link}" says why`);
+    if (child.exitCode !== 0)
+      throw new Error(`failed to start wireguard-go; run "wireguard-go -f ${link}" to see the cause`);
   } finally {
     closeSync(nothing);
   }

@@ -6,7 +6,7 @@ import { viewOf } from "./wire.ts";
 /** AF_INET and AF_INET6. */
 export const kernelFamily: Readonly<Record<IpFamily, number>> = { 4: 2, 6: 10 };
 
-/** The 4 or 16 bytes of an address. */
+/** Encodes an address as 4 or 16 bytes. */
 export function addressBytes(address: string): Uint8Array {
   if (familyOf(address) === 6) {
     const number = parseAddress6(address);
@@ -16,7 +16,7 @@ export function addressBytes(address: string): Uint8Array {
   return Uint8Array.of(number >>> 24, (number >>> 16) & 255, (number >>> 8) & 255, number & 255);
 }
 
-/** The canonical text of an address of either family. */
+/** Decodes an IPv4 or IPv6 address into its canonical string. */
 export function addressIn(bytes: Uint8Array | undefined): string | undefined {
   if (bytes?.length === 4) return formatAddress(viewOf(bytes).getUint32(0));
   if (bytes?.length !== 16) return undefined;
@@ -24,7 +24,7 @@ export function addressIn(bytes: Uint8Array | undefined): string | undefined {
   return ipv6Text(Array.from({ length: 8 }, (_, at) => view.getUint16(2 * at)));
 }
 
-/** The prefix length of a subnet; all bits for a single address. */
+/** Returns the prefix length of a subnet, or the full length for a single address. */
 export function prefixOf(block: string): number {
   if (familyOf(block) === 6) return block.includes("/") ? parseInterface6(block).prefix : 128;
   return block.includes("/") ? parseInterface(block).prefix : 32;

@@ -13,7 +13,10 @@ import {
   word32,
 } from "./wire.ts";
 
-/** A change of interfaces, addresses, routes or neighbours in one network namespace. Interfaces are named. */
+/**
+ * A change to the interfaces, addresses, routes or neighbours of one network namespace. Interfaces are identified by
+ * name.
+ */
 export type KernelChange =
   | { readonly do: "addBridge"; readonly link: string; readonly mac: string; readonly mtu: number }
   | {
@@ -26,7 +29,10 @@ export type KernelChange =
     }
   | ({ readonly do: "addVxlan"; readonly link: string } & NewVxlan)
   | { readonly do: "up"; readonly link: string; readonly master?: string }
-  /** Turns off learning for a port of a bridge, and makes the bridge answer neighbour requests itself. */
+  /**
+   * Disables learning and enables neighbour suppression on a bridge port, so that the bridge answers ARP and ND
+   * requests.
+   */
   | { readonly do: "suppressPort"; readonly link: string }
   | { readonly do: "deleteLink"; readonly link: string }
   | { readonly do: "setMtu"; readonly link: string; readonly mtu: number }
@@ -37,12 +43,12 @@ export type KernelChange =
   /** A permanent neighbour entry. */
   | { readonly do: "replaceNeighbour"; readonly link: string; readonly address: string; readonly mac: string }
   | { readonly do: "deleteNeighbour"; readonly link: string; readonly address: string }
-  /** Where a VXLAN sends frames for a MAC. */
+  /** The tunnel endpoint to which a VXLAN sends frames for a MAC address. */
   | { readonly do: "replaceTunnel" | "deleteTunnel"; readonly link: string; readonly mac: string; readonly to: string }
   /** The port that a bridge forwards frames for a MAC to. */
   | { readonly do: "replaceForwarding" | "deleteForwarding"; readonly link: string; readonly mac: string };
 
-/** The other end of a pair, which may be created in another namespace. */
+/** One end of a veth pair, which may be created in another namespace. */
 interface End {
   readonly link: string;
   readonly mac?: string;
@@ -57,20 +63,22 @@ interface NewVxlan {
   readonly port: number;
   readonly mtu: number;
   readonly mac?: string;
-  /** The namespace of the interface. Its UDP socket stays in the one where the change is made. */
+  /** The namespace of the interface. Its UDP socket stays in the namespace where the change is applied. */
   readonly namespace?: string;
 }
 
 interface Route {
-  /** A subnet such as "10.0.1.0/24", or "default", which has the family of `via`, else IPv4. */
+  /** A subnet such as "10.0.1.0/24", or "default". A default route uses the family of `via`, or IPv4. */
   readonly to: string;
   readonly link: string;
-  /** The next hop, which is taken to be on the link whatever its addresses are. */
+  /** The next hop. It is treated as on-link regardless of the link's addresses. */
   readonly via?: string;
   readonly table?: number;
 }
 
-/** A routing rule for packets whose mark has that value under the mask. It has one of `table`, `isBlackhole` and `unmarkedGoto`. */
+/**
+ * A routing rule that matches a masked packet mark. Exactly one of `table`, `isBlackhole` and `unmarkedGoto` is set.
+ */
 export interface MarkRule {
   readonly priority: number;
   readonly mark: number;
@@ -85,7 +93,7 @@ export interface MarkRule {
   readonly unmarkedGoto?: number;
 }
 
-/** What the kernel knows by number: interfaces, and namespaces as open files. */
+/** Resolves interface names to indexes, and namespace paths to file descriptors. */
 export interface Numbers {
   indexOf(link: string): number;
   descriptorOf(namespace: string): number;
@@ -99,18 +107,18 @@ const create = 0x400;
 const addressFamily = { any: 0, bridge: 7 } as const;
 const isUp = 1;
 const permanent = 0x80;
-/** An entry that neither ages nor is learnt: NUD_NOARP and NUD_REACHABLE. */
+/** A static entry that never ages: NUD_NOARP and NUD_REACHABLE. */
 const fixed = 0x42;
 const [ofItself, ofMaster] = [2, 4];
 
-/** The netlink message that makes the change. */
+/** Encodes the change as a netlink message. */
 export function encodeChange(change: KernelChange, sequence: number, numbers: Numbers): Uint8Array {
   const { type, flags, start, attributes } = parts(change, numbers);
   const header: Header = { type, flags: flags | request | acknowledge, sequence };
   return messageOf(header, start, attributes);
 }
 
-/** The interfaces that a change needs the numbers of. They must exist before it. */
+/** Returns the interfaces whose indexes the change needs. They must already exist. */
 export function linksOf(change: KernelChange): readonly string[] {
   switch (change.do) {
     case "addBridge":
@@ -237,7 +245,7 @@ type NewLink = Extract<KernelChange, { readonly do: "addBridge" | "addVeth" | "a
 function newLink(change: NewLink, numbers: Numbers): readonly Attribute[] {
   const common = endAttributes(change, numbers);
   if (change.do === "addBridge") {
-    // Without these, the bridge would drop frames for fifteen seconds, forget static ports and listen for multicast groups.
+    // By default, the bridge would drop frames for fifteen seconds, age out static ports and snoop on multicast.
     const data: Attribute[] = [
       [bridgeAttribute.forwardDelay, word32(0)],
       [bridgeAttribute.ageingTime, word32(0)],
@@ -276,7 +284,7 @@ function kind(name: string, data: readonly Attribute[]): readonly Attribute[] {
   ];
 }
 
-/** An attribute as bytes, for the one place where attributes follow a struct within an attribute. */
+/** Encodes a single attribute. Needed for veth peers, where attributes follow a struct inside another attribute. */
 function flat(attribute: Attribute): Uint8Array {
   return messageOf({ type: 0, flags: 0, sequence: 0 }, new Uint8Array(), [attribute]).subarray(16);
 }
@@ -302,7 +310,7 @@ function linkAddress(change: Extract<KernelChange, { readonly do: `${string}Addr
 const mainTable = 254;
 const routeType = { unicast: 1, blackhole: 6 } as const;
 const byAdministrator = 3;
-/** How far away a route's destinations are. `any` is for deletions. */
+/** Route scopes. `any` is used for deletions. */
 const scope = { anywhere: 0, link: 253, any: 255 } as const;
 const onLink = 4;
 const routeAttribute = { to: 1, link: 4, via: 5, table: 15 } as const;
@@ -345,7 +353,7 @@ function route(change: OfRoute, numbers: Numbers): Parts {
 const ruleAction = { lookup: 1, goto: 2, blackhole: 6 } as const;
 const invertMatch = 2;
 const ruleAttribute = { from: 3, goto: 4, priority: 6, mark: 10, table: 15, mask: 16, protocol: 21 } as const;
-/** The kernel's own, because systemd-networkd removes other programs' rules when it starts. */
+/** Rules are marked as kernel-owned, because systemd-networkd removes other programs' rules when it starts. */
 const ofKernel = 2;
 
 function rule(change: MarkRule & { readonly do: string }): Parts {

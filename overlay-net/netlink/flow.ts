@@ -3,7 +3,7 @@ import type { UdpFlow } from "../udp-flow.ts";
 import { addressIn, kernelFamily } from "./address.ts";
 import { attributesIn, messageOf, viewOf } from "./wire.ts";
 
-/** A UDP conversation that connection tracking knows, with what identifies it to the kernel. */
+/** A UDP conntrack entry, with the tuple that identifies it to the kernel. */
 export interface TrackedFlow extends UdpFlow {
   readonly identity: Uint8Array;
 }
@@ -15,12 +15,15 @@ const startOf = (family: IpFamily): Uint8Array => Uint8Array.of(kernelFamily[fam
 const inet = startOf(4);
 const attribute = { original: 1, reply: 2 } as const;
 
-/** The request for the list of all tracked connections of one family. */
+/** Builds the request that dumps all conntrack entries of one family. */
 export function flowsRequest(family: IpFamily, sequence: number): Uint8Array {
   return messageOf({ type: list, flags: 0x301, sequence }, startOf(family), []);
 }
 
-/** The request for the number of tracked connections in the namespace. Acknowledged, because the answer looks like the first part of several. */
+/**
+ * Builds the request for the namespace's conntrack entry count. It requests an acknowledgement, because the response is
+ * flagged as multipart.
+ */
 export function flowCountRequest(sequence: number): Uint8Array {
   return messageOf({ type: statistics, flags: 0x5, sequence }, inet, []);
 }
@@ -30,14 +33,14 @@ export function flowCountOf(body: Uint8Array): number {
   return count?.length === 4 ? viewOf(count).getUint32(0) : 0;
 }
 
-/** The message that makes the kernel forget the flow. */
+/** Builds the request that deletes the flow's conntrack entry. */
 export function forgetRequest({ identity, address }: TrackedFlow, sequence: number): Uint8Array {
   return messageOf({ type: remove, flags: 0x5, sequence }, startOf(familyOf(address)), [
     [attribute.original | nested, identity],
   ]);
 }
 
-/** Undefined for a connection that is not over UDP. */
+/** Returns undefined for a non-UDP entry. */
 export function flowOf(body: Uint8Array): TrackedFlow | undefined {
   const attributes = attributesIn(body, inet.length);
   const identity = attributes.get(attribute.original);

@@ -3,7 +3,7 @@ import { kernelFamily } from "./address.ts";
 import type { Link } from "./observed.ts";
 import { attributesIn, type Message, number32In, textIn, viewOf } from "./wire.ts";
 
-/** The groups of the kernel's news of addresses, routes, routing rules and interface settings, as bits. */
+/** Netlink multicast group bits for address, route, routing rule and interface setting notifications. */
 const ipv4Groups = 0x10 | 0x40 | 0x80 | (1 << 23);
 const ipv6Groups = 0x100 | 0x400 | (1 << 18) | (1 << 24);
 const linkGroup = 0x1;
@@ -19,7 +19,10 @@ const types = {
   newSetting: 80,
   deleteSetting: 81,
 } as const;
-/** The protocol of routes that the kernel keeps by itself, such as that of a bridge whose first container begins. */
+/**
+ * The protocol of routes that the kernel manages automatically, such as a bridge's route when its first container
+ * starts.
+ */
 const ofKernel = 2;
 const ofAdvertisement = 9;
 const globalScope = 0;
@@ -27,12 +30,13 @@ const linkAttribute = { name: 3, mtu: 4, group: 27 } as const;
 const [forwardingAttribute, rpFilterAttribute] = [2, 3];
 const looseFilter = 2;
 const isUp = 1;
-/** What the kernel says to have changed of a new link. */
+/** The change mask that the kernel reports for a new link. */
 const everything = 0xffffffff;
 
 /**
- * Whether the news may mean that the data path has lost something. `ownPort` is the netlink port of Skein's own changes. Of links, only those
- * that Skein needs count, because each container that starts or ends brings news of others.
+ * Returns whether a notification may indicate that data plane state was removed. `ownPort` is the netlink port of
+ * Skein's own changes. Only links that Skein needs are considered, because every container start and exit causes link
+ * notifications.
  */
 export function isDisturbing(message: Message, ownPort: number | undefined): boolean {
   if (ownPort !== undefined && message.port === ownPort) return false;
@@ -45,7 +49,8 @@ export function isDisturbing(message: Message, ownPort: number | undefined): boo
     case types.newRoute:
     case types.deleteRoute:
       return body[5] !== ofKernel && body[5] !== ofAdvertisement;
-    // Each router advertisement renews IPv6 addresses, and each container on the engine's bridge brings a link-local one.
+    // Ignores IPv6 addresses, because each router advertisement renews them and each default bridge container adds a
+    // link-local address.
     case types.newAddress:
       return body[0] !== kernelFamily[6];
     case types.deleteAddress:
@@ -59,14 +64,17 @@ export function isDisturbing(message: Message, ownPort: number | undefined): boo
   }
 }
 
-/** Whether an interface's reverse-path filter was set to another value than Skein's. The kernel announces none of its other sysctls. */
+/**
+ * Returns whether an interface's reverse-path filter was changed from Skein's value. The kernel sends no notifications
+ * for the other sysctls that Skein sets.
+ */
 export function isRpFilterChange({ type, body }: Message): boolean {
   if (type !== types.newSetting) return false;
   const attributes = attributesIn(body, 4);
   return attributes.size === 2 && (number32In(attributes.get(rpFilterAttribute)) ?? looseFilter) !== looseFilter;
 }
 
-/** Whether the news is that the interface has another MTU than this. */
+/** Returns whether the notification reports a different MTU for the interface. */
 export function isResized({ type, body }: Message, { name, mtu }: Pick<Link, "name" | "mtu">): boolean {
   if (type !== types.newLink) return false;
   const attributes = attributesIn(body, 16);
@@ -81,7 +89,10 @@ function wasTakenDown(link: Uint8Array): boolean {
   return (flags & isUp) === 0 && (changed & isUp) !== 0 && changed !== everything;
 }
 
-/** A new interface is announced with all its settings, a change with one besides the interface's index. */
+/**
+ * A new interface's notification includes all settings, whereas a change includes only the interface index and one
+ * setting.
+ */
 function isForwardingOff(setting: Uint8Array): boolean {
   const attributes = attributesIn(setting, 4);
   return attributes.size === 2 && number32In(attributes.get(forwardingAttribute)) === 0;

@@ -1,23 +1,24 @@
 import { viewOf } from "./wire.ts";
 
 /*
- * The tables of iptables-legacy as the kernel hands them out: structs of linux/netfilter_ipv4/ip_tables.h. The kernel sends no news of them.
+ * Reads iptables-legacy tables, using the structs in linux/netfilter_ipv4/ip_tables.h. The kernel sends no change
+ * notifications for these tables.
  */
 
 const nameLength = 32;
 const infoSizeAt = 80;
 const entriesAt = 40;
-/** Positions in each entry; what it matches and does follows. */
+/** Field offsets in each entry. The matches and target follow. */
 const entry = { next: 90, visited: 92, counters: 96, end: 112 } as const;
 
-/** What the kernel fills in when it is asked about a table. */
+/** Builds the buffer that the kernel fills with a table's info. */
 export function infoRequest(table: string): Uint8Array {
   const bytes = new Uint8Array(infoSizeAt + 4);
   bytes.set(new TextEncoder().encode(table).subarray(0, nameLength - 1));
   return bytes;
 }
 
-/** What the kernel fills in when it is asked for the table's entries. `info` is its answer to the former question. */
+/** Builds the buffer that the kernel fills with a table's entries. `info` is the result of the info request. */
 export function entriesRequest(info: Uint8Array): Uint8Array {
   const size = viewOf(info).getUint32(infoSizeAt, true);
   const bytes = new Uint8Array(entriesAt + size);
@@ -26,7 +27,7 @@ export function entriesRequest(info: Uint8Array): Uint8Array {
   return bytes;
 }
 
-/** The answer without the counters of packets, so that it changes only with the rules. */
+/** Zeroes the packet counters, so that the result changes only when the rules do. */
 export function withoutCounters(answer: Uint8Array): Uint8Array {
   const bytes = answer.slice();
   const view = viewOf(bytes);

@@ -1,6 +1,6 @@
 import { messageOf, viewOf } from "./wire.ts";
 
-/** A TCP socket that listens, and on which of its namespace's addresses. */
+/** A listening TCP socket and the kind of address that it is bound to. */
 export interface Listener {
   readonly port: number;
   readonly on: "all" | "loopback" | "one";
@@ -23,7 +23,7 @@ export function listenerOf(body: Uint8Array): Listener {
   const [first = 0, second, third, last = 0] = [8, 12, 16, 20].map((at) => view.getUint32(at));
   if (body[0] === inet) return { port, on: scopeOf(first) };
   if (first !== 0 || second !== 0) return { port, on: "one" };
-  if (third === 0xffff) return { port, on: scopeOf(last) }; // An IPv4 address, as IPv6 writes it.
+  if (third === 0xffff) return { port, on: scopeOf(last) }; // An IPv4-mapped IPv6 address.
   return { port, on: third !== 0 || last > 1 ? "one" : last === 1 ? "loopback" : "all" };
 }
 

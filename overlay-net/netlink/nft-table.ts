@@ -10,12 +10,12 @@ const families: Readonly<Record<number, string>> = {
   10: "ip6",
 };
 
-/** The request for the list of all nft tables. */
+/** Builds the request that lists all nftables tables. */
 export function tablesRequest(sequence: number): Uint8Array {
   return messageOf({ type: listTables, flags: 0x301, sequence }, new Uint8Array(4), []);
 }
 
-/** A table as nft names it, such as "ip skein". */
+/** Returns a table's family and name, such as "ip skein". */
 export function tableOf(body: Uint8Array): string {
   return `${families[body[0] ?? 0] ?? "unknown"} ${textIn(attributesIn(body, 4).get(1))}`;
 }

@@ -13,7 +13,7 @@ export interface Link {
   /** The index of the bridge that the interface is a port of. */
   readonly master?: number | undefined;
   readonly kind: string;
-  /** The index of a veth's other end, in the namespace of that. */
+  /** The index of the veth peer, within the peer's namespace. */
   readonly peer?: number | undefined;
   /** Set for a VXLAN. */
   readonly vxlan?: { readonly vni: number; readonly local: string; readonly port: number };
@@ -36,15 +36,15 @@ export interface RuleRow {
   readonly table: number;
 }
 
-/** An entry of an interface's neighbours, or of a bridge's or VXLAN's forwarding table. */
+/** A neighbour table entry, or a bridge or VXLAN forwarding entry. */
 export interface NeighbourRow {
   /** The index of the interface. */
   readonly link: number;
   readonly mac: string;
-  /** The neighbour's address, or the tunnel's end. */
+  /** The neighbour's address, or the tunnel endpoint. */
   readonly address: string | undefined;
   readonly isPermanent: boolean;
-  /** Set by somebody, and neither learnt nor the interface's own. */
+  /** The entry was added explicitly, as opposed to being learned or being the interface's own address. */
   readonly isStatic: boolean;
   /** The entry belongs to the bridge that the interface is a port of. */
   readonly isOfMaster: boolean;
@@ -53,7 +53,7 @@ export interface NeighbourRow {
 const dump = 0x301;
 const [bothFamilies, bridge] = [0, 7];
 
-/** The requests for lists. The kernel answers with many messages. */
+/** Netlink dump requests. The kernel responds with multiple messages. */
 export const lists = {
   links: (sequence: number): Uint8Array => messageOf({ type: 18, flags: dump, sequence }, new Uint8Array(16), []),
   link: (name: string, sequence: number): Uint8Array =>

@@ -3,7 +3,9 @@ import { attributesIn, messageOf, viewOf } from "./wire.ts";
 const getGeneration = 0xa10;
 const idAttribute = 1;
 
-/** The request for the number that the kernel increases with each transaction of nft and of iptables-nft. */
+/**
+ * Builds the request for the ruleset generation, which the kernel increments on each nft or iptables-nft transaction.
+ */
 export function generationRequest(sequence: number): Uint8Array {
   return messageOf({ type: getGeneration, flags: 1, sequence }, new Uint8Array(4), []);
 }

@@ -1,9 +1,9 @@
 /*
- * The wire format of netlink: messages of the kernel's own structs and of attributes, all in the byte order of the machine, which is little
- * endian on every processor that Skein runs on.
+ * The netlink wire format. Messages consist of kernel structs and attributes in host byte order, which is little endian
+ * on every CPU architecture that Skein supports.
  */
 
-/** One attribute: its type, and its content, which may be further attributes. */
+/** An attribute's type and value. The value may be a list of nested attributes. */
 export type Attribute = readonly [type: number, value: Uint8Array | readonly Attribute[]];
 
 const headerLength = 16;
@@ -16,7 +16,7 @@ export interface Header {
   readonly sequence: number;
 }
 
-/** A message: the header, the struct that the type begins with, and the attributes. */
+/** Encodes a message: the header, the type-specific struct, and the attributes. */
 export function messageOf(header: Header, start: Uint8Array, attributes: readonly Attribute[]): Uint8Array {
   const body = concatenated([start, ...attributes.map(attributeOf)]);
   const bytes = new Uint8Array(headerLength + body.length);
@@ -41,12 +41,12 @@ function attributeOf([type, value]: Attribute): Uint8Array {
 }
 
 export interface Message extends Header {
-  /** The port of the socket that the message answers, or whose request caused the news; 0 for the kernel itself. */
+  /** The netlink port of the socket whose request caused this response or notification, or 0 for the kernel. */
   readonly port: number;
   readonly body: Uint8Array;
 }
 
-/** The messages of one packet from the kernel. */
+/** Splits a packet from the kernel into messages. */
 export function messagesIn(packet: Uint8Array): readonly Message[] {
   const messages: Message[] = [];
   const view = viewOf(packet);
@@ -65,7 +65,7 @@ export function messagesIn(packet: Uint8Array): readonly Message[] {
   return messages;
 }
 
-/** The attributes after a struct of `start` bytes, by type. */
+/** Parses the attributes that follow a struct of `start` bytes, keyed by type. */
 export function attributesIn(bytes: Uint8Array, start = 0): ReadonlyMap<number, Uint8Array> {
   const found = new Map<number, Uint8Array>();
   const view = viewOf(bytes);
@@ -78,7 +78,7 @@ export function attributesIn(bytes: Uint8Array, start = 0): ReadonlyMap<number, 
   return found;
 }
 
-/** What a message of type "error" says: the negative error number, 0 for success, and the kernel's explanation, if it gives one. */
+/** Parses an error message: the negative errno (0 for success) and the kernel's explanation, if any. */
 export function errorIn({ flags, body }: Message): { readonly number: number; readonly text: string } {
   const number = viewOf(body).getInt32(0, true);
   if ((flags & explained) === 0) return { number, text: "" };
@@ -97,7 +97,7 @@ export function byte(value: number): Uint8Array {
   return Uint8Array.of(value);
 }
 
-/** A port, which travels in the byte order of the network. */
+/** Encodes a 16-bit value, such as a port, in network byte order. */
 export function bigEndian16(value: number): Uint8Array {
   return Uint8Array.of(value >>> 8, value & 255);
 }
@@ -108,7 +108,7 @@ export function word32(value: number): Uint8Array {
   return bytes;
 }
 
-/** A string with the zero byte at its end that the kernel expects. */
+/** Encodes a NUL-terminated string. */
 export function text(value: string): Uint8Array {
   return new TextEncoder().encode(`${value}\0`);
 }

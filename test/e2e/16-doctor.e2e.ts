@@ -99,7 +99,7 @@ test("firewalls that stop the mesh, the way outside and names", async () => {
 test("a path that loses large packets", async () => {
   // Only the doctor's, by the inner UDP port: otherwise the nodes could adapt before it has looked.
   await dropBefore("w1", `ip saddr ${addressOf("m1")} udp dport 4789 @th,416,16 7 ip length > 1400`);
-  await expectFindings(["mtu m1 → w1: tasks send packets of 1450 bytes, but only those of up to 1350 arrive"]);
+  await expectFindings(["mtu m1 → w1: tasks send packets of 1450 bytes, but only packets of up to 1350 bytes arrive"]);
 });
 
 test("a container that has lost its names and virtual IPs, on a network whose MTU is too large", async () => {
@@ -109,7 +109,7 @@ test("a container that has lost its names and virtual IPs, on a network whose MT
     `docker service create -d --name web --network app --constraint node.role==worker ${sleeper.join(" ")}`,
   );
   await eventually("the task to be tested", async () => (await passed("virtual-ip")) === 4);
-  const mtu = "mtu w1: network app has an MTU of 1480, but 1450 fit between nodes";
+  const mtu = "mtu w1: network app has an MTU of 1480, but the path between nodes allows only 1450";
   await expectFindings([mtu]);
   const inside = "nsenter -n -t $(docker inspect -f {{.State.Pid}} $(docker ps -q))";
   await sh("w1", `${inside} sh -c 'nft flush ruleset; iptables -t nat -F'`);

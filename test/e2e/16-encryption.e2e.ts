@@ -202,7 +202,7 @@ test("a node that cannot encrypt gives up its task and says why, until it can ag
     await eventually("the port to be taken", async () => (await sh("w2", "ss -Hlun sport 4795")) !== "");
     await skein("m1", "swarm", "update", "--encryption-port", "4795");
     await converged("safe_web", 4);
-    const reason = "another program has UDP port 4795";
+    const reason = "UDP port 4795 is in use by another process";
     expect((await skeinTry("m1", "service", "explain", "safe_web")).stdout).toContain(`cannot encrypt: ${reason}`);
     expect((await skeinTry("m1", "swarm", "update", "--encrypt")).stderr).toContain(`node w2 cannot: ${reason}`);
     await reaches("m1", "w1");

@@ -10,12 +10,13 @@ import { createProcessTable } from "../process-table.ts";
 import { testEndpointOf } from "./test-endpoint.ts";
 
 /*
- * A client's request to a published port is translated and forwarded by one node, and arrives at the task's node with a source address from
- * outside the mesh. Only such a request depends on reverse-path filtering and on the reply routes. So the test endpoint of this node plays
- * the client, under this node's data path address. Peers need no preparation, so they may run an older version.
+ * A client's request to a published port is DNATed by one node and reaches the task's node with a source address
+ * outside the mesh. Only such requests depend on reverse-path filtering and the reply routes. To test them, this node's
+ * test endpoint acts as the client, using the node's data path address. Peers need no setup, so they may run an older
+ * version.
  */
 
-/** The destination that is translated to the peer's test endpoint. */
+/** Returns the destination that is DNATed to the peer's test endpoint. */
 export function publishedEndpointOf(meshPool: string, slice: number): Destination {
   return { ...testEndpointOf(meshPool, slice), host: unusedAddress(meshPool, slice) };
 }
@@ -36,7 +37,7 @@ export async function publishTestEndpoints(
     peers.map((peer) => endpointOf(peer.slice)),
     ", ",
   );
-  // Between nodes with IPv6 addresses, IPv4 requests come from the relay, which uses the mesh address.
+  // When nodes have IPv6 addresses, IPv4 requests come from the relay, which uses the mesh address.
   const source = word.address(isIpv4(dataPathAddress) ? dataPathAddress : sliceGateway(meshPool, slice));
   const stack = cleanup.adopt(new NetworkStack(), (opened) => opened.close());
   const table = await createProcessTable(stack, script`ip skein-doctor-client`, [

@@ -7,7 +7,7 @@ import { attempt, countAddresses, reach } from "./probes.ts";
 const containersMax = 20;
 const enginesResolver = "127.0.0.11";
 
-/** Has some of the node's ready tasks each look up a service of their network, and reach its virtual IP. */
+/** Tests DNS resolution and virtual IP connectivity from a random sample of the node's ready tasks. */
 export async function probeContainers(
   store: AttachmentStore,
   desired: () => Desired | undefined,
@@ -18,7 +18,7 @@ export async function probeContainers(
         attempt({ kind: "serviceName", subject: `in ${task}, the name ${name}` }, async () => {
           if ((await countAddresses(name, enginesResolver, sandbox)) === 0) throw new Error("no address");
         }),
-        // Several connections, because one may be led to a task that is just ending.
+        // Tries several connections, because one may be sent to a task that is shutting down.
         attempt({ kind: "virtualIp", subject: `from ${task}, the virtual IP ${virtualIp} of ${name}` }, () =>
           Promise.any([1, 2, 3].map(() => reach(virtualIp, sandbox))).catch(({ errors }: AggregateError) =>
             Promise.reject(errors[0]),

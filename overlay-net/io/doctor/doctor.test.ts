@@ -10,7 +10,7 @@ test.each<[Pick<DesiredNetwork, "mtu" | "ipv6">, number]>([
   [{ mtu: 1_280 }, 1],
   [{ mtu: 1_280, ipv6 }, 0],
   [{ mtu: 1_300, ipv6 }, 1],
-])("on a path of 1400 bytes, the MTU option of an encrypted network with %j is blamed %i times", (own, count) => {
+])("with a path MTU of 1400, reports an encrypted network with %j as oversized %i times", (own, count) => {
   const network = { id: asId<"network">("n"), name: "n", vni: 1, isEncrypted: true, remotes: [], services: [], ...own };
   const desired = { self: {}, networks: new Map([[network.id, network]]) } as unknown as Desired; // No other fields are read.
   expect(oversizedNetworks(desired, 1_350)).toHaveLength(count);

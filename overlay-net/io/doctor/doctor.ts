@@ -33,7 +33,7 @@ export interface DoctorOptions extends Pick<UpstreamOptions, "isOurs"> {
   readonly log: (message: string, error?: unknown) => void;
 }
 
-/** After this time the node cleans up by itself, because the leader must have been lost. */
+/** If a run does not finish within this time, the node assumes that the leader failed and cleans up. */
 const runMs = 90_000;
 
 interface Run {
@@ -42,7 +42,7 @@ interface Run {
   peers: readonly PeerItem[];
 }
 
-/** This node's part in `skein doctor`. */
+/** Runs this node's side of `skein doctor`. */
 export class Doctor {
   readonly #options: DoctorOptions;
   readonly #steps = new SerialQueue();
@@ -70,9 +70,9 @@ export class Doctor {
 
   async #take(step: DoctorStep): Promise<readonly ProbeResult[]> {
     const [desired, run] = [this.#options.desired(), this.#run];
-    if (desired === undefined) throw new Error("its data path is not set up yet");
+    if (desired === undefined) throw new Error("its data plane is not set up yet");
     if (step.step === "prepare") return await this.#prepare(desired).then(() => []);
-    if (run === undefined) throw new Error("its skeind has restarted meanwhile");
+    if (run === undefined) throw new Error("its skeind restarted during the check");
     if (step.step === "probe") return await this.#probe(step, desired, run);
     const results = await Promise.all(
       run.peers.flatMap((peer) => arrivalsFrom(desired.self, peer, run.requireArrival)),
@@ -126,11 +126,13 @@ export class Doctor {
   async #end(): Promise<void> {
     const cleanup = this.#cleanup;
     [this.#run, this.#cleanup] = [undefined, new AsyncDisposableStack()];
-    await cleanup.disposeAsync().catch((error: unknown) => this.#options.log("doctor could not clean up", error));
+    await cleanup
+      .disposeAsync()
+      .catch((error: unknown) => this.#options.log("failed to clean up after skein doctor", error));
   }
 }
 
-/** Tests names and virtual IPs as far as that is possible without any task. */
+/** Tests DNS and virtual IPs as far as possible without a running task. */
 function probeEndpoint(
   { self: { meshPool, slice } }: Desired,
   { namespace, stack }: TestEndpoint,
@@ -151,9 +153,15 @@ export function oversizedNetworks({ self, networks }: Desired, meshMtu: number):
   return [...networks.values()].flatMap((network) => {
     const { name, mtu, isEncrypted } = network;
     const most = overlayMtu(plainMtu, isEncrypted);
-    // A dual-stack network has the MTU that IPv6 needs, with or without the option.
+    // A dual-stack network always has at least the IPv6 minimum MTU, regardless of the option.
     return mtu > mtuForIpv6(network, most)
-      ? [{ kind: "networkMtu", subject: name, failure: `an MTU of ${mtu}, but ${most} fit between nodes` }]
+      ? [
+          {
+            kind: "networkMtu",
+            subject: name,
+            failure: `an MTU of ${mtu}, but the path between nodes allows only ${most}`,
+          },
+        ]
       : [];
   });
 }

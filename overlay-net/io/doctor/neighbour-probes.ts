@@ -1,11 +1,14 @@
 import type { ProbeResult } from "../../../model/network/doctor.ts";
 import { run } from "../command.ts";
 
-/** The lowest gc_thresh3 that passes. It is enough for a full node whose tasks each talk to 30 others without subnet routes. */
+/**
+ * The minimum acceptable gc_thresh3. It is enough for a full node whose tasks each talk to 30 other tasks without
+ * subnet routes.
+ */
 const limitMin = 8_192;
 const familyNames: Readonly<Record<string, string>> = { inet: "ipv4", inet6: "ipv6" };
 
-/** A row of `ip -json -statistics ntable show`. Only the row for a whole table has these numbers. */
+/** A row of `ip -json -statistics ntable show`. Only the table-wide row has these numbers. */
 interface NeighbourTable {
   readonly family: string;
   readonly thresh3?: number;

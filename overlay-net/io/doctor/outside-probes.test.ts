@@ -8,7 +8,7 @@ vi.mock("node:dns/promises", () => ({
   lookup: async (_: string, family: number) => ({ address: family === 4 ? "127.0.0.1" : "::1" }),
 }));
 
-describe.runIf(kernelHasIpv6())("a target that answers over IPv6 alone", () => {
+describe.runIf(kernelHasIpv6())("egress target that is reachable only over IPv6", () => {
   const server = createServer((socket) => socket.destroy());
   beforeAll(() => once(server.listen(0, "::1"), "listening"));
   afterAll(() => void server.close());
@@ -19,8 +19,8 @@ describe.runIf(kernelHasIpv6())("a target that answers over IPv6 alone", () => {
     ["::1", 4, "ipv6Egress"],
     ["registry.test", 4, "hostEgress"],
     ["127.0.0.1", 6, "hostEgress"],
-  ] as const)("named %s, from a node with IPv%i, is a finding of kind %s", async (host, family, kind) => {
-    const { port } = server.address() as AddressInfo; // It is a TCP socket.
+  ] as const)("probing %s from an IPv%i node yields a result of kind %s", async (host, family, kind) => {
+    const { port } = server.address() as AddressInfo; // A TCP server's address is always an AddressInfo.
     expect(await probeOutside([], { host, port }, "/no/namespace", family)).toEqual([
       { kind, subject: expect.stringContaining(`:${port}`), failure: expect.any(String) },
     ]);

@@ -10,8 +10,8 @@ import { attempt, connectTo, countAddresses } from "./probes.ts";
 const lookupMs = 10_000;
 
 /**
- * Tests the node's nameservers, and the way outside from `namespace`: to the user's target, or else to a nameserver that answers the node.
- * Nobody else is contacted. `family` is that of the node's own address.
+ * Probes the node's nameservers, and tests egress from `namespace` to the user's target or else to a working
+ * nameserver. No other host is contacted. `family` is the node's address family.
  */
 export async function probeOutside(
   nameservers: readonly string[],
@@ -38,7 +38,8 @@ async function probeTarget(target: Destination, namespace: string, family: IpFam
         host = await addressOf(name, 4);
         await connectTo({ host, port });
       });
-  // A node with an IPv6 address may have no IPv4 at all. Both are tried at once, because the leader waits for a limited time.
+  // An IPv6 node may have no IPv4 connectivity. Both families are tried in parallel to stay within the leader's
+  // timeout.
   const overIpv6 =
     isIpv6(name) || (family === 6 && !isIpv4(name))
       ? attempt({ kind: "hostEgress", subject }, async () => connectTo({ host: await addressOf(name, 6), port }))
@@ -48,7 +49,7 @@ async function probeTarget(target: Destination, namespace: string, family: IpFam
     return await attempt({ kind: "taskEgress", subject }, () => connectTo({ host, port }, namespace));
   if (six !== undefined && six.failure === undefined)
     return { kind: "ipv6Egress", subject, failure: four?.failure ?? "no address" };
-  return assertPresent(six ?? four, "a try in one of the families");
+  return assertPresent(six ?? four, "a probe result for IPv4 or IPv6");
 }
 
 async function addressOf(name: string, family: IpFamily): Promise<string> {

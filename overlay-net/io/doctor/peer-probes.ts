@@ -7,7 +7,7 @@ import { attempt, connectTo, exchange, reach } from "./probes.ts";
 import { type TestEndpoint, testEndpointOf } from "./test-endpoint.ts";
 import { type RequireArrival, sendMarked } from "./udp-ports.ts";
 
-/** Of IPv4 and UDP. */
+/** The combined size of the IPv4 and UDP headers. */
 const headerBytes = 28;
 
 export function sendToPorts(self: VxlanSender, { nodeId, dataPathAddress }: PeerItem): readonly Promise<ProbeResult>[] {
@@ -37,7 +37,7 @@ function portsOf(self: SelfItem): readonly (readonly ["Data" | "Encrypted", numb
   return [["Data", self.dataPathPort], ...(port === undefined ? [] : [["Encrypted", port] as const])];
 }
 
-/** `namespace` is WireGuard's, if this node runs it. */
+/** `namespace` is the WireGuard namespace, if this node runs WireGuard. */
 export async function probeWireguard(
   self: SelfItem,
   peer: PeerItem,
@@ -52,7 +52,9 @@ export async function probeWireguard(
   ];
 }
 
-/** Connects to the peer's test endpoint from this node and from a client's `namespace`, and sends it a packet of the full size. */
+/**
+ * Connects to the peer's test endpoint from the host and from the client `namespace`, then sends it a full-size packet.
+ */
 export async function probeMesh(
   { meshPool }: SelfItem,
   { nodeId: peer, slice }: PeerItem,
@@ -86,6 +88,6 @@ async function requireSize(endpoint: Destination, mtu: number): Promise<void> {
     if (await passes(bytes, 700)) passed = bytes;
     else lost = bytes;
   }
-  // The kernel may have learnt the path's MTU from the first packet, as it would from a task's.
-  if (passed < mtu) throw new Error(`only those of up to ${passed} arrive`);
+  // The first packet may have taught the kernel the path MTU, as a task's packet would.
+  if (passed < mtu) throw new Error(`only packets of up to ${passed} bytes arrive`);
 }

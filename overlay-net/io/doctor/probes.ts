@@ -6,13 +6,13 @@ import { type Destination, type ProbeResult, probeFailures } from "../../../mode
 import { headerBytes, recordTypes } from "../../dns-message.ts";
 import { boundSocket, inside } from "../kernel/foreign.ts";
 
-/* Single tests with real packets. They are sent from the host, or by IPv4 from the network namespace at a path. */
+/* Individual probes that send real packets, either from the host or over IPv4 from a given network namespace. */
 
-/** Long enough for the kernel to ask for a connection three times. */
+/** Long enough for the kernel to send three SYNs. */
 const patienceMs = 3_500;
 const datagramTries = 7;
 
-/** Runs a probe, and tells its error as the failure. */
+/** Runs a probe and converts any error into the result's `failure`. */
 export async function attempt(probe: Omit<ProbeResult, "failure">, work: () => Promise<unknown>): Promise<ProbeResult> {
   try {
     await work();
@@ -29,12 +29,12 @@ function failureOf(error: unknown): string {
 
 /** Opens a TCP connection and closes it. */
 export async function connectTo({ host, port }: Destination, namespace?: string): Promise<void> {
-  // A socket that is not connected yet must not be read.
+  // The socket must not be read before it is connected.
   const socket = new Socket(
     namespace === undefined ? {} : { fd: inside(namespace, () => boundSocket("stream", 0)), readable: false },
   );
   const { promise, resolve, reject } = Promise.withResolvers<void>();
-  // After a busy moment of this process, timers run before answers are read.
+  // After an event loop stall, timers fire before pending I/O, so give the response a chance to be read.
   const timer = setTimeout(() => setImmediate(reject, new Error(probeFailures.silent)), patienceMs);
   try {
     socket.on("error", reject).connect({ host, port }, resolve);
@@ -45,7 +45,7 @@ export async function connectTo({ host, port }: Destination, namespace?: string)
   }
 }
 
-/** Resolves if a kernel answers at the address. It is asked for the discard port, so that no program is disturbed. */
+/** Resolves if a host responds at the address. Connects to the discard port so that no application is disturbed. */
 export async function reach(host: string, namespace: string): Promise<void> {
   await connectTo({ host, port: 9 }, namespace).catch((error: unknown) => {
     if (failureOf(error) !== probeFailures.refused) throw error;
@@ -62,7 +62,7 @@ interface Exchange extends Destination {
   readonly withinMs?: number;
 }
 
-/** Sends the datagram again and again until one comes back. */
+/** Resends the datagram until a response arrives or the probe times out. */
 export async function exchange(
   message: Uint8Array,
   { host, port, namespace, withinMs = patienceMs }: Exchange,
@@ -91,9 +91,9 @@ export async function exchange(
   }
 }
 
-/** Asks a nameserver for the addresses of a name, and returns how many there are. "" is the root, which has none. */
+/** Queries a nameserver for a name and returns the number of addresses. "" is the root zone, which has none. */
 export async function countAddresses(name: string, server: string, namespace?: string): Promise<number> {
-  const header = Buffer.concat([randomBytes(2), Buffer.of(1, 0, 0, 1)], headerBytes); // Recursion is desired, for one question.
+  const header = Buffer.concat([randomBytes(2), Buffer.of(1, 0, 0, 1)], headerBytes); // Sets "recursion desired" and a question count of 1.
   const labels = (name.match(/[^.]+/g) ?? []).flatMap((label) => [Buffer.of(label.length), Buffer.from(label)]);
   const query = Buffer.concat([header, ...labels, Buffer.of(0, 0, recordTypes.A, 0, 1)]);
   return (await exchange(query, { host: server, port: 53, namespace })).readUInt16BE(6);

@@ -11,17 +11,22 @@ import { ensureNamespace, removeNamespace } from "../namespace.ts";
 import { setSysctls, taskLinkSettings } from "../sysctl.ts";
 import { datagramsIn } from "./probes.ts";
 
-/** A network namespace that is connected like a task's, and takes connections and acknowledges datagrams. */
+/**
+ * A network namespace that is connected like a task's container. It accepts TCP connections and acknowledges UDP
+ * datagrams.
+ */
 export interface TestEndpoint {
   readonly namespace: string;
   readonly stack: NetworkStack;
-  /** That of the mesh. */
+  /** The mesh MTU. */
   readonly mtu: number;
 }
 
 const endpointId = "doctor";
 
-/** Where a node's test endpoint listens: at the lowest address of its slice, which no task gets. */
+/**
+ * Returns the address of a node's test endpoint: the lowest address of its mesh subnet, which is never given to a task.
+ */
 export function testEndpointOf(meshPool: string, slice: number): Destination {
   return { host: bareAddress(sliceSubnet(meshPool, slice)), port: 7 };
 }
@@ -55,7 +60,7 @@ export async function openTestEndpoint(
     { do: "replaceNeighbour", link, address: via, mac: gatewayMac(slice) },
     { do: "replaceRoute", to: "default", via, link },
   ]);
-  // Whoever gets no answer because of an error reports that.
+  // Errors are ignored here, because the probing node reports the missing response.
   const server = cleanup.adopt(
     createServer((socket) => socket.destroy()),
     (opened) => void opened.close(),
@@ -68,7 +73,10 @@ export async function openTestEndpoint(
   return { namespace, stack, mtu };
 }
 
-/** Only this process holds it, so that the kernel removes it, with its interfaces, if the process is killed. */
+/**
+ * Creates a namespace that only this process holds open, so that the kernel removes it and its interfaces if the
+ * process is killed.
+ */
 async function unnamedNamespace(folder: string, cleanup: AsyncDisposableStack): Promise<string> {
   const path = await ensureNamespace(folder, endpointId);
   try {

@@ -8,11 +8,12 @@ import { NetworkStack } from "../kernel/network-stack.ts";
 import { createProcessTable } from "../process-table.ts";
 
 /*
- * VXLAN and WireGuard do not answer, so the receiver's packet rules note who has sent a marked datagram: once before all firewalls of the
- * machine, and once behind them. That tells the direction that is closed, and whose firewall it is.
+ * VXLAN and WireGuard do not respond to probes. Instead, nftables rules on the receiver record the senders of marked
+ * datagrams, both before and after the host's firewalls. This shows which direction is blocked, and whether the host's
+ * own firewall is the cause.
  */
 
-/** The first four bytes, with which neither VXLAN nor WireGuard takes a datagram. */
+/** The first four bytes of a probe datagram. Both VXLAN and WireGuard discard datagrams that start with them. */
 const marker = 0x73646f63;
 const table = script`inet skein-doctor`;
 const [copies, pauseMs] = [5, 100];
@@ -34,7 +35,7 @@ export async function sendMarked(from: string, { host, port }: Destination): Pro
   }
 }
 
-/** Rejects unless a marked datagram from one of these addresses has got through to the port. */
+/** Rejects unless a marked datagram from one of these addresses has reached the port. */
 export type RequireArrival = (sources: readonly string[], port: number) => Promise<void>;
 
 export async function watchArrivals(own: string, cleanup: AsyncDisposableStack): Promise<RequireArrival> {
@@ -57,7 +58,7 @@ export async function watchArrivals(own: string, cleanup: AsyncDisposableStack):
     const isIn = async (set: Script): Promise<boolean> => {
       const lookups = sources.map((from) => {
         const element = script`${isIpv4(from) ? word.address(from) : word.address6(from)} . ${word.port(port)}`;
-        return stack.nft(script`get element ${table} ${set} { ${element} }`); // Fails for an element that is not there.
+        return stack.nft(script`get element ${table} ${set} { ${element} }`); // Fails if the element does not exist.
       });
       return (await Promise.allSettled(lookups)).some(({ status }) => status === "fulfilled");
     };

@@ -6,8 +6,8 @@ const buffer = new Uint8Array(1 << 15);
 const [errorType, doneType, multipart] = [2, 3, 2];
 
 /**
- * The bodies of the messages that answer a netlink request. Only for requests that wait for none of the kernel's long locks: for these, another
- * thread would cost more than the call.
+ * Sends a netlink request synchronously and returns the response bodies. Use this only for requests that take no slow
+ * kernel locks, where a worker thread would cost more than the call.
  */
 export function askAtOnce(socket: number, request: Uint8Array): readonly Uint8Array[] {
   const asked = messagesIn(request)[0]?.sequence;
@@ -15,7 +15,7 @@ export function askAtOnce(socket: number, request: Uint8Array): readonly Uint8Ar
   const bodies: Uint8Array[] = [];
   for (;;) {
     const packet = receive(socket, buffer);
-    if (packet === undefined || packet === "lost") throw new Error("netlink: the kernel's answer was lost");
+    if (packet === undefined || packet === "lost") throw new Error("netlink: the kernel's response was lost");
     for (const { type, flags, body } of messagesIn(packet).filter(({ sequence }) => sequence === asked)) {
       if (type === errorType || type === doneType) return unlessFailed(body, bodies);
       bodies.push(body.slice());

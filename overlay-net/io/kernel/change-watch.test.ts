@@ -28,13 +28,13 @@ afterAll(async () => {
   await run(["ip", "netns", "delete", name]);
 });
 
-/** What a shell line in the namespace is noticed as. */
+/** Runs a shell command in the namespace and returns the detected changes. */
 async function after(line: string): Promise<unknown> {
   await run(["nsenter", `--net=${namespace}`, "sh", "-ec", line]);
   return watch.changes();
 }
 
-test.runIf(isRoot)("what other programs change is noticed once, and what Skein changes is not", async () => {
+test.runIf(isRoot)("reports changes by other processes once and ignores Skein's own changes", async () => {
   expect(await watch.changes()).toEqual(ruled);
   expect(await watch.changes()).toEqual(none);
   await host.nft(script`add table ip skein; add chain ip skein own`);
@@ -65,13 +65,13 @@ test.runIf(isRoot)("what other programs change is noticed once, and what Skein c
   expect(await watch.changes()).toEqual(none);
 });
 
-test.runIf(isRoot)("a container's interfaces that come and go are nobody's concern", async () => {
+test.runIf(isRoot)("ignores container interfaces being added and removed", async () => {
   await watch.changes();
   const line = "ip link add v1 type veth peer name v2; ip link set v1 up; ip link set v2 up; ip link delete v1";
   expect(await after(line)).toEqual(none);
 });
 
-test.runIf(isRoot)("the tables of iptables-legacy are watched where they are in use", async () => {
+test.runIf(isRoot)("watches iptables-legacy tables when they are in use", async () => {
   await watch.changes();
   expect(await after("cat /proc/net/ip_tables_names")).toEqual(none);
   expect(await after("iptables-legacy -P FORWARD DROP")).toEqual(ruled);

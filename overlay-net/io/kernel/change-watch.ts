@@ -7,11 +7,11 @@ import { askLegacyTable, closeSocket, inside, netlinkSocket, receive, subscribe 
 import type { NetworkStack } from "./network-stack.ts";
 
 export interface HostChanges {
-  /** Links, addresses, routes, routing rules, or whether the machine forwards. */
+  /** Links, addresses, routes, routing rules or the forwarding setting changed. */
   readonly network: boolean;
-  /** Packet rules, of nft or of either kind of iptables. */
+  /** Another process changed nftables or iptables rules. */
   readonly rules: boolean;
-  /** Packet rules, changed by whomever, Skein included. */
+  /** Any process, including Skein, changed nftables or iptables rules. */
   readonly anyRules: boolean;
   /** Set if `rp_filter` of an interface has changed. */
   readonly sysctls?: true;
@@ -20,8 +20,9 @@ export interface HostChanges {
 const packetMax = 1 << 16;
 
 /**
- * Tells what other programs have changed in the host's network since the last question. Cheap enough to be asked every second: it starts no
- * program and lists nothing. `iptables` counts as another program, also when Skein runs it.
+ * Detects changes that other processes made to the host's network since the last poll. It is cheap enough to poll every
+ * second, because it spawns no process and dumps no kernel tables. `iptables` counts as another process even when Skein
+ * runs it.
  */
 export class ChangeWatch {
   readonly #host: Pick<NetworkStack, "port" | "ruleChanges">;
@@ -31,7 +32,7 @@ export class ChangeWatch {
   #rules: { readonly all: number; readonly foreign: number } | undefined;
   #legacy: Uint8Array | undefined;
 
-  /** `host` is the connection by which Skein makes its own changes. `namespace` is the one that it was made for. */
+  /** `host` is the connection that Skein uses for its own changes, and `namespace` is that connection's namespace. */
   constructor(host: Pick<NetworkStack, "port" | "ruleChanges">, namespace?: string) {
     this.#host = host;
     this.#namespace = namespace;
@@ -39,7 +40,7 @@ export class ChangeWatch {
     subscribe(this.#news, newsGroups);
   }
 
-  /** The first answer says that the rules have changed. Another MTU of `underlay` is a change of the network. */
+  /** The first call always reports a rule change. A change to the MTU of `underlay` counts as a network change. */
   async changes(underlay?: Pick<Link, "name" | "mtu">): Promise<HostChanges> {
     let [network, sysctls] = [false, false];
     this.#readNews((message) => {
@@ -67,7 +68,7 @@ export class ChangeWatch {
     closeSocket(this.#news);
   }
 
-  /** Reads all news, so that the next question is about later ones. */
+  /** Drains all pending netlink notifications, so that the next poll sees only newer events. */
   #readNews(take: (message: Message | "lost") => void): void {
     for (;;) {
       const packet = receive(this.#news, this.#buffer);
@@ -77,13 +78,16 @@ export class ChangeWatch {
   }
 }
 
-/** The rules of iptables-legacy's filter table; undefined if it does not exist. Asking for a table that does not exist would create it. */
+/**
+ * Returns the iptables-legacy filter table, or undefined if it does not exist. Querying a missing table would create
+ * it.
+ */
 function legacyRules(): Uint8Array | undefined {
   const path = "/proc/net/ip_tables_names";
   if (!existsSync(path) || !readFileSync(path, "utf8").split("\n").includes("filter")) return undefined;
   const info = askLegacyTable("info", infoRequest("filter"));
   const entries = info === undefined ? undefined : askLegacyTable("entries", entriesRequest(info));
-  // The table is being changed just now, which counts as a change now and at the next question.
+  // The table is being modified concurrently, which counts as a change in this poll and the next.
   return entries === undefined ? new Uint8Array() : withoutCounters(entries);
 }
 

@@ -2,11 +2,11 @@ import { closeSync, openSync } from "node:fs";
 import { createRequire } from "node:module";
 
 /*
- * The functions of the C library and of libnftables that Node.js lacks. They are called through koffi, whose package is a prebuilt binary
- * for each processor.
+ * FFI bindings for the libc and libnftables functions that Node.js lacks. They use koffi, which ships a prebuilt binary
+ * for each CPU architecture.
  */
 
-/** A C function. `async` runs it in another thread, for calls that the kernel may keep waiting. */
+/** A C function. `async` runs it in a worker thread, for calls that may block. */
 interface Foreign<Arguments extends readonly unknown[], Result> {
   (...given: Arguments): Result;
   async(...given: [...Arguments, (error: Error | null, result: Result) => void]): void;
@@ -22,13 +22,13 @@ interface Koffi {
   struct(name: string, members: Readonly<Record<string, string>>): unknown;
 }
 
-/** What libnftables keeps of one namespace. Only libnftables looks into it. */
+/** An opaque libnftables context for one network namespace. */
 export type NftContext = { readonly __kind: "nft" };
 
 let koffi: Koffi | undefined;
 
 function library(path: string | null): Library {
-  // The cast is the part of koffi's documented interface that is used here.
+  // The cast covers the subset of koffi's documented API that is used here.
   koffi ??= createRequire(import.meta.url)(`@koromix/koffi-linux-${process.arch}`) as Koffi;
   return koffi.load(path);
 }
@@ -100,7 +100,7 @@ function hasFunction(within: Library, declaration: string): boolean {
   }
 }
 
-/** A call of the C library failed with that error number. */
+/** A libc call failed with the given errno. */
 class SystemError extends Error {
   override readonly name = "SystemError";
   readonly errno: number;
@@ -119,8 +119,8 @@ const ownNamespace = once(() => openSync("/proc/self/ns/net", "r"));
 const networkNamespace = 0x40000000;
 
 /**
- * Runs a synchronous job inside a network namespace: what it opens belongs there for good. Only the main thread goes there, and it is back
- * before anything else runs.
+ * Runs a synchronous job inside a network namespace. Sockets opened by the job stay in that namespace. Only the main
+ * thread switches namespaces, and it switches back before anything else runs.
  */
 export function inside<Result>(namespace: string | undefined, job: () => Result): Result {
   if (namespace === undefined) return job();
@@ -134,7 +134,9 @@ export function inside<Result>(namespace: string | undefined, job: () => Result)
 
 const bindMount = 0x1000;
 
-/** Creates a network namespace, runs `prepare` in it, and mounts it on a file. If that fails, nothing is left of it. */
+/**
+ * Creates a network namespace, runs `prepare` in it, and mounts it on a file. On failure, the namespace is discarded.
+ */
 export function createNamespace(path: string, prepare: () => void): void {
   elsewhere(
     () => checked("unshare", c().unshare(networkNamespace)),
@@ -151,11 +153,11 @@ function elsewhere<Result>(enter: () => void, job: () => Result): Result {
   try {
     return job();
   } finally {
-    if (c().setns(home, networkNamespace) !== 0) process.abort(); // Everything that follows would happen in the wrong namespace.
+    if (c().setns(home, networkNamespace) !== 0) process.abort(); // Continuing would run everything in the wrong namespace.
   }
 }
 
-/** A namespace as the kernel takes it for a new interface: an open file. */
+/** Opens a namespace as a file descriptor, which the kernel needs to create an interface there. */
 export function openNamespace(path: string): { readonly descriptor: number; close(): void } {
   const descriptor = openSync(path, "r");
   return { descriptor, close: () => closeSync(descriptor) };
@@ -165,18 +167,18 @@ const mallocTrim = once(() => {
   try {
     return library(null).func<[number], number>("int malloc_trim(size_t pad)");
   } catch {
-    return undefined; // Only glibc has it.
+    return undefined; // malloc_trim exists only in glibc.
   }
 });
 
-/** Returns the C library's free memory to the kernel, also that between blocks in use. */
+/** Returns free malloc memory to the kernel, including free pages between allocated blocks. */
 export function trimHeap(): void {
   mallocTrim()?.(0);
 }
 
 const detach = 2;
 
-/** Unmounts what is mounted at the path, even if it is in use. */
+/** Lazily unmounts the path, even if it is in use. */
 export function unmount(path: string): void {
   checked(`umount ${path}`, c().unmount(path, detach));
 }
@@ -192,14 +194,17 @@ function setOption(socket: number, [level, name]: readonly [number, number]): vo
   checked("setsockopt", c().setOption(socket, level, name, Uint8Array.of(1, 0, 0, 0), 4));
 }
 
-/** A netlink socket of the current namespace; 0 is for links and routes, 4 for sockets, 12 for packet rules and connections. */
+/**
+ * Opens a netlink socket in the current namespace. Protocol 0 is for links and routes, 4 for socket diagnostics, and 12
+ * for netfilter.
+ */
 export function netlinkSocket(protocol: 0 | 4 | 12): number {
   const socket = checked("socket", c().socket(families.netlink, kinds.raw | closeOnExec, protocol));
   setOption(socket, options.explainErrors);
   return socket;
 }
 
-/** Makes a netlink socket receive the kernel's news of these groups. */
+/** Subscribes a netlink socket to the given multicast groups. */
 export function subscribe(socket: number, groups: number): void {
   const address = new Uint8Array(12);
   const view = new DataView(address.buffer);
@@ -208,7 +213,7 @@ export function subscribe(socket: number, groups: number): void {
   checked("bind", c().bind(socket, address, address.length));
 }
 
-/** A socket of the current namespace that is bound to a port on all of its IPv4 addresses, for Node.js to serve. */
+/** Opens a bound IPv4 socket in the current namespace for Node.js to use. Binds to all addresses by default. */
 export function boundSocket(kind: "stream" | "datagram", port: number, host: readonly number[] = []): number {
   const socket = checked("socket", c().socket(families.inet, kinds[kind] | closeOnExec | nonBlocking, 0));
   const address = new Uint8Array(16);
@@ -227,7 +232,8 @@ export function boundSocket(kind: "stream" | "datagram", port: number, host: rea
 }
 
 /**
- * The process that has connected to a Unix socket, as it was then. Its pid is 0 if it is in a PID namespace that this process does not see.
+ * Returns the credentials of a Unix socket's peer at connect time. The pid is 0 if the peer's PID namespace is not
+ * visible to this process.
  */
 export function peerOf(socket: number): { readonly pid: number; readonly uid: number } {
   const [answer, size] = [new Uint8Array(12), Uint8Array.of(12, 0, 0, 0)];
@@ -236,7 +242,7 @@ export function peerOf(socket: number): { readonly pid: number; readonly uid: nu
   return { pid: view.getInt32(0, true), uid: view.getUint32(4, true) };
 }
 
-/** Sets TCP_MAXSEG. The connections of a listening socket inherit it, and announce it to their other ends. */
+/** Sets TCP_MAXSEG. Accepted connections inherit it from the listening socket and advertise it to their peers. */
 export function limitSegments(socket: number, bytes: number): void {
   checked("setsockopt", c().setOption(socket, 6, 2, Uint8Array.of(bytes & 255, bytes >>> 8, 0, 0), 4));
 }
@@ -244,8 +250,8 @@ export function limitSegments(socket: number, bytes: number): void {
 const legacyOptions = { info: 64, entries: 65 } as const;
 
 /**
- * Asks the kernel about a table of iptables-legacy, and returns the question with its answer. Returns undefined if the table has changed
- * since the question was made.
+ * Queries an iptables-legacy table and returns the filled-in request buffer. Returns undefined if the table changed
+ * after the request was built.
  */
 export function askLegacyTable(what: keyof typeof legacyOptions, question: Uint8Array): Uint8Array | undefined {
   const socket = checked("socket", c().socket(families.inet, kinds.datagram | closeOnExec, 0));
@@ -261,7 +267,7 @@ export function askLegacyTable(what: keyof typeof legacyOptions, question: Uint8
   }
 }
 
-/** Sends in another thread, because the kernel handles netlink requests before it returns, and may have to wait for locks. */
+/** Sends from a worker thread, because the kernel handles netlink requests synchronously and may block on locks. */
 export function send(socket: number, bytes: Uint8Array): Promise<void> {
   return new Promise((resolve, reject) => {
     c().send.async(socket, bytes, bytes.length, 0, (error, sent) => {
@@ -276,7 +282,7 @@ const dontWait = 0x40;
 const tryAgain = 11;
 const overrun = 105;
 
-/** The next packet that has already arrived; undefined if there is none. "lost" means that some were dropped. */
+/** Receives a packet without blocking. Returns undefined if there is none, or "lost" if the kernel dropped packets. */
 export function receive(socket: number, buffer: Uint8Array): Uint8Array | "lost" | undefined {
   const length = c().recv(socket, buffer, buffer.length, dontWait);
   if (length >= 0) return buffer.subarray(0, length);
@@ -286,7 +292,7 @@ export function receive(socket: number, buffer: Uint8Array): Uint8Array | "lost"
   throw new SystemError("recv", errno);
 }
 
-/** The name of the interface with that index, in the socket's namespace; undefined if there is none. Takes none of the kernel's locks. */
+/** Returns the name of the interface with this index in the socket's namespace, if any. Takes no kernel locks. */
 export function linkNameOf(socket: number, index: number): string | undefined {
   const request = new Uint8Array(40);
   new DataView(request.buffer).setUint32(nameMax, index, true);
@@ -296,13 +302,13 @@ export function linkNameOf(socket: number, index: number): string | undefined {
 
 const [nameMax, getLinkName] = [16, 0x8910];
 
-/** Waits in another thread for the next packet: the kernel makes the parts of a long list while they are read. */
+/** Receives the next packet in a worker thread, because the kernel generates a long dump as it is read. */
 export function receiveNext(socket: number, buffer: Uint8Array): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {
     c().recv.async(socket, buffer, buffer.length, 0, (error, length) => {
       if (error !== null) reject(error);
       else if (length > 0) resolve(buffer.subarray(0, length));
-      else reject(new Error("netlink: the kernel's answer was lost"));
+      else reject(new Error("netlink: the kernel's response was lost"));
     });
   });
 }
@@ -311,7 +317,10 @@ export function closeSocket(socket: number): void {
   c().close(socket);
 }
 
-/** Closes a netlink socket in another thread, because the kernel first waits until deleted packet rules are out of use. */
+/**
+ * Closes a netlink socket in a worker thread, because the kernel blocks until deleted nftables rules are no longer in
+ * use.
+ */
 export function closeLater(socket: number): Promise<void> {
   return new Promise((resolve) => c().close.async(socket, () => resolve()));
 }
@@ -324,7 +333,7 @@ const placeholders: NftContext[] = [];
 /** With any flag, those versions open no socket. */
 const withoutSocket = 1;
 
-/** A connection of libnftables to the current namespace. No other call of libnftables may be running. */
+/** Creates a libnftables context in the current namespace. No other libnftables call may be running. */
 export function createNft(): NftContext {
   const { create, free, keepErrors, keepOutput } = nftables();
   const placeholder = placeholders.pop();
@@ -335,18 +344,18 @@ export function createNft(): NftContext {
   return context;
 }
 
-/** Runs the commands as one transaction, in another thread. Resolves to the errors; "" if there are none. */
+/** Runs the commands as one transaction in a worker thread. Resolves to the error output, or "" on success. */
 export function runNft(context: NftContext, commands: string): Promise<string> {
   const { run, errors } = nftables();
   return new Promise((resolve, reject) => {
     run.async(context, commands, (error, result) => {
       if (error !== null) reject(error);
-      else resolve(result === 0 ? "" : errors(context) || "nft failed without a reason");
+      else resolve(result === 0 ? "" : errors(context) || "nft failed without an error message");
     });
   });
 }
 
-/** Frees the connection in another thread, for the reason given at closeLater. */
+/** Frees the context in a worker thread, for the same reason as closeLater. */
 export async function freeNft(context: NftContext): Promise<void> {
   const { create, free, hasSharedState } = nftables();
   await new Promise((resolve) => free.async(context, resolve));

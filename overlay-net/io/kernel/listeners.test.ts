@@ -16,12 +16,12 @@ test.each([
   ["127.0.0.1", "loopback"],
   ["::1", "loopback"],
   ["::ffff:127.0.0.1", "loopback"],
-])("a socket on %s listens on %s", async (address, on) => {
+])("reports a socket bound to %s as listening on %s", async (address, on) => {
   const port = await listen(address);
   expect(tcpListeners()).toContainEqual({ port, on });
 });
 
-test("a list of several packets is whole, and has no connections", async () => {
+test("returns all listeners from a multi-packet dump and excludes established connections", async () => {
   const ports = await Promise.all(Array.from({ length: 400 }, () => listen("127.0.0.1")));
   const client = connect(ports[0], "127.0.0.1");
   onTestFinished(() => void client.destroy());
@@ -31,6 +31,6 @@ test("a list of several packets is whole, and has no connections", async () => {
   expect(found).not.toContain(client.localPort);
 });
 
-test("nothing is known of a namespace that is gone", () => {
+test("returns undefined for a namespace that no longer exists", () => {
   expect(tcpListeners("/proc/0/ns/net")).toBeUndefined();
 });

@@ -3,8 +3,9 @@ import { askAtOnce } from "./ask-at-once.ts";
 import { closeSocket, inside, netlinkSocket } from "./foreign.ts";
 
 /**
- * The TCP sockets that listen in a network namespace, or in this process's own. Undefined if the namespace is gone, or the kernel has no
- * tcp_diag. /proc/net/tcp says the same, but for it the kernel walks through the whole machine's table of connections.
+ * Lists the listening TCP sockets in a network namespace (by default, this process's). Returns undefined if the
+ * namespace is gone or the kernel lacks tcp_diag. /proc/net/tcp has the same data, but reading it scans the whole
+ * host's connection table.
  */
 export function tcpListeners(namespace?: string): readonly Listener[] | undefined {
   try {

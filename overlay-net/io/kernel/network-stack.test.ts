@@ -6,7 +6,7 @@ import { script } from "../../script.ts";
 import { translation, translationChange } from "../../uplink.ts";
 import { NetworkStack } from "./network-stack.ts";
 
-/* Two network namespaces of this test. What iproute2 and nft print of them is the second opinion. */
+/* Uses two network namespaces, and verifies the results with the output of iproute2 and nft. */
 
 const isRoot = process.getuid?.() === 0;
 const names = ["a", "b"].map((end) => `skein-test-${process.pid}-${end}`);
@@ -29,7 +29,7 @@ afterEach(async () => {
 
 const mac = "02:42:0a:00:01:0b";
 
-test.runIf(isRoot)("a bridge with a VXLAN of another namespace, a port and peers", async () => {
+test.runIf(isRoot)("creates a bridge with a port, peers and a VXLAN from another namespace", async () => {
   await own.change([
     { do: "addBridge", link: "br0", mac: "02:ff:00:10:01:01", mtu: 1_450 },
     { do: "up", link: "br0" },
@@ -64,7 +64,7 @@ test.runIf(isRoot)("a bridge with a VXLAN of another namespace, a port and peers
   expect(observedTable(await own.peers(), links)).toEqual(empty);
 });
 
-test.runIf(isRoot)("routes and rules, there and gone again", async () => {
+test.runIf(isRoot)("adds and removes routes and rules", async () => {
   const link = "skg1";
   const rule = { priority: 5_077, mark: 0x40000000, mask: 0xe0000000, table: 5_077 };
   await host.change([
@@ -93,7 +93,7 @@ test.runIf(isRoot)("routes and rules, there and gone again", async () => {
   expect(await host.rules()).not.toContainEqual(expect.objectContaining({ priority: 5_077 }));
 });
 
-test.runIf(isRoot)("an interface that somebody has removed and made anew is found again", async () => {
+test.runIf(isRoot)("finds an interface that another process deleted and recreated", async () => {
   const route = { do: "replaceRoute", to: "10.200.1.2/32", link: "skg1" } as const;
   for (const _ of ["first", "second"]) {
     within(names[0], "ip", "link", "add", "skg1", "up", "type", "veth", "peer", "name", "other");
@@ -104,19 +104,19 @@ test.runIf(isRoot)("an interface that somebody has removed and made anew is foun
   await expect(host.change([route])).rejects.toThrow("link skg1: ENODEV");
 });
 
-test.runIf(isRoot)("what fails says what it was and why; what is gone need not be removed", async () => {
+test.runIf(isRoot)("names the failed change and its cause, and ignores missing objects on removal", async () => {
   await expect(
     host.change([
       { do: "addBlackhole", to: "10.0.0.0/8" },
       { do: "up", link: "none" },
     ]),
   ).rejects.toThrow('up {"link":"none"}: ENODEV');
-  expect(await host.routes()).toHaveLength(1); // The change before was made.
+  expect(await host.routes()).toHaveLength(1); // The preceding change was applied.
   await host.forgo([{ do: "deleteLink", link: "none" }]);
   await expect(host.nft(script`chain nonsense`)).rejects.toThrow("nft: refused: Error: ");
 });
 
-test.runIf(isRoot)("packet rules change in place, and this process stays where it was", async () => {
+test.runIf(isRoot)("updates nftables rules in place without leaving the process's namespace", async () => {
   const [one, other] = [
     { mesh: "10.200.1.2", address: "10.0.1.3" },
     { mesh: "10.200.1.4", address: "10.0.1.5" },
@@ -131,7 +131,7 @@ test.runIf(isRoot)("packet rules change in place, and this process stays where i
   expect(readlinkSync("/proc/self/ns/net")).toBe(before);
 });
 
-test.runIf(isRoot)("a question for a name that nobody hears is not refused, unlike all else", async () => {
+test.runIf(isRoot)("drops DNS queries to a closed port silently but rejects other traffic", async () => {
   await host.change([
     { do: "addVeth", link: "near", mtu: 1_450, peer: { link: "far", mtu: 1_450, namespace: ownPath } },
   ]);
@@ -148,7 +148,7 @@ test.runIf(isRoot)("a question for a name that nobody hears is not refused, unli
   expect(within(names[0], "node", "-e", refused).trim()).toBe("54");
 });
 
-test.runIf(isRoot)("a UDP conversation is listed with who answers it, and can be forgotten", async () => {
+test.runIf(isRoot)("lists a UDP flow with its reply source and deletes it", async () => {
   await own.change([{ do: "up", link: "lo" }]);
   const rules = [
     "table ip t {",
@@ -168,10 +168,10 @@ test.runIf(isRoot)("a UDP conversation is listed with who answers it, and can be
   if (flow === undefined) return;
   await own.forgetFlow(flow);
   expect(await own.udpFlows()).toEqual([]);
-  await own.forgetFlow(flow); // It has ended already.
+  await own.forgetFlow(flow); // The flow was already deleted.
 });
 
-test.runIf(isRoot)("tunnels, addresses, routes, rules and neighbours of IPv6, there and gone again", async () => {
+test.runIf(isRoot)("adds and removes IPv6 tunnels, addresses, routes, rules and neighbours", async () => {
   const link = "vx0";
   const vxlan = { vni: 4_097, local: "fd99::1", port: 4_789 };
   const rule = { priority: 5_077, mark: 1, mask: 1, table: 5_077, family: 6 } as const;
@@ -211,7 +211,7 @@ test.runIf(isRoot)("tunnels, addresses, routes, rules and neighbours of IPv6, th
   expect(shown()).not.toMatch(/ fd00:| fd99:|5077:\s/);
 });
 
-test.runIf(isRoot)("UDP conversations over IPv6 are listed apart, and can be forgotten", async () => {
+test.runIf(isRoot)("lists IPv6 UDP flows separately and deletes them", async () => {
   await own.change([{ do: "up", link: "lo" }]);
   within(
     names[1],

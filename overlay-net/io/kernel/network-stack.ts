@@ -44,7 +44,7 @@ import {
   send,
 } from "./foreign.ts";
 
-/** The kernel refused a change. `code` is such as "EEXIST". */
+/** The kernel rejected a change. `code` is an errno name such as "EEXIST". */
 class KernelError extends Error {
   override readonly name = "KernelError";
   readonly code: string;
@@ -54,22 +54,25 @@ class KernelError extends Error {
   }
 }
 
-/** One change of links at a time in this process: the kernel has one lock for all of them, and each waiting change would take a thread. */
+/**
+ * Serializes link changes across the process. The kernel uses one lock for all of them, and each waiting change would
+ * occupy a thread.
+ */
 const routeQueue = new SerialQueue();
-/** As above, for packet rules; libnftables promises nothing about several threads. */
+/** Serializes nftables calls, because libnftables is not documented as thread-safe. */
 const ruleQueue = new SerialQueue();
-/** The kernel's words for "there is no such thing". */
+/** The error codes that mean that an object does not exist. */
 const absences: ReadonlySet<string> = new Set(["ENODEV", "ENOENT", "ESRCH"]);
 const packetMax = 1 << 17;
-/** How many interfaces are remembered. Those of containers come and go. */
+/** The maximum number of cached interface indexes. Container interfaces are short-lived. */
 const indicesMax = 100;
-/** Where packets are read that have already arrived. Each is copied before anything else happens. */
+/** A shared receive buffer for non-blocking reads. Each packet is copied out immediately. */
 const arrived = new Uint8Array(packetMax);
-/** How many changes go to the kernel in one packet. Each failure needs room in the socket's buffer. */
+/** The maximum number of changes per netlink packet. Each error response needs space in the socket buffer. */
 const changesMax = 100;
 const [errorType, doneType] = [2, 3];
 
-/** An open connection to the kernel in one network namespace, which needs no further program. */
+/** A netlink and nftables connection to one network namespace. It spawns no external commands. */
 export class NetworkStack {
   readonly #namespace: string | undefined;
   #route: number | undefined;
@@ -78,15 +81,15 @@ export class NetworkStack {
   readonly #sequences = new SequenceNumbers();
   #port: number | undefined;
   #ownRuleChanges = 0;
-  /** The index that each interface had when it was last looked up. */
+  /** Cached interface indexes by name. */
   readonly #indices = new Map<string, number>();
 
-  /** `namespace` is the path of a network namespace; without it, it is this process's own. */
+  /** `namespace` is the path of a network namespace. Defaults to this process's namespace. */
   constructor(namespace?: string) {
     this.#namespace = namespace;
   }
 
-  /** Makes the changes in their order, up to the first that fails. */
+  /** Applies the changes in order and throws the first failure. */
   async change(changes: readonly KernelChange[]): Promise<void> {
     if (changes.length === 0) return;
     await routeQueue.run(async () => {
@@ -97,7 +100,7 @@ export class NetworkStack {
     });
   }
 
-  /** Makes each change that still can be made: what should go may have gone by itself. */
+  /** Applies the changes and ignores errors about objects that no longer exist. */
   async forgo(changes: readonly KernelChange[]): Promise<void> {
     await routeQueue.run(async () => {
       for (const group of groupedByLinks(changes)) {
@@ -108,7 +111,7 @@ export class NetworkStack {
     });
   }
 
-  /** What `observedTable` takes. */
+  /** Returns the input for `observedTable`. */
   async peers(): Promise<ObservedPeers> {
     return { links: await this.links(), neighbours: await this.neighbours(), forwarding: await this.forwarding() };
   }
@@ -119,7 +122,7 @@ export class NetworkStack {
 
   async routes(family: IpFamily = 4): Promise<readonly RouteRow[]> {
     const rows = await this.#list((sequence) => lists.routes(family, sequence));
-    // A kernel without IPv6 answers with the routes of all other families.
+    // A kernel without IPv6 responds with the routes of all other families.
     return rows.filter((body) => body[0] === kernelFamily[family]).map(routeOf);
   }
 
@@ -136,12 +139,15 @@ export class NetworkStack {
     return (await this.#list(lists.forwarding)).map(neighbourOf);
   }
 
-  /** The port by which the kernel's news name this connection as the one that changed links or routes; undefined before the first change. */
+  /**
+   * The netlink port id that identifies this connection in link and route notifications. Undefined before the first
+   * change.
+   */
   get port(): number | undefined {
     return this.#port;
   }
 
-  /** Numbers that change whenever anybody has changed packet rules, and whenever another program has. */
+  /** Returns counters of nftables changes: by any process, and by processes other than Skein. */
   async ruleChanges(): Promise<{ readonly all: number; readonly foreign: number }> {
     const socket = this.#rulesSocket();
     return ruleQueue.run(async () => {
@@ -154,7 +160,8 @@ export class NetworkStack {
   async udpFlows(family: IpFamily = 4): Promise<readonly TrackedFlow[]> {
     const socket = this.#rulesSocket();
     return ruleQueue.run(async () => {
-      // For the list the kernel looks at the connections of all namespaces, and most of ours have none.
+      // Checks the count first, because a dump scans the connections of all namespaces and most of Skein's namespaces
+      // have none.
       const [count = new Uint8Array()] = await this.#answersTo(socket, flowCountRequest);
       if (flowCountOf(count) === 0) return [];
       const rows = await this.#answersTo(socket, (sequence) => flowsRequest(family, sequence), { isList: true });
@@ -162,7 +169,7 @@ export class NetworkStack {
     });
   }
 
-  /** Makes connection tracking forget the flow; does nothing if it has ended. */
+  /** Deletes the flow's conntrack entry. Does nothing if the entry is already gone. */
   async forgetFlow(flow: TrackedFlow): Promise<void> {
     const socket = this.#rulesSocket();
     const forgotten = ruleQueue.run(() => this.#answersTo(socket, (sequence) => forgetRequest(flow, sequence)));
@@ -189,7 +196,7 @@ export class NetworkStack {
     return names.every((name) => found.has(name));
   }
 
-  /** Closes the connection. An open one keeps the namespace alive after its last process. */
+  /** Closes the connection. An open connection would keep the namespace alive after its last process exits. */
   async close(): Promise<void> {
     const [nft, sockets] = [this.#nft, [this.#route, this.#rules]];
     this.#nft = undefined;
@@ -201,7 +208,7 @@ export class NetworkStack {
     });
   }
 
-  /** Returns what failed, in the order of the changes. The others were made. */
+  /** Returns the errors in the order of the changes. All other changes were applied. */
   async #changeAtOnce(changes: readonly KernelChange[]): Promise<readonly KernelError[]> {
     const indices = new Map<string, number>();
     for (const name of new Set(changes.flatMap(linksOf))) indices.set(name, await this.#indexOf(name));
@@ -224,7 +231,7 @@ export class NetworkStack {
       for (let left = changes.length; left > 0; ) {
         for (const message of messagesIn(await this.#next(socket))) {
           const change = changes[message.sequence - from];
-          if (message.type !== errorType || change === undefined) continue; // An answer to a call that failed halfway.
+          if (message.type !== errorType || change === undefined) continue; // A leftover response to an earlier call that failed halfway.
           left -= 1;
           this.#port = message.port;
           const error = errorIn(message);
@@ -237,7 +244,7 @@ export class NetworkStack {
     }
   }
 
-  /** Whether a known index is still that interface's can be asked without waiting for any of the kernel's locks. */
+  /** Validates the cached index first, because that check takes no kernel locks. */
   async #indexOf(name: string): Promise<number> {
     const socket = this.#routeSocket();
     const known = this.#indices.get(name);
@@ -251,10 +258,10 @@ export class NetworkStack {
     return index;
   }
 
-  /** The answer to a request that the kernel has handled: it has arrived when `send` resolves. */
+  /** Reads the response to a request. It is already queued when `send` resolves. */
   async #next(socket: number): Promise<Uint8Array> {
     const packet = receive(socket, arrived);
-    if (packet === "lost") throw new Error("netlink: the kernel's answer was lost");
+    if (packet === "lost") throw new Error("netlink: the kernel's response was lost");
     return packet?.slice() ?? (await receiveNext(socket, new Uint8Array(packetMax)));
   }
 
@@ -262,7 +269,7 @@ export class NetworkStack {
     return routeQueue.run(() => this.#answersTo(this.#routeSocket(), request, { isList: true }));
   }
 
-  /** The bodies of all messages that answer the request. */
+  /** Sends the request and returns the bodies of all response messages. */
   async #answersTo(
     socket: number,
     request: (sequence: number) => Uint8Array,
@@ -272,7 +279,7 @@ export class NetworkStack {
     await send(socket, request(sequence));
     const bodies: Uint8Array[] = [];
     for (;;) {
-      // The kernel makes the parts of a list while they are read.
+      // The kernel generates a dump as it is read.
       const packet = await (isList ? receiveNext(socket, new Uint8Array(packetMax)) : this.#next(socket));
       const messages = messagesIn(packet);
       for (const message of messages.filter((one) => one.sequence === sequence)) {
@@ -299,7 +306,7 @@ export class NetworkStack {
   }
 }
 
-/** Whether further messages of the same answer follow. */
+/** Returns whether the message is part of a multipart response. */
 function isPart({ flags }: Message): boolean {
   return (flags & 2) !== 0;
 }
@@ -312,7 +319,7 @@ function describe({ do: action, ...values }: KernelChange): string {
   return `${action} ${JSON.stringify(values)}`;
 }
 
-/** Changes that later ones may depend on go alone: a link has its number only when it exists. */
+/** Batches changes. Link creations and deletions are sent alone, because later changes need the link's index. */
 function grouped(changes: readonly KernelChange[]): readonly (readonly KernelChange[])[] {
   const groups: KernelChange[][] = [];
   let last: KernelChange[] | undefined;
@@ -328,7 +335,7 @@ function grouped(changes: readonly KernelChange[]): readonly (readonly KernelCha
   return groups;
 }
 
-/** Changes of different interfaces go apart: one that has gone must not keep the others from being made. */
+/** Batches changes per interface, so that a missing interface does not block changes to the others. */
 function groupedByLinks(changes: readonly KernelChange[]): readonly (readonly KernelChange[])[] {
   return grouped(changes).flatMap((group) => [...Map.groupBy(group, (change) => linksOf(change).join()).values()]);
 }

@@ -9,11 +9,11 @@ const datagram = 2 | 0o4000 | 0o2000000;
 const packetFamily = 17;
 /** IP_MTU_DISCOVER and IPV6_MTU_DISCOVER, each with its level. */
 const discovery = { 4: [0, 10], 6: [41, 23] } as const;
-/** IP_PMTUDISC_PROBE: forbid fragments, and ignore what the kernel has learnt of the path. */
+/** IP_PMTUDISC_PROBE: sets Don't Fragment and ignores the kernel's cached path MTU. */
 const probing = 3;
 const getLinkIndex = 0x8933;
 
-/** A UDP socket on the address, whose packets arrive whole or not at all. */
+/** Opens a UDP socket on the address that never fragments its packets. */
 export function unfragmentedSocket(address: string): number {
   const [level, option] = discovery[familyOf(address)];
   return prepared(kernelFamily[familyOf(address)], (socket) => {
@@ -22,13 +22,16 @@ export function unfragmentedSocket(address: string): number {
   });
 }
 
-/** A packet that cannot be sent is lost like any other. */
+/** Send errors are ignored and treated as packet loss. */
 export function sendDatagram(socket: number, bytes: Uint8Array, address: string, port: number): void {
   const to = socketAddress(address, port);
   c().sendTo(socket, bytes, bytes.length, 0, to, to.length);
 }
 
-/** A socket that gets the headers of IPv4 packets that arrive on the interface for one address, before any packet rule. */
+/**
+ * Opens a packet socket that captures the headers of IPv4 packets for one address on the interface, before netfilter
+ * runs.
+ */
 export function captureSocket(link: string, address: string): number {
   const instruction = (code: number, value: number, skipUnless = 0): Uint8Array =>
     Uint8Array.of(code, 0, 0, skipUnless, ...word32(value));
@@ -48,7 +51,7 @@ export function captureSocket(link: string, address: string): number {
   });
 }
 
-/** A new socket, bound to the address that `prepare` returns. */
+/** Opens a socket and binds it to the address that `prepare` returns. */
 function prepared(family: number, prepare: (socket: number) => Uint8Array): number {
   const socket = checked("socket", c().socket(family, datagram, 0));
   try {

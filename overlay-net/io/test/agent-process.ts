@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { createInterface, type Interface } from "node:readline";
 import type { Answer, Order } from "./agent.ts";
 
-/** The data path's process on one host. */
+/** The data plane process on one host. */
 export class Agent {
   readonly #process: ChildProcess;
   readonly #lines: Interface;
@@ -11,15 +11,15 @@ export class Agent {
   constructor(command: readonly string[]) {
     const [program = "", ...rest] = command;
     this.#process = spawn(program, rest, { stdio: ["pipe", "pipe", "inherit"] });
-    if (this.#process.stdout === null) throw new Error("a pipe was asked for");
+    if (this.#process.stdout === null) throw new Error("the agent's stdout is not a pipe");
     this.#lines = createInterface({ input: this.#process.stdout });
     this.#answers = this.#lines[Symbol.asyncIterator]();
   }
 
   async answer(): Promise<Answer> {
     const { value, done } = await this.#answers.next();
-    if (done === true) throw new Error("the agent ended");
-    return JSON.parse(value) as Answer; // The shape that agent.ts writes.
+    if (done === true) throw new Error("the agent exited");
+    return JSON.parse(value) as Answer; // The format written by agent.ts.
   }
 
   async order(order: Order): Promise<Answer> {
@@ -27,7 +27,7 @@ export class Agent {
     return this.answer();
   }
 
-  /** Kills the process like `kill -9`, and waits until it has ended. */
+  /** Kills the process with SIGKILL and waits for it to exit. */
   async kill(): Promise<void> {
     const ended = new Promise((resolve) => this.#process.once("exit", resolve));
     if (this.#process.exitCode === null && this.#process.signalCode === null) this.#process.kill("SIGKILL");

@@ -4,7 +4,10 @@ import type { DoctorStep, ProbeResult } from "../../../model/network/doctor.ts";
 import { type AssignmentItem, getItemKey } from "../../../model/task/assignment.ts";
 import { createDataplane } from "../dataplane.ts";
 
-/* Runs only the data path, as a process on a lab host. Orders come as lines of JSON on stdin; each is answered with one line on stdout. */
+/*
+ * Runs only the data plane, as a process on a lab host. It reads JSON commands from stdin, one per line, and writes one
+ * response line to stdout for each.
+ */
 
 export type Order =
   | { readonly kind: "apply"; readonly items: readonly AssignmentItem[] }
@@ -29,7 +32,7 @@ const dataplane = createDataplane({
 await dataplane.start();
 say({ elapsedMs: 0 });
 for await (const line of createInterface({ input: process.stdin })) {
-  const order = JSON.parse(line) as Order; // Written by world.ts.
+  const order = JSON.parse(line) as Order; // Written by agent-process.ts.
   const start = performance.now();
   const outcome = await carryOut(order).then(
     (results) => results && { results },

@@ -2,8 +2,8 @@ import { Agent, type IncomingMessage, request } from "node:http";
 import { json } from "node:stream/consumers";
 
 /**
- * Calls a plugin as the engine does: on an idle connection if there is one. The arguments of a call are gone once they are written to a
- * connection, so if that one breaks, the call is repeated without them.
+ * Calls a plugin like Docker Engine does, reusing an idle connection if possible. The body is discarded once it is
+ * written, so the call is retried without a body if the connection breaks.
  */
 export class EngineClient {
   readonly #socketPath: string;
@@ -13,7 +13,7 @@ export class EngineClient {
     this.#socketPath = socketPath;
   }
 
-  /** Awaits `retry` before each repetition, and returns the status and the body of the answer. */
+  /** Awaits `retry` before each retry, and returns the response status and body. */
   async call(path: string, args?: unknown, retry: () => Promise<unknown> = refuse) {
     let body = args === undefined ? "" : `${JSON.stringify(args)}\n`;
     for (;;) {
@@ -37,5 +37,5 @@ export class EngineClient {
 }
 
 function refuse(): Promise<never> {
-  return Promise.reject(new Error("the engine has to repeat the call"));
+  return Promise.reject(new Error("unexpected retry of a plugin call"));
 }

@@ -4,8 +4,9 @@ import { questionOf } from "../../dns-message.ts";
 import { askUpstream } from "../upstream.ts";
 
 /*
- * Asks for a name in a network namespace that a test has made, so that addresses with a fixed meaning can be used without meeting anybody
- * who has them. Arguments: the two files with nameservers, then the addresses at which a nameserver answers. Prints who answered.
+ * Sends a DNS query inside a test's network namespace, so that well-known addresses can be used without contacting real
+ * hosts. Arguments: the two resolv.conf files, then the addresses on which to run mock nameservers. Prints the address
+ * that responded.
  */
 
 const [resolvConf = "", systemdResolvConf = "", ...answering] = process.argv.slice(2);
@@ -20,7 +21,7 @@ const sockets = answering.map((address) => {
 });
 await Promise.all(sockets.map((socket) => once(socket, "listening")));
 const question = questionOf(message);
-if (question === undefined) throw new Error("it is a question");
+if (question === undefined) throw new Error("failed to parse the test query");
 const options = { resolvConf, systemdResolvConf, isOurs: () => false };
 const reply = await askUpstream({ question, message, protocol: "udp" }, options, new AbortController().signal);
 process.stdout.write(reply === undefined ? "nobody" : Buffer.from(reply).subarray(answer.length).toString());

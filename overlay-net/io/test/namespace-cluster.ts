@@ -7,9 +7,10 @@ import { EngineClient } from "./engine-client.ts";
 import { Namespace } from "./namespace.ts";
 
 /*
- * Two nodes with the real data plane and a client, around a router. Each is a network namespace, and the test plays Docker Engine and the
- * leader. Node N has the addresses 10.99.N.2 and fd99:N::2, and a task at 10.0.1.1N on a dual-stack overlay. Both tasks back the service
- * `web`, TCP port 808N is published to the task of node N, and ports 8080 and 8090 (sticky) to both. Node 1 also has a task on the gateway network.
+ * Two nodes with the real data plane and a client, connected by a router. Each is a network namespace, and the test
+ * acts as Docker Engine and the leader. Node N has the addresses 10.99.N.2 and fd99:N::2, and a task at 10.0.1.1N on a
+ * dual-stack overlay. Both tasks back the service `web`. TCP port 808N is published to the task on node N, and ports
+ * 8080 and 8090 (sticky) to both tasks. Node 1 also has a task on the gateway network.
  */
 
 export type NodeIndex = 1 | 2;
@@ -50,7 +51,7 @@ export class NamespaceCluster {
   static async start(options: ClusterOptions = {}): Promise<NamespaceCluster> {
     const names = ["router", "client", "gatewayTask", "node1", "node2", "task1", "task2"] as const;
     const entries = await Promise.all(names.map(async (name) => [name, await Namespace.create()] as const));
-    const cluster = new NamespaceCluster(Object.fromEntries(entries) as Namespaces, options); // It has all names.
+    const cluster = new NamespaceCluster(Object.fromEntries(entries) as Namespaces, options); // The entries cover every name.
     await cluster.#connect();
     await options.prepare?.(cluster);
     await Promise.all(indices.map((index) => cluster.startNode(index, options.agent)));

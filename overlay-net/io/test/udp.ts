@@ -1,7 +1,7 @@
 import { until } from "../../../deploy/tools/until.ts";
 import type { World } from "./world.ts";
 
-/** Answers packets to port 53 of a task with the task's name and the sender's address. */
+/** Starts a UDP server on a task's port 53 that responds with the task's name and the sender's address. */
 export async function startUdpEcho(world: World, task: string): Promise<void> {
   const script = `const socket = require("dgram").createSocket("udp4");
     socket.on("message", (_, from) => socket.send("${task} " + from.address, from.port, from.address));
@@ -10,7 +10,7 @@ export async function startUdpEcho(world: World, task: string): Promise<void> {
 }
 
 export interface UdpClient {
-  /** Resolves when that task, or "nobody", has answered the last packet. */
+  /** Resolves when the named task has responded to the last packet. Pass "nobody" to wait for no response. */
   answeredBy(name: string): Promise<void>;
   stop(): Promise<void>;
 }
@@ -19,11 +19,11 @@ export interface UdpClientOptions {
   /** The address that the packets are sent to. */
   readonly address: string;
   readonly port: number;
-  /** The task that sends; absent: the client outside the cluster. */
+  /** The sending task. Defaults to the client outside the cluster. */
   readonly task?: string;
 }
 
-/** Sends packets from one port without a pause, like a program that logs to a server. */
+/** Sends packets continuously from one source port, like an application that logs to a server. */
 export async function startUdpClient(world: World, { address, port, task }: UdpClientOptions): Promise<UdpClient> {
   const file = `/run/udp-client-${task ?? "outside"}`;
   const script = `const socket = require("dgram").createSocket("udp4");
@@ -37,7 +37,7 @@ export async function startUdpClient(world: World, { address, port, task }: UdpC
   const { host, pid } = await startNode(world, { script, ...(task !== undefined && { task }) });
   return {
     async answeredBy(name) {
-      const what = `${name} to answer ${task ?? "the client outside"}`;
+      const what = `${name} to respond to ${task ?? "the external client"}`;
       await until({ what, timeoutMs: 15_000 }, async () => (await world.onHost(host, `cat ${file}`)) === name);
     },
     async stop() {
@@ -47,14 +47,14 @@ export async function startUdpClient(world: World, { address, port, task }: UdpC
 }
 
 interface Program {
-  /** The task whose network namespace it runs in; absent: on the client. */
+  /** The task whose network namespace the script runs in. Defaults to the external client. */
   readonly task?: string;
   readonly script: string;
 }
 
 async function startNode(world: World, { task, script }: Program): Promise<{ readonly host: string; pid: string }> {
   const host = task === undefined ? "client" : world.task(task).host;
-  // The engine's process ids are valid in the host's own process table.
+  // The PIDs that the engine reports are valid in the lab host's PID namespace.
   const target =
     task === undefined ? "self" : await world.docker(world.task(task).host, "inspect", "-f", "{{.State.Pid}}", task);
   const line = 'setsid nsenter --net=/proc/$0/ns/net node -e "$1" >/dev/null 2>&1 </dev/null & echo $!';

@@ -1,7 +1,7 @@
 import { configDefaults, defineConfig } from "vitest/config";
 import { summaryReporters } from "../../../test/runner/reporters.ts";
 
-/** Tests of the data path with real engines: `npx vitest run --config overlay-net/io/test/vitest.config.ts`, as root. */
+/** Data plane tests with real engines. Run as root: `npx vitest run --config overlay-net/io/test/vitest.config.ts`. */
 export default defineConfig({
   test: {
     root: new URL("../../../", import.meta.url).pathname,

@@ -18,8 +18,8 @@ import { containerNetworking } from "../../container-networking.ts";
 import { Agent } from "./agent-process.ts";
 
 /*
- * Three lab hosts with bare engines and the data path as a process on each. There are no managers and no workers: the test writes a list of
- * tasks, and each node's assignments are computed from it.
+ * Three lab hosts, each with a bare engine and a data plane process. There are no managers or workers: the test
+ * provides a list of tasks, from which each node's assignments are computed.
  */
 
 export const hosts = ["w1", "w2", "w3"] as const;
@@ -31,7 +31,7 @@ export interface PlannedTask {
   readonly host: HostName;
   readonly networks: readonly string[];
   readonly ready: boolean;
-  /** DNS servers, as set by `--dns` of a service. */
+  /** Custom DNS servers, as set by a service's `--dns` flag. */
   readonly nameservers?: readonly string[];
 }
 
@@ -51,11 +51,11 @@ export interface Plan {
   readonly networks: readonly PlannedNetwork[];
   readonly services: readonly PlannedService[];
   readonly tasks: readonly PlannedTask[];
-  /** Further nodes that appear in the assignments but have no host. */
+  /** Additional nodes that appear in the assignments but have no host. */
   readonly others?: readonly PeerItem[];
 }
 
-/** Addresses follow from the position in the plan, so that tests can name them. */
+/** Addresses are derived from the position in the plan, so that tests can refer to them. */
 const addresses = {
   subnet: (network: number): string => `10.0.${network + 1}.0/24`,
   gateway: (network: number): string => `10.0.${network + 1}.1`,
@@ -193,7 +193,7 @@ export class World {
   static async open(name: string, environments: Environments = {}): Promise<World> {
     const images = await demoImages(() => {});
     const start = (): Promise<Lab> => startEngines(name, hosts.length, images);
-    const lab = await start().catch(start); // The lab may look for a daemon before the process has its final name.
+    const lab = await start().catch(start); // Retries once, because the lab may search for a daemon before the process has its final name.
     const world = new World(lab, environments);
     for (const host of hosts) await world.startAgent(host);
     return world;
@@ -204,21 +204,21 @@ export class World {
     const script = fileURLToPath(new URL("agent.ts", import.meta.url));
     const env = Object.entries(this.#environments[host] ?? {}).map(([name, value]) => `${name}=${value}`);
     const command = ["env", ...env, process.execPath, script, `${stateDirectory}/skein/network`, engineSocket];
-    // In a session of its own and with the priority of a lab's skeind, so that another lab does not delay a restart.
+    // Runs in a new session with the priority of a lab's skeind, so that another lab does not delay a restart.
     const agent = new Agent(["setsid", ...priorityPrefix(), ...this.lab.inside(host, command)]);
     this.#agents.set(host, agent);
     await agent.answer();
   }
 
-  /** Switches a host on. Engine and agent start together, as on a machine that boots. */
+  /** Powers a host on. The engine and the agent start concurrently, as they do at boot. */
   async boot(host: HostName): Promise<void> {
     const start = (): Promise<void> => this.lab.start(host);
-    const booted = start().catch(start); // The lab may look for a daemon before the process has its final name.
-    await until({ what: `${host} to be on`, timeoutMs: 20_000, everyMs: 10 }, async () => {
+    const booted = start().catch(start); // Retries once, because the lab may search for a daemon before the process has its final name.
+    await until({ what: `${host} to power on`, timeoutMs: 20_000, everyMs: 10 }, async () => {
       try {
         return (await this.lab.exec(host, ["test", "-d", "/run/docker/plugins"])).code === 0;
       } catch {
-        return false; // The host is still switched off.
+        return false; // The host is still powered off.
       }
     });
     await Promise.all([booted, this.startAgent(host)]);
@@ -230,7 +230,7 @@ export class World {
     return agent;
   }
 
-  /** Sends all nodes their assignments, and resolves when all kernels match. Returns the milliseconds that each took. */
+  /** Sends each node its assignments and waits until they are applied. Returns the milliseconds that each node took. */
   async apply(plan: Plan, on: readonly HostName[] = hosts): Promise<readonly number[]> {
     this.plan = plan;
     return Promise.all(
@@ -249,7 +249,10 @@ export class World {
     );
   }
 
-  /** Does what a worker does: creates the networks, creates the container with its first network, connects the others, starts it. */
+  /**
+   * Acts like a worker: creates the networks, creates the container on its first network, connects the remaining
+   * networks, and starts it.
+   */
   async startContainer(name: string, command: string): Promise<void> {
     const task = this.task(name);
     const { host } = task;
@@ -260,7 +263,7 @@ export class World {
     } = containerNetworking(taskItem(this.plan, task), assignmentsOf(this.lab, this.plan, host));
     for (const { network } of attachments) await this.#ensureNetwork(host, network);
     const [first, ...others] = attachments;
-    if (first === undefined) throw new Error("a container has at least one leg");
+    if (first === undefined) throw new Error("a container needs at least one network attachment");
     const options = dnsOptions.flatMap((option) => ["--dns-opt", option]);
     const nameservers = [...dns, ...(task.nameservers ?? [])];
     const resolvers = [...nameservers.flatMap((address) => ["--dns", address]), ...options];
@@ -291,7 +294,7 @@ export class World {
     await this.docker(host, "start", name);
   }
 
-  /** Runs a shell line in a task's container. */
+  /** Runs a shell command in a task's container. */
   inTask(name: string, line: string): Promise<string> {
     return this.docker(this.task(name).host, "exec", name, "sh", "-c", line);
   }
@@ -302,12 +305,12 @@ export class World {
     return task;
   }
 
-  /** Runs a shell line on a host, or on the client. Returns what it printed, whatever its exit code. */
+  /** Runs a shell command on a host or the client. Returns its output, regardless of the exit code. */
   async onHost(host: string, line: string): Promise<string> {
     return (await this.lab.exec(host, ["sh", "-c", line])).stdout.trim();
   }
 
-  /** One after the other on each host, because the engine refuses the second of two simultaneous requests to create the same network. */
+  /** Serialized per host, because the engine rejects concurrent requests to create the same network. */
   #ensureNetwork(host: HostName, network: EngineNetwork): Promise<void> {
     const before = this.#networks.get(host) ?? Promise.resolve();
     const after = before.then(() => this.#createNetwork(host, network));
