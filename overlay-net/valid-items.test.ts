@@ -119,7 +119,7 @@ test("skips a node with an invalid address, logs the reason, and serves all othe
   const heard: string[] = [];
   expect(textOf([...items, bad], (sentence) => heard.push(sentence))).toBe(right);
   expect(heard).toEqual([
-    'peer n4 is left out of the data path: "192.0.2.4\\nflush ruleset" is not a valid host address',
+    'ignoring peer n4 in the data plane: "192.0.2.4\\nflush ruleset" is not a valid host address',
   ]);
 });
 

@@ -99,7 +99,7 @@ test("--ip6 also assigns the corresponding IPv4 address", () => {
   expect(addresses(world)).toEqual(["10.0.1.16/24 fd00::10/64"]);
   expect(() => attach({ IPv6Address: "fd00::10" })).toThrow("already in use");
   expect(() => attach({ IPv6Address: "fd00::fe" })).toThrow("already in use");
-  expect(() => attach({ IPv6Address: "fd00::ff" })).toThrow("gives out fd00::1 to fd00::fe");
+  expect(() => attach({ IPv6Address: "fd00::ff" })).toThrow("choose an address from fd00::1 to fd00::fe");
   expect(() => attach({ IPv6Address: "fd00::11", Address: "10.0.1.11" })).toThrow("requires --ip 10.0.1.17");
   expect(() => attach({ IPv6Address: "fd00::11", Target: "plain" })).toThrow("IPv6 is not enabled on network");
 });

@@ -122,7 +122,7 @@ test("logs an invalid item once instead of on every change", async () => {
     await expect(dataplane.apply(assignments)).rejects.toThrow("ENOTDIR");
   }
   await dataplane.stop();
-  const fault = 'peer n2 is left out of the data path: "here" is not a valid host address';
+  const fault = 'ignoring peer n2 in the data plane: "here" is not a valid host address';
   expect(logged).toEqual([fault, fault]); // The fault was corrected in between, so it is logged again.
 });
 

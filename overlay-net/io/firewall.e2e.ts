@@ -60,7 +60,7 @@ async function untilBack(what: string): Promise<void> {
   );
 }
 
-/** Only `friend` may reach the published port. Both kinds are in docs/guides/networking.md. */
+/** Two ways to restrict the published port to one client. Both are documented in docs/guides/networking.md. */
 const restriction = {
   "DOCKER-USER": {
     add: `iptables -I DOCKER-USER -i eth0 -p tcp -m conntrack --ctorigdstport ${web} --ctdir ORIGINAL ! -s ${friend} -j DROP`,

@@ -5,7 +5,7 @@ import { firewalldFiles } from "../../deploy/setup/firewalld.ts";
 import { run } from "../../deploy/tools/command.ts";
 import { silentSteps } from "../../deploy/tools/steps.ts";
 
-/* A swarm whose nodes run Debian's firewalld, set up as docs/guides/networking.md says. */
+/* A swarm whose nodes run Debian's firewalld, configured as docs/guides/networking.md describes. */
 
 const lab = new Lab(`${process.env["SKEIN_LAB"] ?? "ovl"}fwd`);
 const hosts = ["m1", "w1"];

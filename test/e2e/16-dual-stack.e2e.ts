@@ -153,7 +153,9 @@ test("a container started by hand chooses its address with --ip6", async () => {
   // Other nodes learn of the container at about the time when it starts.
   const fetch = ["busybox", "timeout", "20", "wget", "-qO-", "http://[fd60::3]/"];
   expect(await docker("m1", ...flags, "fd60::99", ...fetch)).toMatch(/^w[12] \[fd60::99\]$/);
-  expect((await dockerTry("m1", ...flags, "fd60::1:0", ...fetch)).stderr).toContain("gives out fd60::1 to fd60::fe");
+  expect((await dockerTry("m1", ...flags, "fd60::1:0", ...fetch)).stderr).toContain(
+    "choose an address from fd60::1 to fd60::fe",
+  );
 });
 
 test("tasks in two IPv4 subnets of an internal network reach each other in both families, and nothing else", async () => {
