@@ -83,7 +83,7 @@ test("a task runs on ipvlan, or says that the kernel has none", async () => {
   await on("m1", "network create -d ipvlan --scope swarm -o parent=eth0 --subnet 10.65.0.0/24 slim");
   const probe = await lab.exec("m1", ["sh", "-c", "ip link add probe link eth0 type ipvlan && ip link delete probe"]);
   await create("--name slim --network slim --constraint node.hostname==m1");
-  if (probe.code !== 0) await says("slim", "this node's kernel lacks the module ipvlan");
+  if (probe.code !== 0) await says("slim", "the ipvlan kernel module is missing on this node");
   else for (const task of await converged("slim", 1)) expect(await addressOf(task)).toMatch(/^10.65.0/);
   await on("m1", "service rm slim");
 });

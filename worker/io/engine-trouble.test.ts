@@ -143,9 +143,7 @@ test("logs a repeated cleanup failure only once", async () => {
   engine.setAway(false); // Makes the worker check everything again.
   await until("another try", () => networks.mock.calls.length > 1);
   await world.untilState("t1", "running");
-  expect(world.warnings.filter((text) => text.startsWith("tidying"))).toEqual([
-    "tidying up failed: database is locked",
-  ]);
+  expect(world.warnings.filter((text) => text.startsWith("tidying"))).toEqual(["cleanup failed: database is locked"]);
 });
 
 test("reports a task as running while other starts hang", async () => {

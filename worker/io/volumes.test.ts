@@ -85,7 +85,7 @@ test("keeps a volume that other containers use, and reports the fix in the task'
   await world.untilState("t2", "rejected");
   expect(world.leader.lastOf("t2")?.error).toBe(
     "volume data on node alpha has driver local, device=:/data, o=addr=192.0.2.7, type=nfs, but the service requests " +
-      "device=:/data, o=addr=192.0.2.8, type=nfs. It cannot change while containers have it (web.1.t1): remove them " +
+      "device=:/data, o=addr=192.0.2.8, type=nfs. The volume cannot be recreated while containers use it (web.1.t1): remove them " +
       "first, or use a different volume name in the service",
   );
   // With the start-first update order, the old task in the same slot also keeps running.
@@ -104,7 +104,7 @@ test("never recreates a volume that may hold data", async () => {
   expect(world.leader.lastOf("t2")?.error).toBe(
     "volume data on node alpha has driver local, no options, but the service requests device=:/data, o=addr=192.0.2.8, " +
       'type=nfs. The volume may hold data, so it was not recreated: use a different volume name in the service, or remove this one with "docker ' +
-      'volume rm data" on that node when nobody needs its data',
+      'volume rm data" on that node if the data is no longer needed',
   );
   expect(await optionsNow()).toEqual({});
 });
@@ -119,7 +119,7 @@ test("does not remove a volume while its directory is still a mount point", asyn
   await world.untilState("t2", "preparing");
   world.clock.passedMs += pathPatienceMs;
   await world.untilState("t2", "rejected");
-  expect(world.leader.lastOf("t2")?.error).toBe("volume data cannot change: something is still mounted on /proc");
+  expect(world.leader.lastOf("t2")?.error).toBe("failed to recreate volume data: /proc is still a mount point");
   expect(await optionsNow()).toEqual(nfs("192.0.2.7"));
 });
 
