@@ -133,7 +133,7 @@ describe("nodes and tasks", () => {
       (await tasksOf(manager)).every(({ Status }) => Status.State === "running"),
     );
     // Emulates a host shutdown: the engine stops first, so skeind cannot announce that it will return.
-    worker.engine.setAway(true);
+    worker.engine.setUnavailable(true);
     await until("skeind to notice", async () => cluster.logs.includes("the engine is unavailable"));
     await worker.stop();
     await until("it to be down", async () => (await nodeNamed(manager, worker))?.Status.State === "down");

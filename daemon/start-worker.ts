@@ -7,10 +7,10 @@ import { type NodeDescription, versionLabel } from "../model/node/node.ts";
 import { kernelHasIpv6 } from "../overlay-net/io/forward6.ts";
 import { tcpListeners } from "../overlay-net/io/kernel/listeners.ts";
 import { readSandbox } from "../overlay-net/io/sandbox-state.ts";
-import type { Dataplane } from "../worker/dataplane.ts";
-import { descriptionOf } from "../worker/engine/description.ts";
+import type { DataPlane } from "../worker/dataplane.ts";
+import { toNodeDescription } from "../worker/engine/description.ts";
 import type { Engine } from "../worker/engine/engine.ts";
-import { keepTraffic } from "../worker/io/kept-traffic.ts";
+import { restoreDataPlane } from "../worker/io/kept-traffic.ts";
 import type { Log } from "../worker/io/log.ts";
 import { removeContainers } from "../worker/io/remove-containers.ts";
 import { createWorker } from "../worker/io/worker.ts";
@@ -25,7 +25,7 @@ export interface WorkerStartOptions {
   readonly engine: Engine;
   readonly engineSocket: string;
   readonly socket: string;
-  readonly dataplane: Dataplane;
+  readonly dataplane: DataPlane;
   /** Returns this host's node description for the identity. Rejects if the engine is unavailable. */
   readonly describe: (identity: PublicIdentity) => Promise<NodeDescription>;
   readonly clock: Clock;
@@ -51,7 +51,10 @@ export function createWorkerStarter(options: WorkerStartOptions): StartWorker {
       dataPathAddress,
       openPorts: (namespace) => tcpListeners(namespace)?.flatMap(({ port, on }) => (on === "loopback" ? [] : [port])),
       readSandbox,
-      folders: { secrets: memoryDirectory(stateDir, "secrets"), configs: join(statePaths(stateDir).worker, "configs") },
+      directories: {
+        secrets: memoryDirectory(stateDir, "secrets"),
+        configs: join(statePaths(stateDir).worker, "configs"),
+      },
       clock,
       random,
       log: (level, text, details) => log.write(level, text, details),
@@ -69,7 +72,7 @@ export function createWorkerStarter(options: WorkerStartOptions): StartWorker {
         context.onWantedRole(self.wantedRole);
         if (self.trust !== undefined) context.onRoots(self.trust);
       },
-      onStranger: context.onCertificateRejected,
+      onCertificateRejected: context.onCertificateRejected,
       onFatal,
     });
     return {
@@ -78,7 +81,7 @@ export function createWorkerStarter(options: WorkerStartOptions): StartWorker {
       attachmentOf: (container, signal) => worker.attachmentOf(container, signal),
       reportContainer: (container) => worker.reportContainer(container),
       hostPorts: () => worker.hostPorts(),
-      reconsider: (leader) => worker.reconsider(leader),
+      reconsider: (leader) => worker.switchLeader(leader),
       stop: () => worker.stop(),
       leave: () => worker.leave(),
     };
@@ -93,7 +96,7 @@ export function createContainerKeeper(
   const log: Log = (level, text, details) => options.log.write(level, text, details);
   return async (nodeId) => {
     await moveWorkerDirectory(stateDir, "memory", options.log);
-    const traffic = await keepTraffic({ nodeId, stateDir: statePaths(stateDir).worker, dataplane, clock, log });
+    const traffic = await restoreDataPlane({ nodeId, stateDir: statePaths(stateDir).worker, dataplane, clock, log });
     return {
       ...traffic,
       leave: async () => {
@@ -110,7 +113,7 @@ export function createContainerKeeper(
  * unavailable.
  */
 export async function describe(engine: Pick<Engine, "info">): Promise<NodeDescription> {
-  const description = descriptionOf(await engine.info(), hostname());
+  const description = toNodeDescription(await engine.info(), hostname());
   const engineLabels = { ...description.engineLabels, [versionLabel]: version };
   return {
     ...description,

@@ -5,7 +5,7 @@ import { realClock, realRandom } from "../base/io/real.ts";
 import { version } from "../base/version.ts";
 import { type Api, createApi } from "../manager/api/api.ts";
 import type { NodeDescription } from "../model/node/node.ts";
-import { viewingContainer, viewSocketOf } from "../worker/docker-socket.ts";
+import { readOnlyCaller, viewSocketOf } from "../worker/docker-socket.ts";
 import { DockerEngine } from "../worker/engine/docker.ts";
 import type { ActivatedSocket } from "./activated-socket.ts";
 import { checkHost } from "./check-machine.ts";
@@ -112,7 +112,7 @@ export async function startDaemon({ settings, activatedSocket, log, onFatal }: D
   }
   const authenticateLocal = createLocalAuthenticator(node);
   await api.listen(systemdSocket ?? socket, authenticateLocal);
-  await api.listen(activatedSocket.take() ?? viewSocketOf(socket), () => viewingContainer);
+  await api.listen(activatedSocket.take() ?? viewSocketOf(socket), () => readOnlyCaller);
   for (const path of extraSockets) await api.listen(path, authenticateLocal);
   const metrics =
     settings.metricsAddress === "" ? undefined : await serveMetrics(settings.metricsAddress, node, version);

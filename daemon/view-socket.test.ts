@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { realClock } from "../base/io/real.ts";
 import { type Api, createApi } from "../manager/api/api.ts";
 import { FakeEngine } from "../manager/api/test/fake-engine.ts";
-import { viewingContainer } from "../worker/docker-socket.ts";
+import { readOnlyCaller } from "../worker/docker-socket.ts";
 import { TestCluster, type TestNode, until } from "./test/world.ts";
 
 /*
@@ -38,7 +38,7 @@ beforeAll(async () => {
     const log = { warn: () => undefined, error: () => undefined };
     const { node, engineSocket } = testNode;
     const api = createApi({ node, engineSocket, version: "test", log, clock: realClock });
-    await api.listen(join(cluster.directory, `${name}.view`), () => viewingContainer);
+    await api.listen(join(cluster.directory, `${name}.view`), () => readOnlyCaller);
     nodes.set(name, { machine: testNode, engine, api });
   }
 }, 30_000);

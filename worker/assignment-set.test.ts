@@ -2,9 +2,9 @@ import { expect, test } from "vitest";
 import { asId } from "../base/id.ts";
 import { type AssignmentItem, type Assignments, getItemKey } from "../model/task/assignment.ts";
 import { type AssignmentPart, AssignmentReader } from "./assignment-set.ts";
-import { aTask } from "./sample.ts";
+import { sampleTask } from "./sample.ts";
 
-const holding = (...ids: string[]): Assignments => new Map(ids.map((id) => [`task/${id}`, aTask(id)]));
+const createReader = (...ids: string[]): Assignments => new Map(ids.map((id) => [`task/${id}`, sampleTask(id)]));
 const part = (complete: boolean, last: boolean, ...steps: AssignmentPart["steps"]): AssignmentPart => ({
   complete,
   last,
@@ -15,31 +15,31 @@ const keys = (assignments: Assignments | undefined): string[] | undefined => ass
 
 test("replaces all assignments once the last part of a complete set has arrived", () => {
   const reader = new AssignmentReader();
-  const before = holding("old");
-  expect(reader.read(before, part(true, false, { put: [aTask("a")], drop: [] }))).toBe(undefined);
-  const after = reader.read(before, part(true, true, { put: [aTask("b")], drop: [] }));
+  const before = createReader("old");
+  expect(reader.read(before, part(true, false, { put: [sampleTask("a")], drop: [] }))).toBe(undefined);
+  const after = reader.read(before, part(true, true, { put: [sampleTask("b")], drop: [] }));
   expect(keys(after)).toEqual(["task/a", "task/b"]);
 });
 
 test("applies a delta to the current assignments", () => {
   const reader = new AssignmentReader();
-  const changed = aTask("a", { desiredState: "shutdown" });
-  const delta = part(false, true, { put: [changed, aTask("c")], drop: ["task/b"] });
-  const after = reader.read(holding("a", "b"), delta);
+  const changed = sampleTask("a", { desiredState: "shutdown" });
+  const delta = part(false, true, { put: [changed, sampleTask("c")], drop: ["task/b"] });
+  const after = reader.read(createReader("a", "b"), delta);
   expect(keys(after)).toEqual(["task/a", "task/c"]);
   expect(after?.get(getItemKey(changed))).toBe(changed);
 });
 
 test("lets the later of two steps win", () => {
-  const changed = aTask("a", { desiredState: "shutdown" });
-  const both = part(false, true, { put: [aTask("a")], drop: [] }, { put: [changed], drop: [] });
-  expect(new AssignmentReader().read(holding(), both)?.get(getItemKey(changed))).toBe(changed);
+  const changed = sampleTask("a", { desiredState: "shutdown" });
+  const both = part(false, true, { put: [sampleTask("a")], drop: [] }, { put: [changed], drop: [] });
+  expect(new AssignmentReader().read(createReader(), both)?.get(getItemKey(changed))).toBe(changed);
 });
 
 test("does not apply the same steps twice", () => {
   const reader = new AssignmentReader();
-  reader.read(holding(), part(true, true, { put: [aTask("a")], drop: ["task/x"] }));
-  expect(keys(reader.read(holding("x"), part(false, true)))).toEqual(["task/x"]);
+  reader.read(createReader(), part(true, true, { put: [sampleTask("a")], drop: ["task/x"] }));
+  expect(keys(reader.read(createReader("x"), part(false, true)))).toEqual(["task/x"]);
 });
 
 const peer = (id: string, slice = 1): AssignmentItem => ({
@@ -59,29 +59,29 @@ const hostPort: AssignmentItem = {
 const setOf = (...items: AssignmentItem[]): Assignments => new Map(items.map((item) => [getItemKey(item), item]));
 
 test("keeps only the unchanged buckets from the hello when it receives a complete set", () => {
-  const held = setOf(aTask("a"), peer("1a"), peer("1b"), hostPort);
+  const held = setOf(sampleTask("a"), peer("1a"), peer("1b"), hostPort);
   // Another leader has assigned more items in the meantime, which this session's leader has not seen.
-  const current = setOf(aTask("a"), peer("1a", 2), peer("2a"), peer("1b"), hostPort);
-  const kept = { ...part(true, false, { put: [aTask("b")], drop: [] }), kept: ["peer/a", "port/0"] };
+  const current = setOf(sampleTask("a"), peer("1a", 2), peer("2a"), peer("1b"), hostPort);
+  const kept = { ...part(true, false, { put: [sampleTask("b")], drop: [] }), kept: ["peer/a", "port/0"] };
   const reader = new AssignmentReader(held);
   expect(reader.read(current, kept)).toBe(undefined);
   const after = reader.read(current, part(true, true));
-  expect(after).toEqual(setOf(peer("1a"), aTask("b")));
+  expect(after).toEqual(setOf(peer("1a"), sampleTask("b")));
   expect(keys(reader.read(after ?? new Map(), part(true, true)))).toEqual([]);
 });
 
 test("keeps the items of an interrupted set when the next session's leader confirms them", () => {
-  const current = holding("old");
+  const current = createReader("old");
   const first = new AssignmentReader(current);
-  first.read(current, part(true, false, { put: [aTask("a"), aTask("b")], drop: [] }));
-  const received = first.received(current);
+  first.read(current, part(true, false, { put: [sampleTask("a"), sampleTask("b")], drop: [] }));
+  const received = first.withPartialSet(current);
   expect(keys(received)).toEqual(["task/old", "task/a", "task/b"]);
-  const rest = { ...part(true, true, { put: [aTask("c")], drop: [] }), kept: ["task/a"] };
+  const rest = { ...part(true, true, { put: [sampleTask("c")], drop: [] }), kept: ["task/a"] };
   expect(keys(new AssignmentReader(received).read(current, rest))).toEqual(["task/a", "task/c"]);
 });
 
 test("keeps the current items when a later complete set arrives in the same session", () => {
   const reader = new AssignmentReader();
-  reader.read(holding(), part(true, true));
-  expect(keys(reader.read(holding("a", "b"), { ...part(true, true), kept: ["task/b"] }))).toEqual(["task/b"]);
+  reader.read(createReader(), part(true, true));
+  expect(keys(reader.read(createReader("a", "b"), { ...part(true, true), kept: ["task/b"] }))).toEqual(["task/b"]);
 });

@@ -27,13 +27,13 @@ export class AssignmentReader {
    * The assignments that were reported to the leader when the session began. The current assignments may be newer,
    * because the session with the previous leader may still have been running. Undefined after the first complete set.
    */
-  #held: Assignments | undefined;
+  #reported: Assignments | undefined;
   #isComplete = false;
   #kept = new Set<string>();
   #steps: AssignmentStep[] = [];
 
-  constructor(held: Assignments = new Map()) {
-    this.#held = held;
+  constructor(reported: Assignments = new Map()) {
+    this.#reported = reported;
   }
 
   /** Returns the resulting assignments, or undefined if more parts are expected. */
@@ -51,8 +51,8 @@ export class AssignmentReader {
    * Returns the assignments plus the items of an unfinished set. The next session reports them to the leader, so that
    * an interrupted transfer resumes. They take effect only if that leader confirms their digests.
    */
-  received(current: Assignments): Assignments {
-    const before = this.#held ?? current;
+  withPartialSet(current: Assignments): Assignments {
+    const before = this.#reported ?? current;
     if (this.#steps.length === 0) return before;
     // A complete set replaces whole buckets. Older items would make the digests of those buckets mismatch.
     const replaced = new Set(this.#isComplete ? this.#steps.flatMap(({ put }) => put.map(getBucket)) : []);
@@ -69,8 +69,8 @@ export class AssignmentReader {
   }
 
   #takeKept(current: Assignments): readonly (readonly [string, AssignmentItem])[] {
-    const [held, kept] = [this.#held ?? current, this.#kept];
-    [this.#held, this.#kept] = [undefined, new Set()];
-    return [...held].filter(([, item]) => kept.has(getBucket(item) ?? ""));
+    const [reported, kept] = [this.#reported ?? current, this.#kept];
+    [this.#reported, this.#kept] = [undefined, new Set()];
+    return [...reported].filter(([, item]) => kept.has(getBucket(item) ?? ""));
   }
 }

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import type { PortConfig } from "../model/service/spec.ts";
 import type { TaskItem } from "../model/task/assignment.ts";
-import { awaitedPorts, isListening, listeningPorts } from "./awaited-ports.ts";
-import { aContainer, aTask } from "./sample.ts";
+import { awaitedPorts, isListening, parseListeningPorts } from "./awaited-ports.ts";
+import { sampleContainer, sampleTask } from "./sample.ts";
 
 const port = (TargetPort: number, more: Partial<PortConfig> = {}): PortConfig => {
   return { Protocol: "tcp", TargetPort, PublishedPort: 8_000 + TargetPort, PublishMode: "ingress", ...more };
@@ -27,7 +27,7 @@ describe("awaitedPorts", () => {
     ["a job", { ports: [port(80)], desiredState: "complete" }, [80], undefined],
   ];
   test.each(cases)("%s", (_, task, exposedPorts, expected) => {
-    expect(awaitedPorts(aTask("t1", task), aContainer({ exposedPorts }))).toEqual(expected);
+    expect(awaitedPorts(sampleTask("t1", task), sampleContainer({ exposedPorts }))).toEqual(expected);
   });
 });
 
@@ -48,7 +48,7 @@ describe("detecting listening ports", () => {
     ["nothing", title, false],
   ];
   test.each(cases)("%s", (_, table, expected) => {
-    expect(isListening({ ports: [80], all: true }, listeningPorts(table))).toBe(expected);
+    expect(isListening({ ports: [80], all: true }, parseListeningPorts(table))).toBe(expected);
   });
 
   test("requires either one port or all ports", () => {

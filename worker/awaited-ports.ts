@@ -16,12 +16,12 @@ export interface AwaitedPorts {
 export function awaitedPorts(task: TaskItem, { exposedPorts = [] }: ContainerStatus): AwaitedPorts | undefined {
   const isJob = task.desiredState === "complete";
   const isOnEngine = task.attachments.length > 0 && task.attachments.every(({ address }) => address === "");
-  const isElsewhere = isOnEngine && !task.ports.some(({ PublishMode }) => PublishMode === "ingress");
-  if (isJob || isElsewhere) return undefined;
+  const bypassesDataPlane = isOnEngine && !task.ports.some(({ PublishMode }) => PublishMode === "ingress");
+  if (isJob || bypassesDataPlane) return undefined;
   const published = task.ports.filter(({ Protocol }) => Protocol === "tcp").map(({ TargetPort }) => TargetPort);
   if (published.length > 0) return { ports: published, all: true };
-  const isCalled = task.attachments.length > 0 && exposedPorts.length > 0;
-  return isCalled ? { ports: exposedPorts, all: false } : undefined;
+  const isReachable = task.attachments.length > 0 && exposedPorts.length > 0;
+  return isReachable ? { ports: exposedPorts, all: false } : undefined;
 }
 
 export function isListening({ ports, all }: AwaitedPorts, open: readonly number[]): boolean {
@@ -29,7 +29,7 @@ export function isListening({ ports, all }: AwaitedPorts, open: readonly number[
 }
 
 /** Parses /proc/PID/net/tcp or tcp6, and returns the listening ports that are not bound to loopback. */
-export function listeningPorts(table: string): readonly number[] {
+export function parseListeningPorts(table: string): readonly number[] {
   const rows = table.matchAll(/^ *\d+: ([0-9A-F]+):([0-9A-F]{4}) [0-9A-F]+:0000 0A /gm);
   return [...rows]
     .filter(([, address = ""]) => !isLoopback(address))

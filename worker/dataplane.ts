@@ -5,7 +5,7 @@ import type { MeshReachability } from "../model/node/reachability.ts";
 import type { Assignments, TaskItem } from "../model/task/assignment.ts";
 
 /** The worker's interface to the node's networking. It is implemented in overlay-net/io. */
-export interface Dataplane {
+export interface DataPlane {
   /**
    * Makes this node's links, neighbor entries, DNS records and nftables rules match the assignments. It is
    * level-triggered, so it may be called again with the same set. Rejects if anything could not be applied. Calls never
@@ -30,7 +30,7 @@ export interface Dataplane {
 }
 
 /** A no-op data plane for tests and simulations that need no network. */
-export const noDataplane: Dataplane = {
+export const noopDataPlane: DataPlane = {
   apply: () => Promise.resolve(),
   networkingOf: () => ({ attachments: [], dns: [] }),
 };

@@ -10,10 +10,12 @@ export function withDockerSocket(spec: TaskSpec, socket: string): TaskSpec {
   const { Mounts, Labels = {} } = spec.ContainerSpec;
   if (Mounts === undefined || keepsEngineSocket(Labels)) return spec;
   // With a writable mount, root in the container could change the socket's permissions on the host.
-  const ours = usesReadOnlySocket(Labels) ? { Source: viewSocketOf(socket), ReadOnly: true } : { Source: socket };
-  const mounted = (mount: Mount): Mount =>
-    mount.Type === "bind" && isDockerSocket(normalizePath(mount.Source ?? "")) ? { ...mount, ...ours } : mount;
-  return { ...spec, ContainerSpec: { ...spec.ContainerSpec, Mounts: Mounts.map(mounted) } };
+  const replacement = usesReadOnlySocket(Labels)
+    ? { Source: viewSocketOf(socket), ReadOnly: true }
+    : { Source: socket };
+  const replaceSocket = (mount: Mount): Mount =>
+    mount.Type === "bind" && isDockerSocket(normalizePath(mount.Source ?? "")) ? { ...mount, ...replacement } : mount;
+  return { ...spec, ContainerSpec: { ...spec.ContainerSpec, Mounts: Mounts.map(replaceSocket) } };
 }
 
 /** Cleans a path as the engine does. Portainer's install command, for example, mounts `//var/run/docker.sock`. */
@@ -35,4 +37,4 @@ export function viewSocketOf(socket: string): string {
 }
 
 /** The caller on the read-only socket, such as a proxy or dashboard in a container. */
-export const viewingContainer: Caller = { name: "a container with skein.docker-socket=view", role: "view" };
+export const readOnlyCaller: Caller = { name: "a container with skein.docker-socket=view", role: "view" };

@@ -9,8 +9,10 @@ export function publishedWithoutNetwork(assignments: Assignments): readonly Task
   const served = new Set(
     items.flatMap((item) => (item.kind === "port" ? item.backends.map(({ taskId }) => taskId) : [])),
   );
-  const ofEngine = new Set(items.flatMap((item) => (item.kind === "network" && item.vni === 0 ? [item.id] : [])));
+  const engineNetworks = new Set(items.flatMap((item) => (item.kind === "network" && item.vni === 0 ? [item.id] : [])));
   return items
     .filter((item) => item.kind === "task")
-    .filter(({ id, attachments }) => attachments.every(({ networkId }) => ofEngine.has(networkId)) && served.has(id));
+    .filter(
+      ({ id, attachments }) => attachments.every(({ networkId }) => engineNetworks.has(networkId)) && served.has(id),
+    );
 }

@@ -24,14 +24,14 @@ export const label = {
  * The value of `managed` on a task's container. It is empty on standalone containers, and on containers created by
  * older versions.
  */
-const ofTask = "task";
+const taskMarker = "task";
 
 /**
  * Returns the ID of the task that represents a standalone container. Returns undefined for a task's own container,
  * which may inherit that label from its service or image.
  */
-export function attachmentIn(labels: Labels): string | undefined {
-  return labels[label.managed] === ofTask ? undefined : labels[label.attachment];
+export function getAttachmentTaskId(labels: Labels): string | undefined {
+  return labels[label.managed] === taskMarker ? undefined : labels[label.attachment];
 }
 
 export function containerName(task: TaskItem, nodeId: NodeId): string {
@@ -45,7 +45,7 @@ export function containerName(task: TaskItem, nodeId: NodeId): string {
 export function containerLabels(task: TaskItem, nodeId: NodeId): Labels {
   return {
     ...task.spec.ContainerSpec.Labels,
-    [label.managed]: ofTask,
+    [label.managed]: taskMarker,
     [label.task]: "",
     [label.taskId]: task.id,
     [label.taskName]: containerName(task, nodeId),

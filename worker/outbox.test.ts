@@ -10,7 +10,7 @@ const report = (task: string, state: TaskState): TaskReport => ({
   timestamp: 1,
   message: "",
 });
-const told = (message: ReturnType<Outbox["next"]>): string | undefined =>
+const summarize = (message: ReturnType<Outbox["next"]>): string | undefined =>
   message && `${message.sequence}: ${message.reports.map(({ taskId, state }) => `${taskId} ${state}`).join(", ")}`;
 
 const all = (): boolean => true;
@@ -20,14 +20,14 @@ test("sends only a task's latest report, and only once", () => {
   outbox.add(report("a", "accepted"));
   outbox.add(report("b", "accepted"));
   outbox.add(report("a", "running"));
-  expect(told(outbox.next(9, all))).toBe("1: a running, b accepted");
+  expect(summarize(outbox.next(9, all))).toBe("1: a running, b accepted");
   expect(outbox.next(9, all)).toBe(undefined);
 });
 
 test("limits the number of reports per message", () => {
   const outbox = new Outbox();
   for (const task of ["a", "b", "c"]) outbox.add(report(task, "ready"));
-  expect([told(outbox.next(2, all)), told(outbox.next(2, all)), told(outbox.next(2, all))]).toEqual([
+  expect([summarize(outbox.next(2, all)), summarize(outbox.next(2, all)), summarize(outbox.next(2, all))]).toEqual([
     "1: a ready, b ready",
     "2: c ready",
     undefined,
@@ -39,9 +39,9 @@ test("holds back a report that is not due, and drops it when a newer report repl
   for (const task of ["a", "b"]) outbox.add(report(task, "starting"));
   outbox.add(report("c", "running"));
   const runs = ({ state }: TaskReport): boolean => state === "running";
-  expect([told(outbox.next(9, runs)), told(outbox.next(9, runs))]).toEqual(["1: c running", undefined]);
+  expect([summarize(outbox.next(9, runs)), summarize(outbox.next(9, runs))]).toEqual(["1: c running", undefined]);
   outbox.add(report("a", "running"));
-  expect(told(outbox.next(9, all))).toBe("2: a running, b starting");
+  expect(summarize(outbox.next(9, all))).toBe("2: a running, b starting");
 });
 
 test("keeps a report until it is committed, even when an older report is acknowledged", () => {
@@ -49,10 +49,10 @@ test("keeps a report until it is committed, even when an older report is acknowl
   outbox.add(report("a", "ready"));
   outbox.next(9, all);
   outbox.add(report("a", "running"));
-  outbox.taken(1);
+  outbox.acknowledge(1);
   expect(outbox.size).toBe(1);
-  expect(told(outbox.next(9, all))).toBe("2: a running");
-  outbox.taken(2);
+  expect(summarize(outbox.next(9, all))).toBe("2: a running");
+  outbox.acknowledge(2);
   expect(outbox.size).toBe(0);
 });
 
@@ -61,5 +61,5 @@ test("resends all current reports in a new session", () => {
   outbox.add(report("a", "ready"));
   outbox.next(9, all);
   outbox.restart([report("a", "running"), report("b", "running")]);
-  expect(told(outbox.next(9, all))).toBe("2: a running, b running");
+  expect(summarize(outbox.next(9, all))).toBe("2: a running, b running");
 });

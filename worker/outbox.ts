@@ -43,7 +43,7 @@ export class Outbox {
   }
 
   /** Drops the reports of all messages up to this sequence number, which the leader has committed. */
-  taken(sequence: number): void {
+  acknowledge(sequence: number): void {
     for (const [id, entry] of this.#entries) {
       if (entry.sequence !== undefined && entry.sequence <= sequence) this.#entries.delete(id);
     }

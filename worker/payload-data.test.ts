@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { asId } from "../base/id.ts";
 import type { AssignmentItem, Assignments, SecretOrConfigItem } from "../model/task/assignment.ts";
 import { getItemKey } from "../model/task/assignment.ts";
-import { payloadData } from "./payload-data.ts";
+import { renderContent } from "./payload-data.ts";
 import { taskWith } from "./sample.ts";
 
 const node = { id: asId<"node">("node1"), hostname: "alpha", architecture: "x86_64", os: "linux" };
@@ -32,7 +32,7 @@ const assignments: Assignments = new Map<string, AssignmentItem>(
 );
 
 function expanded(item: SecretOrConfigItem): string {
-  return Buffer.from(payloadData(item, task, node, assignments).bytes).toString();
+  return Buffer.from(renderContent(item, task, node, assignments).bytes).toString();
 }
 
 test.each([
@@ -50,7 +50,7 @@ test.each([
 test("preserves binary data in a template", () => {
   const bytes = Buffer.from([0, 255, 128, 123, 123, 49, 125, 125, 192]); // … {{1}} …
   const item = { ...payload("config", "c9", ""), data: bytes.toString("base64") };
-  const result = payloadData(item, task, node, assignments).bytes;
+  const result = renderContent(item, task, node, assignments).bytes;
   expect([...result]).toEqual([0, 255, 128, 49, 192]);
 });
 
@@ -60,7 +60,7 @@ test("leaves the content unchanged without templating", () => {
 });
 
 test("treats a config that includes a secret as a secret", () => {
-  const isSecret = (item: SecretOrConfigItem): boolean => payloadData(item, task, node, assignments).isSecret;
+  const isSecret = (item: SecretOrConfigItem): boolean => renderContent(item, task, node, assignments).isSecret;
   expect(isSecret(payload("config", "c9", "plain"))).toBe(false);
   expect(isSecret(payload("config", "c9", '{{secret "key"}}'))).toBe(true);
   expect(isSecret(payload("secret", "s9", "plain"))).toBe(true);

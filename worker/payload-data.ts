@@ -6,7 +6,7 @@ import { stringOf } from "../model/template/functions.ts";
 import type { Struct, Value } from "../model/template/value.ts";
 
 /** The content of a secret or config, as seen by one task. */
-export interface PayloadData {
+export interface FileContent {
   readonly bytes: Uint8Array;
   /** Whether the content must never be written to disk, because it is a secret or a config that includes one. */
   readonly isSecret: boolean;
@@ -17,24 +17,24 @@ export interface PayloadData {
  * standard fields and the functions `secret`, `config` and `env`, which read only the task's own data. Throws INVALID
  * for a bad template, and NOT_FOUND while a secret or config that it uses has not been assigned.
  */
-export function payloadData(
+export function renderContent(
   item: SecretOrConfigItem,
   task: TaskItem,
   node: TemplateNode,
   assignments: Assignments,
-): PayloadData {
+): FileContent {
   const data = atob(item.data);
   if (item.template !== true) return { bytes: bytesOf(data), isSecret: item.kind === "secret" };
   // Go strings are bytes, and binary data must be preserved, so each character here represents one byte.
   let isSecret = item.kind === "secret";
   const { Env = [] } = expandTemplates(task, node).ContainerSpec;
-  const variables = variablesOf(Env);
+  const variables = parseEnvironment(Env);
   const functions = {
     secret: (target: Value) => {
       isSecret = true;
-      return payloadAt("secret", stringOf("secret", target), task, assignments);
+      return readByTarget("secret", stringOf("secret", target), task, assignments);
     },
-    config: (target: Value) => payloadAt("config", stringOf("config", target), task, assignments),
+    config: (target: Value) => readByTarget("config", stringOf("config", target), task, assignments),
     env: (name: Value) => variables.get(stringOf("env", name)) ?? "",
   };
   const context = byteStrings(templateContext(task, node));
@@ -43,7 +43,12 @@ export function payloadData(
 }
 
 /** Returns the data of the task's secret or config with that target. Nested templates are not expanded. */
-function payloadAt(kind: SecretOrConfigItem["kind"], target: string, task: TaskItem, assignments: Assignments): string {
+function readByTarget(
+  kind: SecretOrConfigItem["kind"],
+  target: string,
+  task: TaskItem,
+  assignments: Assignments,
+): string {
   const { Secrets = [], Configs = [] } = task.spec.ContainerSpec;
   const id =
     kind === "secret"
@@ -56,7 +61,7 @@ function payloadAt(kind: SecretOrConfigItem["kind"], target: string, task: TaskI
 }
 
 /** If an environment variable is set twice, the first value wins. */
-function variablesOf(entries: readonly string[]): ReadonlyMap<string, string> {
+function parseEnvironment(entries: readonly string[]): ReadonlyMap<string, string> {
   const pairs = entries
     .filter((entry) => entry.includes("="))
     .map((entry) => {
@@ -67,13 +72,15 @@ function variablesOf(entries: readonly string[]): ReadonlyMap<string, string> {
 }
 
 function byteStrings(context: Struct): Struct {
-  return Object.fromEntries(Object.entries(context).map(([name, value]) => [name, inBytes(value)]));
+  return Object.fromEntries(Object.entries(context).map(([name, value]) => [name, toByteStrings(value)]));
 }
 
-function inBytes(value: Value): Value {
+function toByteStrings(value: Value): Value {
   if (typeof value === "string") return byteString(value);
   if (value instanceof Map) {
-    return new Map([...(value as ReadonlyMap<string, Value>)].map(([key, one]) => [byteString(key), inBytes(one)]));
+    return new Map(
+      [...(value as ReadonlyMap<string, Value>)].map(([key, one]) => [byteString(key), toByteStrings(one)]),
+    );
   }
   return typeof value === "object" ? byteStrings(value as Struct) : value; // Any other object is a struct.
 }

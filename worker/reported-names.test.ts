@@ -2,10 +2,10 @@ import { expect, test } from "vitest";
 import { asId } from "../base/id.ts";
 import type { TaskItem, TaskReport } from "../model/task/assignment.ts";
 import type { ContainerStatus } from "./container.ts";
-import { aContainer, aTask } from "./sample.ts";
-import { type NewReport, step } from "./step.ts";
+import { sampleContainer, sampleTask } from "./sample.ts";
+import { type NewReport, nextStep } from "./step.ts";
 
-const task = aTask("t1", { attachments: [{ networkId: asId("n1"), address: "10.0.1.3/24", aliases: [] }] });
+const task = sampleTask("t1", { attachments: [{ networkId: asId("n1"), address: "10.0.1.3/24", aliases: [] }] });
 const standalone: TaskItem = { ...task, spec: { ...task.spec, Runtime: "attachment" } };
 
 test("reports the start and the hostname before the ports are open", () => {
@@ -26,7 +26,7 @@ test("reports the hostname of a running task once when an older version reported
 test("sends no report when the hostname is the short ID or unknown, or the task has no network", () => {
   expect(reportsOf(task, { hostname: "c1" })).toEqual([]);
   expect(reportsOf(task, {}, { hostname: "peer1" })).toEqual([]);
-  expect(reportsOf(aTask("t1"), { hostname: "peer1" })).toEqual([]);
+  expect(reportsOf(sampleTask("t1"), { hostname: "peer1" })).toEqual([]);
 });
 
 test("reports the new name of a standalone container once", () => {
@@ -37,11 +37,18 @@ test("reports the new name of a standalone container once", () => {
 /** Returns the reports that the worker makes after the `last` report, until it waits or acts. */
 function reportsOf(item: TaskItem, container: Partial<ContainerStatus>, last: Partial<TaskReport> = {}): NewReport[] {
   const path = { ready: true, since: 0 };
-  const facts = { item, container: aContainer(container), path, gone: false, imageReady: true, containerReady: true };
+  const context = {
+    item,
+    container: sampleContainer(container),
+    path,
+    gone: false,
+    imageReady: true,
+    containerReady: true,
+  };
   const first: NewReport = { taskId: item.id, state: "running", message: "", containerId: "c1", ...last };
   const reports: NewReport[] = [];
   while (reports.length < 5) {
-    const next = step({ ...facts, reportedAt: 0, report: { ...(reports.at(-1) ?? first), timestamp: 0 } }, 0);
+    const next = nextStep({ ...context, reportedAt: 0, report: { ...(reports.at(-1) ?? first), timestamp: 0 } }, 0);
     if (next.do !== "report") break;
     reports.push(next.report);
   }

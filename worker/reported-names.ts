@@ -22,7 +22,7 @@ export function findReportedNames({ item, container, report }: TaskFacts): Repor
 }
 
 /** True after a rename, and for a container whose last report was made by a version that reported no names. */
-export function hasUnreportedNames(facts: TaskFacts): boolean {
-  const { hostname, containerName } = findReportedNames(facts);
-  return hostname !== facts.report?.hostname || containerName !== facts.report?.containerName;
+export function hasUnreportedNames(context: TaskFacts): boolean {
+  const { hostname, containerName } = findReportedNames(context);
+  return hostname !== context.report?.hostname || containerName !== context.report?.containerName;
 }

@@ -4,7 +4,7 @@ import type { TaskItem } from "../model/task/assignment.ts";
 import type { ContainerStatus } from "./container.ts";
 
 /** Returns a sample task. Tests pass only the fields that matter to them. */
-export function aTask(id: string, more: Partial<TaskItem> = {}): TaskItem {
+export function sampleTask(id: string, overrides: Partial<TaskItem> = {}): TaskItem {
   return {
     kind: "task",
     id: asId(id),
@@ -17,7 +17,7 @@ export function aTask(id: string, more: Partial<TaskItem> = {}): TaskItem {
     attachments: [],
     gatewayAddress: "10.200.1.2",
     ports: [],
-    ...more,
+    ...overrides,
   };
 }
 
@@ -28,11 +28,11 @@ export function taskWith(id: string, container: Partial<ContainerSpec>, slot = 1
     ForceUpdate: 0,
     Runtime: "container",
   } as const;
-  return aTask(id, { slot, spec });
+  return sampleTask(id, { slot, spec });
 }
 
 /** Returns a sample container. Tests pass only the fields that matter to them. */
-export function aContainer(more: Partial<ContainerStatus> = {}): ContainerStatus {
+export function sampleContainer(overrides: Partial<ContainerStatus> = {}): ContainerStatus {
   return {
     id: "c1",
     name: "web.1.t1",
@@ -45,6 +45,6 @@ export function aContainer(more: Partial<ContainerStatus> = {}): ContainerStatus
     health: "none",
     stopSignal: "SIGTERM",
     tty: false,
-    ...more,
+    ...overrides,
   };
 }

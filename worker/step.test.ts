@@ -5,24 +5,24 @@ import { times } from "../base/limit.ts";
 import type { TaskReport } from "../model/task/assignment.ts";
 import type { DesiredState, TaskState } from "../model/task/task.ts";
 import type { ContainerStatus } from "./container.ts";
-import { aContainer, aTask } from "./sample.ts";
+import { sampleContainer, sampleTask } from "./sample.ts";
 import {
+  afterFailedSignal,
+  dataPlaneTimeoutMs,
   drainWaitMs,
-  failure,
-  pathPatienceMs,
-  resisted,
+  failureReport,
+  nextStep,
   type Step,
   type StopProgress,
-  step,
   type TaskFacts,
-  unkillable,
+  unkillableError,
 } from "./step.ts";
 
 const now = 1_000_000;
-const created = aContainer({ state: "created", pid: 0 });
-const running = aContainer();
+const created = sampleContainer({ state: "created", pid: 0 });
+const running = sampleContainer();
 const exited = (exitCode: number, more: Partial<ContainerStatus> = {}): ContainerStatus =>
-  aContainer({ state: "exited", pid: 0, exitCode, ...more });
+  sampleContainer({ state: "exited", pid: 0, exitCode, ...more });
 
 const messages: Partial<Record<TaskState, string>> = {
   ready: "prepared",
@@ -39,9 +39,9 @@ interface Case extends Partial<TaskFacts> {
   readonly state?: TaskState;
 }
 
-function facts({ desired = "running", state, ...more }: Case): TaskFacts {
+function context({ desired = "running", state, ...more }: Case): TaskFacts {
   return {
-    item: aTask("t1", { desiredState: desired }),
+    item: sampleTask("t1", { desiredState: desired }),
     gone: false,
     ...(state !== undefined && { report: reported(state) }),
     reportedAt: now - 1,
@@ -53,7 +53,7 @@ function facts({ desired = "running", state, ...more }: Case): TaskFacts {
 }
 
 /** Formats a step, such as "wait 500", "signal SIGTERM", "create", or "STATE: MESSAGE (ERROR)" for a report. */
-function told(next: Step, at = now): string {
+function formatStep(next: Step, at = now): string {
   switch (next.do) {
     case "report": {
       const { state, message, error } = next.report;
@@ -70,7 +70,7 @@ function told(next: Step, at = now): string {
 
 describe("standalone container", () => {
   const item = (desiredState: DesiredState) => {
-    const task = aTask("t1", { desiredState });
+    const task = sampleTask("t1", { desiredState });
     return { ...task, spec: { ...task.spec, Runtime: "attachment" } } as const;
   };
   const cases: readonly [string, Case, string][] = [
@@ -97,17 +97,17 @@ describe("standalone container", () => {
     ["is never stopped by us", { state: "running", container: running, desired: "shutdown" }, "shutdown: shutdown"],
   ];
   test.each(cases)("%s", (_, { desired = "running", ...given }, expected) => {
-    expect(told(step({ ...facts(given), item: item(desired) }, now))).toBe(expected);
+    expect(formatStep(nextStep({ ...context(given), item: item(desired) }, now))).toBe(expected);
   });
 
   test("releases the attachment when the container is never created", () => {
-    const late = { ...facts({ state: "running", reportedAt: now - 30_000 }), item: item("running") };
-    expect(told(step(late, now))).toBe("complete: detached");
+    const late = { ...context({ state: "running", reportedAt: now - 30_000 }), item: item("running") };
+    expect(formatStep(nextStep(late, now))).toBe("complete: detached");
   });
 });
 
 describe("from assignment to running", () => {
-  const published = aTask("t1", { ports: [{ Protocol: "tcp", TargetPort: 80, PublishMode: "ingress" }] });
+  const published = sampleTask("t1", { ports: [{ Protocol: "tcp", TargetPort: 80, PublishMode: "ingress" }] });
   const cases: readonly [string, Case, string][] = [
     ["nothing said yet", {}, "accepted: accepted"],
     ["accepted", { state: "accepted" }, "preparing: preparing"],
@@ -133,8 +133,8 @@ describe("from assignment to running", () => {
       "rest",
     ],
     ["runs", { state: "starting", container: running }, "running: started"],
-    ["runs, not yet healthy", { state: "starting", container: aContainer({ health: "starting" }) }, "rest"],
-    ["runs, healthy", { state: "starting", container: aContainer({ health: "healthy" }) }, "running: started"],
+    ["runs, not yet healthy", { state: "starting", container: sampleContainer({ health: "starting" }) }, "rest"],
+    ["runs, healthy", { state: "starting", container: sampleContainer({ health: "healthy" }) }, "running: started"],
     [
       "runs, its start not yet reported",
       { item: published, state: "starting", container: running },
@@ -152,18 +152,18 @@ describe("from assignment to running", () => {
     ],
     [
       "runs, healthy, whatever its port",
-      { item: published, state: "starting", container: aContainer({ health: "healthy" }) },
+      { item: published, state: "starting", container: sampleContainer({ health: "healthy" }) },
       "running: started",
     ],
     ["goes on", { state: "running", container: running }, "rest"],
   ];
   test.each(cases)("%s", (_, given, expected) => {
-    expect(told(step(facts(given), now))).toBe(expected);
+    expect(formatStep(nextStep(context(given), now))).toBe(expected);
   });
 });
 
 describe("termination", () => {
-  const unhealthy: StopProgress = { because: "unhealthy", since: now, askAt: now, askedAt: now };
+  const unhealthy: StopProgress = { because: "unhealthy", since: now, signalAt: now, signaledAt: now };
   const cases: readonly [string, Case, string][] = [
     ["exit 0", { state: "running", container: exited(0) }, "complete: finished"],
     ["exit 3", { state: "running", container: exited(3) }, "failed: started (task: non-zero exit (3))"],
@@ -219,7 +219,7 @@ describe("termination", () => {
     ["row gone, nothing left", { state: "failed", gone: true }, "forget"],
   ];
   test.each(cases)("%s", (_, given, expected) => {
-    expect(told(step(facts(given), now))).toBe(expected);
+    expect(formatStep(nextStep(context(given), now))).toBe(expected);
   });
 });
 
@@ -232,14 +232,14 @@ function timeline(start: TaskFacts, ends: (signal: string) => boolean): string[]
   let current = start;
   let at = now;
   for (let turns = 0; turns < 20; turns += 1) {
-    const next = step(current, at);
+    const next = nextStep(current, at);
     if (next.do === "wait") {
       if (next.until === never) return lines;
       at = next.until;
     } else if (next.do === "note") {
       current = { ...current, stop: next.stop };
     } else {
-      lines.push(`+${at - now} ${told(next, at)}`);
+      lines.push(`+${at - now} ${formatStep(next, at)}`);
       if (next.do === "report") current = { ...current, report: { ...next.report, timestamp: at } };
       if (next.do !== "signal") continue;
       current = { ...current, stop: next.stop, ...(ends(next.signal) && { container: exited(143) }) };
@@ -249,7 +249,7 @@ function timeline(start: TaskFacts, ends: (signal: string) => boolean): string[]
 }
 
 describe("stopping", () => {
-  const stopping = facts({ state: "running", container: running, desired: "shutdown" });
+  const stopping = context({ state: "running", container: running, desired: "shutdown" });
 
   test("removes the task from the load balancers before sending the stop signal", () => {
     expect(timeline(stopping, () => true)).toEqual([
@@ -259,7 +259,7 @@ describe("stopping", () => {
   });
 
   test("delays the stop signal while the leader reports that other nodes use the task, up to a timeout", () => {
-    const draining = { ...stopping, item: aTask("t1", { desiredState: "shutdown", isDraining: true }) };
+    const draining = { ...stopping, item: sampleTask("t1", { desiredState: "shutdown", isDraining: true }) };
     expect(timeline(draining, () => true)[0]).toBe(`+${drainWaitMs + times.drainMs} signal SIGTERM`);
     const released = { ...stopping, stop: { because: "wanted", since: now - 700 } } as const;
     expect(timeline(released, () => true)[0]).toBe(`+${times.drainMs} signal SIGTERM`);
@@ -279,33 +279,33 @@ describe("stopping", () => {
     const lines = timeline(stopping, () => false);
     const killedAt = times.drainMs + times.stopGraceMs;
     const said = lines.filter((line) => line.includes("running: "));
-    expect(said).toEqual([`+${killedAt + times.unkillableMs} running: started (${unkillable})`]);
+    expect(said).toEqual([`+${killedAt + times.unkillableMs} running: started (${unkillableError})`]);
     expect(lines.at(-1)).toMatch(/SIGKILL$/);
   });
 
   test("reports an unkillable container when the engine keeps rejecting the stop signal", () => {
     const stop = { because: "wanted", since: now, askAt: now } as const;
-    const refused = { ...stopping, stop: resisted(stopping, stop, now) };
+    const refused = { ...stopping, stop: afterFailedSignal(stopping, stop, now) };
     const dueAt = now + times.stopGraceMs + times.unkillableMs;
-    expect(told(step(refused, dueAt - 1))).toBe("signal SIGTERM");
-    expect(told(step(refused, dueAt))).toBe(`running: started (${unkillable})`);
+    expect(formatStep(nextStep(refused, dueAt - 1))).toBe("signal SIGTERM");
+    expect(formatStep(nextStep(refused, dueAt))).toBe(`running: started (${unkillableError})`);
     // Once the signal is finally sent, the container gets its full grace period.
-    const asked = step(refused, now + 1);
+    const asked = nextStep(refused, now + 1);
     expect(asked).toMatchObject({ do: "signal", stop: { askedAt: now + 1 } });
     expect(asked).not.toHaveProperty("stop.overdueSince");
   });
 
   test("uses the spec's stop signal and grace period", () => {
-    const item = aTask("t1", {
+    const item = sampleTask("t1", {
       desiredState: "shutdown",
       spec: { ContainerSpec: { Image: "x", StopGracePeriod: 2_000_000_000 }, ForceUpdate: 0, Runtime: "container" },
     });
-    const lines = timeline({ ...stopping, item, container: aContainer({ stopSignal: "SIGINT" }) }, () => false);
+    const lines = timeline({ ...stopping, item, container: sampleContainer({ stopSignal: "SIGINT" }) }, () => false);
     expect(lines.slice(0, 2)).toEqual(["+500 signal SIGINT", "+2500 signal SIGKILL"]);
   });
 
   test("skips draining for a task that never received traffic", () => {
-    const starting = facts({ state: "starting", container: running, desired: "shutdown" });
+    const starting = context({ state: "starting", container: running, desired: "shutdown" });
     expect(timeline(starting, () => true)).toEqual(["+0 signal SIGTERM", "+0 shutdown: shutdown"]);
   });
 
@@ -315,7 +315,7 @@ describe("stopping", () => {
   });
 
   test("stops an unhealthy container and fails its task", () => {
-    const unhealthy = facts({ state: "running", container: aContainer({ health: "unhealthy" }) });
+    const unhealthy = context({ state: "running", container: sampleContainer({ health: "unhealthy" }) });
     expect(timeline(unhealthy, () => true)).toEqual([
       "+0 signal SIGTERM",
       "+0 failed: started (task: non-zero exit (143): dockerexec: unhealthy container)",
@@ -323,27 +323,27 @@ describe("stopping", () => {
   });
 
   test("stops a terminated task's container when a user restarts it", () => {
-    expect(timeline(facts({ state: "failed", container: running }), () => true)).toEqual(["+0 signal SIGTERM"]);
+    expect(timeline(context({ state: "failed", container: running }), () => true)).toEqual(["+0 signal SIGTERM"]);
   });
 
   test("stops and removes the container of an unknown task", () => {
-    const { item: _, ...stray } = facts({ gone: true, container: running });
+    const { item: _, ...stray } = context({ gone: true, container: running });
     expect(timeline(stray, () => true).slice(0, 2)).toEqual(["+0 signal SIGTERM", "+0 remove"]);
   });
 });
 
 test("rejects tasks when the data plane stays broken", () => {
-  const broken = facts({ state: "preparing", path: { ready: false, since: now, error: "no such device" } });
-  expect(told(step(broken, now))).toBe(`wait ${pathPatienceMs}`);
-  expect(told(step(broken, now + pathPatienceMs))).toBe(
+  const broken = context({ state: "preparing", path: { ready: false, since: now, error: "no such device" } });
+  expect(formatStep(nextStep(broken, now))).toBe(`wait ${dataPlaneTimeoutMs}`);
+  expect(formatStep(nextStep(broken, now + dataPlaneTimeoutMs))).toBe(
     "rejected: preparing (the data plane on this node is not ready: no such device)",
   );
 });
 
 test("includes the container's details and host ports in reports", () => {
   const port = { Protocol: "tcp", TargetPort: 80, PublishedPort: 8080, PublishMode: "host" } as const;
-  const item = aTask("t1", { ports: [port, { ...port, PublishMode: "ingress" }] });
-  expect(step(facts({ item, state: "starting", container: running, listens: true }), now)).toEqual({
+  const item = sampleTask("t1", { ports: [port, { ...port, PublishMode: "ingress" }] });
+  expect(nextStep(context({ item, state: "starting", container: running, listens: true }), now)).toEqual({
     do: "report",
     report: {
       taskId: "t1",
@@ -354,11 +354,11 @@ test("includes the container's details and host ports in reports", () => {
       hostPorts: [port],
     },
   });
-  expect(step(facts({ state: "running", container: exited(3) }), now)).toMatchObject({ report: { exitCode: 3 } });
+  expect(nextStep(context({ state: "running", container: exited(3) }), now)).toMatchObject({ report: { exitCode: 3 } });
 });
 
 test("reports an error as rejected before the start, and as failed afterwards", () => {
-  const verdict = (state: TaskState): string => failure(facts({ state }), "no").state;
+  const verdict = (state: TaskState): string => failureReport(context({ state }), "no").state;
   expect([verdict("accepted"), verdict("preparing"), verdict("ready")]).toEqual(["rejected", "rejected", "rejected"]);
   expect([verdict("starting"), verdict("running")]).toEqual(["failed", "failed"]);
 });

@@ -28,12 +28,12 @@ export interface TaskFacts {
   readonly listens?: boolean;
   /** Whether the container must wait for the previous task to release a volume whose options are changing. */
   readonly awaitsVolume?: boolean;
-  readonly path: PathFacts;
+  readonly path: DataPlaneStatus;
   readonly stop?: StopProgress;
 }
 
 /** Whether the data plane has applied this task's latest assignment. */
-export interface PathFacts {
+export interface DataPlaneStatus {
   readonly ready: boolean;
   readonly since: MonotonicTime;
   /** The reason why the data plane is not ready. */
@@ -46,8 +46,8 @@ export interface StopProgress {
   readonly cause?: string;
   readonly since: MonotonicTime;
   /** When to send the stop signal. By then, no load balancer sends traffic to the container. */
-  readonly askAt?: MonotonicTime;
-  readonly askedAt?: MonotonicTime;
+  readonly signalAt?: MonotonicTime;
+  readonly signaledAt?: MonotonicTime;
   readonly killedAt?: MonotonicTime;
   /**
    * The time by which the container should have exited: when it was killed, or the end of its grace period if the
@@ -71,42 +71,43 @@ export type Step =
   | { readonly do: "wait"; readonly until: MonotonicTime };
 
 /** A node rejects its tasks when its data plane has been broken for this long, so that other nodes can run them. */
-export const pathPatienceMs = 20_000;
+export const dataPlaneTimeoutMs = 20_000;
 /** How long a stop waits for the data plane. A broken data plane must not keep a task from stopping. */
-const pathWaitMs = 3_000;
+const dataPlaneStopWaitMs = 3_000;
 /** How long a stop waits for the leader to clear `isDraining`. The leader's own timeout is shorter, so this applies without a leader. */
 export const drainWaitMs = drainTimeoutMs + 1_000;
 const killAgainMs = 10_000;
 /** How long a standalone container may take to appear after its address was assigned. */
-const makingMs = 30_000;
-const rest: Step = { do: "wait", until: never };
+const standaloneCreateTimeoutMs = 30_000;
+const idle: Step = { do: "wait", until: never };
 
 /**
  * Decides the next action for a task. It is a pure function of the task's state, so a restarted worker resumes where it
  * left off.
  */
-export function step(facts: TaskFacts, now: MonotonicTime): Step {
-  if (facts.item?.spec.Runtime === "attachment") return attachment(facts, facts.item, now);
-  if (facts.gone || facts.item === undefined) return leave(facts, now);
-  const { desiredState } = facts.item;
-  const state = stateOf(facts);
+export function nextStep(context: TaskFacts, now: MonotonicTime): Step {
+  if (context.item?.spec.Runtime === "attachment") return stepStandalone(context, context.item, now);
+  if (context.gone || context.item === undefined) return stepRemove(context, now);
+  const { desiredState } = context.item;
+  const state = stateOf(context);
   // A terminated task stays terminated. If a user restarts its container, the container is stopped again.
-  if (taskStates[state] > taskStates.running) return runs(facts) ? stopping(facts, now, "wanted") : rest;
-  if (desiredState === "shutdown" || desiredState === "remove") return shutDown(facts, now);
+  if (taskStates[state] > taskStates.running)
+    return isContainerRunning(context) ? stepStop(context, now, "wanted") : idle;
+  if (desiredState === "shutdown" || desiredState === "remove") return stepShutdown(context, now);
   switch (state) {
     case "accepted":
-      return say(facts, { state: "preparing", message: "preparing" });
+      return reportStatus(context, { state: "preparing", message: "preparing" });
     case "preparing":
-      return prepare(facts, now);
+      return stepPreparing(context, now);
     case "ready":
-      if (facts.container === undefined && hadContainer(facts)) return lost(facts);
-      return desiredState === "ready" ? rest : say(facts, starting);
+      if (context.container === undefined && hadContainer(context)) return reportMissingContainer(context);
+      return desiredState === "ready" ? idle : reportStatus(context, starting);
     case "starting":
-      return begin(facts, now);
+      return stepStarting(context, now);
     case "running":
-      return keep(facts, now);
+      return stepRunning(context, now);
     default:
-      return say(facts, { state: "accepted", message: "accepted" });
+      return reportStatus(context, { state: "accepted", message: "accepted" });
   }
 }
 
@@ -114,113 +115,121 @@ export function step(facts: TaskFacts, now: MonotonicTime): Step {
  * Handles a standalone container once its address has been assigned. The worker only reports whether the container
  * exists and is running.
  */
-function attachment(facts: TaskFacts, { desiredState }: TaskItem, now: MonotonicTime): Step {
-  if (facts.gone) return { do: "forget" };
-  const state = stateOf(facts);
-  if (taskStates[state] > taskStates.running) return rest;
+function stepStandalone(context: TaskFacts, { desiredState }: TaskItem, now: MonotonicTime): Step {
+  if (context.gone) return { do: "forget" };
+  const state = stateOf(context);
+  if (taskStates[state] > taskStates.running) return idle;
   if (desiredState === "shutdown" || desiredState === "remove")
-    return say(facts, { state: "shutdown", message: "shutdown" });
-  const { report, reportedAt, container } = facts;
-  if (state !== "running" && !facts.path.ready) return waitForPath(facts, now);
-  const isNews = state !== "running" || (container !== undefined && container.id !== report?.containerId);
-  const isStopped = !runs(facts);
-  if (isNews || hasUnreportedNames(facts) || (container !== undefined && isStopped !== report?.isStopped))
-    return say(facts, { state: "running", message: "attached", isStopped });
-  if (container !== undefined) return rest;
-  const until = report?.containerId === undefined ? reportedAt + makingMs : now;
-  return now < until ? { do: "wait", until } : say(facts, { state: "complete", message: "detached" });
+    return reportStatus(context, { state: "shutdown", message: "shutdown" });
+  const { report, reportedAt, container } = context;
+  if (state !== "running" && !context.path.ready) return waitForDataPlane(context, now);
+  const hasChanged = state !== "running" || (container !== undefined && container.id !== report?.containerId);
+  const isStopped = !isContainerRunning(context);
+  if (hasChanged || hasUnreportedNames(context) || (container !== undefined && isStopped !== report?.isStopped))
+    return reportStatus(context, { state: "running", message: "attached", isStopped });
+  if (container !== undefined) return idle;
+  const until = report?.containerId === undefined ? reportedAt + standaloneCreateTimeoutMs : now;
+  return now < until ? { do: "wait", until } : reportStatus(context, { state: "complete", message: "detached" });
 }
 
 /** Returns the report for a task that cannot continue: "rejected" if it never started, and otherwise "failed". */
-export function failure(facts: TaskFacts, error: string): NewReport {
-  const state = taskStates[stateOf(facts)] < taskStates.starting ? "rejected" : "failed";
-  return reportOf(facts, { state, message: facts.report?.message ?? "", error });
+export function failureReport(context: TaskFacts, error: string): NewReport {
+  const state = taskStates[stateOf(context)] < taskStates.starting ? "rejected" : "failed";
+  return buildReport(context, { state, message: context.report?.message ?? "", error });
 }
 
-function prepare(facts: TaskFacts, now: MonotonicTime): Step {
-  const { container } = facts;
+function stepPreparing(context: TaskFacts, now: MonotonicTime): Step {
+  const { container } = context;
   // A container from before this process started may lack networks if its creation was interrupted.
-  if (container !== undefined && (facts.containerReady || container.state !== "created")) {
+  if (container !== undefined && (context.containerReady || container.state !== "created")) {
     // The "ready" state is reported only if the task is meant to stay in it.
-    const waits = facts.item?.desiredState === "ready";
-    return say(facts, waits ? { state: "ready", message: "prepared" } : starting);
+    const waits = context.item?.desiredState === "ready";
+    return reportStatus(context, waits ? { state: "ready", message: "prepared" } : starting);
   }
-  if (facts.imageReady && facts.awaitsVolume === true && facts.item?.desiredState === "ready")
-    return say(facts, { state: "ready", message: "prepared, waiting for the previous task to release a volume" });
-  return make(facts, now);
+  if (context.imageReady && context.awaitsVolume === true && context.item?.desiredState === "ready")
+    return reportStatus(context, {
+      state: "ready",
+      message: "prepared, waiting for the previous task to release a volume",
+    });
+  return stepCreate(context, now);
 }
 
-function make(facts: TaskFacts, now: MonotonicTime): Step {
-  if (!facts.imageReady) return { do: "pull" };
-  return facts.path.ready ? { do: "create" } : waitForPath(facts, now);
+function stepCreate(context: TaskFacts, now: MonotonicTime): Step {
+  if (!context.imageReady) return { do: "pull" };
+  return context.path.ready ? { do: "create" } : waitForDataPlane(context, now);
 }
 
-function begin(facts: TaskFacts, now: MonotonicTime): Step {
-  const { container } = facts;
+function stepStarting(context: TaskFacts, now: MonotonicTime): Step {
+  const { container } = context;
   // A task that waited for a volume creates its container only now. An existing container may lack networks.
-  if (!hadContainer(facts) && !facts.containerReady && (container?.state ?? "created") === "created")
-    return make(facts, now);
-  if (container === undefined) return lost(facts);
-  if (container.state === "created") return facts.path.ready ? { do: "start" } : waitForPath(facts, now);
-  if (container.state === "exited") return ended(facts, container);
-  if (container.health === "unhealthy" || facts.stop !== undefined) return stopping(facts, now, "unhealthy");
-  if (container.health === "starting") return rest;
+  if (!hadContainer(context) && !context.containerReady && (container?.state ?? "created") === "created")
+    return stepCreate(context, now);
+  if (container === undefined) return reportMissingContainer(context);
+  if (container.state === "created") return context.path.ready ? { do: "start" } : waitForDataPlane(context, now);
+  if (container.state === "exited") return reportExit(context, container);
+  if (container.health === "unhealthy" || context.stop !== undefined) return stepStop(context, now, "unhealthy");
+  if (container.health === "starting") return idle;
   // A running task receives traffic. A health check is a better readiness signal than open ports.
-  const ports = facts.item && awaitedPorts(facts.item, container);
-  if (container.health === "none" && ports !== undefined && facts.listens !== true) {
+  const ports = context.item && awaitedPorts(context.item, container);
+  if (container.health === "none" && ports !== undefined && context.listens !== true) {
     // DNS records must not wait for the ports: clustered applications resolve their own name and their peers before they listen.
-    return facts.report?.isStarted === true ? { do: "listen", ports } : say(facts, { ...starting, isStarted: true });
+    return context.report?.isStarted === true
+      ? { do: "listen", ports }
+      : reportStatus(context, { ...starting, isStarted: true });
   }
-  return say(facts, { state: "running", message: "started" });
+  return reportStatus(context, { state: "running", message: "started" });
 }
 
-function keep(facts: TaskFacts, now: MonotonicTime): Step {
-  const { container } = facts;
-  if (container === undefined) return lost(facts);
-  if (container.state !== "running") return ended(facts, container);
+function stepRunning(context: TaskFacts, now: MonotonicTime): Step {
+  const { container } = context;
+  if (container === undefined) return reportMissingContainer(context);
+  if (container.state !== "running") return reportExit(context, container);
   // Once a stop has begun, it continues even if the container becomes healthy again.
-  const unwell = container.health === "unhealthy" || facts.stop !== undefined;
-  if (unwell) return stopping(facts, now, "unhealthy");
-  return hasUnreportedNames(facts) ? say(facts, { state: "running", message: "started" }) : rest;
+  const isUnhealthy = container.health === "unhealthy" || context.stop !== undefined;
+  if (isUnhealthy) return stepStop(context, now, "unhealthy");
+  return hasUnreportedNames(context) ? reportStatus(context, { state: "running", message: "started" }) : idle;
 }
 
-function shutDown(facts: TaskFacts, now: MonotonicTime): Step {
-  return runs(facts) ? stopping(facts, now, "wanted") : say(facts, { state: "shutdown", message: "shutdown" });
+function stepShutdown(context: TaskFacts, now: MonotonicTime): Step {
+  return isContainerRunning(context)
+    ? stepStop(context, now, "wanted")
+    : reportStatus(context, { state: "shutdown", message: "shutdown" });
 }
 
-function leave(facts: TaskFacts, now: MonotonicTime): Step {
-  if (facts.container === undefined) return { do: "forget" };
-  return runs(facts) ? stopping(facts, now, "wanted") : { do: "remove" };
+function stepRemove(context: TaskFacts, now: MonotonicTime): Step {
+  if (context.container === undefined) return { do: "forget" };
+  return isContainerRunning(context) ? stepStop(context, now, "wanted") : { do: "remove" };
 }
 
 /** Takes the container out of the load balancers, then sends its stop signal, and SIGKILL after the grace period. */
-function stopping(facts: TaskFacts, now: MonotonicTime, because: StopProgress["because"]): Step {
-  const { stop, container } = facts;
+function stepStop(context: TaskFacts, now: MonotonicTime, because: StopProgress["because"]): Step {
+  const { stop, container } = context;
   if (stop === undefined) return { do: "note", stop: { because, since: now } };
-  if (stop.askAt === undefined) return drain(facts, stop, now);
-  if (now < stop.askAt) return { do: "wait", until: stop.askAt };
-  if (isUnkillable(facts, stop, now)) return say(facts, { state: "running", message: "started", error: unkillable });
-  if (stop.askedAt === undefined) {
+  if (stop.signalAt === undefined) return drain(context, stop, now);
+  if (now < stop.signalAt) return { do: "wait", until: stop.signalAt };
+  if (isUnkillable(context, stop, now))
+    return reportStatus(context, { state: "running", message: "started", error: unkillableError });
+  if (stop.signaledAt === undefined) {
     const { overdueSince: _, ...others } = stop;
-    return { do: "signal", signal: container?.stopSignal ?? "SIGTERM", stop: { ...others, askedAt: now } };
+    return { do: "signal", signal: container?.stopSignal ?? "SIGTERM", stop: { ...others, signaledAt: now } };
   }
-  const killAt = stop.killedAt === undefined ? stop.askedAt + graceMs(facts) : stop.killedAt + killAgainMs;
+  const killAt = stop.killedAt === undefined ? stop.signaledAt + graceMs(context) : stop.killedAt + killAgainMs;
   if (now < killAt) return { do: "wait", until: killAt };
   return { do: "signal", signal: "SIGKILL", stop: { ...stop, killedAt: now, overdueSince: stop.overdueSince ?? now } };
 }
 
 /** Waits until no load balancer uses the container, then schedules the stop signal so that requests in flight can finish. */
-function drain(facts: TaskFacts, stop: StopProgress, now: MonotonicTime): Step {
-  const isServing = stop.because === "wanted" && stateOf(facts) === "running";
-  const isCalled = isServing && !facts.gone && facts.item?.isDraining === true;
-  const deadline = stop.since + (isCalled ? drainWaitMs : pathWaitMs);
-  if ((isCalled || !facts.path.ready) && now < deadline) return { do: "wait", until: deadline };
-  return { do: "note", stop: { ...stop, askAt: now + (isServing ? times.drainMs : 0) } };
+function drain(context: TaskFacts, stop: StopProgress, now: MonotonicTime): Step {
+  const isServing = stop.because === "wanted" && stateOf(context) === "running";
+  const isStillBalanced = isServing && !context.gone && context.item?.isDraining === true;
+  const deadline = stop.since + (isStillBalanced ? drainWaitMs : dataPlaneStopWaitMs);
+  if ((isStillBalanced || !context.path.ready) && now < deadline) return { do: "wait", until: deadline };
+  return { do: "note", stop: { ...stop, signalAt: now + (isServing ? times.drainMs : 0) } };
 }
 
 /** Returns the stop progress after the engine has responded but failed to send the signal. */
-export function resisted(facts: TaskFacts, stop: StopProgress, now: MonotonicTime): StopProgress {
-  const graceLeftMs = stop.askedAt === undefined ? graceMs(facts) : 0;
+export function afterFailedSignal(context: TaskFacts, stop: StopProgress, now: MonotonicTime): StopProgress {
+  const graceLeftMs = stop.signaledAt === undefined ? graceMs(context) : 0;
   return { ...stop, overdueSince: stop.overdueSince ?? now + graceLeftMs };
 }
 
@@ -230,33 +239,34 @@ function isUnkillable({ gone, item, report }: TaskFacts, { overdueSince }: StopP
   return report === undefined || (taskStates[report.state] <= taskStates.running && report.error === undefined);
 }
 
-function waitForPath(facts: TaskFacts, now: MonotonicTime): Step {
-  const { error, since } = facts.path;
-  if (error === undefined) return rest;
-  if (now < since + pathPatienceMs) return { do: "wait", until: since + pathPatienceMs };
-  return { do: "report", report: failure(facts, `the data plane on this node is not ready: ${error}`) };
+function waitForDataPlane(context: TaskFacts, now: MonotonicTime): Step {
+  const { error, since } = context.path;
+  if (error === undefined) return idle;
+  if (now < since + dataPlaneTimeoutMs) return { do: "wait", until: since + dataPlaneTimeoutMs };
+  return { do: "report", report: failureReport(context, `the data plane on this node is not ready: ${error}`) };
 }
 
-function ended(facts: TaskFacts, container: ContainerStatus): Step {
-  const cause = causeOf(facts, container);
-  if (container.exitCode === 0 && cause === "") return say(facts, { state: "complete", message: "finished" });
+function reportExit(context: TaskFacts, container: ContainerStatus): Step {
+  const cause = causeOf(context, container);
+  if (container.exitCode === 0 && cause === "")
+    return reportStatus(context, { state: "complete", message: "finished" });
   const exit = `task: non-zero exit (${container.exitCode})`;
   const error = container.exitCode === 0 ? cause : cause === "" ? exit : `${exit}: ${cause}`;
   // Without a health check, a container has started even if it exited before it was reported as running.
-  const message = container.health === "none" ? "started" : (facts.report?.message ?? "");
-  return say(facts, { state: "failed", message, error });
+  const message = container.health === "none" ? "started" : (context.report?.message ?? "");
+  return reportStatus(context, { state: "failed", message, error });
 }
 
-function causeOf(facts: TaskFacts, container: ContainerStatus): string {
-  if (facts.stop?.because === "unhealthy") return facts.stop.cause ?? "dockerexec: unhealthy container";
+function causeOf(context: TaskFacts, container: ContainerStatus): string {
+  if (context.stop?.because === "unhealthy") return context.stop.cause ?? "dockerexec: unhealthy container";
   // The engine sets this flag if any process in the container was OOM-killed. Exit code 0 means that the container
   // recovered.
   return container.outOfMemory && container.exitCode !== 0 ? "out of memory" : container.error;
 }
 
-function lost(facts: TaskFacts): Step {
-  const error = `No such container: ${facts.report?.containerId ?? "it was removed outside of Skein"}`;
-  return { do: "report", report: failure(facts, error) };
+function reportMissingContainer(context: TaskFacts): Step {
+  const error = `No such container: ${context.report?.containerId ?? "it was removed outside of Skein"}`;
+  return { do: "report", report: failureReport(context, error) };
 }
 
 /** Whether a container has been reported. Every prepared task has a container, unless it is waiting for a volume. */
@@ -264,38 +274,38 @@ function hadContainer({ report }: TaskFacts): boolean {
   return report?.containerId !== undefined;
 }
 
-function runs(facts: TaskFacts): boolean {
-  return facts.container?.state === "running";
+function isContainerRunning(context: TaskFacts): boolean {
+  return context.container?.state === "running";
 }
 
-function stateOf(facts: TaskFacts): TaskState {
-  return facts.report?.state ?? "assigned";
+function stateOf(context: TaskFacts): TaskState {
+  return context.report?.state ?? "assigned";
 }
 
-function graceMs(facts: TaskFacts): number {
-  const nanos = facts.item?.spec.ContainerSpec.StopGracePeriod;
+function graceMs(context: TaskFacts): number {
+  const nanos = context.item?.spec.ContainerSpec.StopGracePeriod;
   return nanos === undefined ? times.stopGraceMs : nanos / nanosPerMs;
 }
 
-type Said = Pick<TaskReport, "state" | "message" | "error" | "isStarted" | "isStopped">;
+type StatusUpdate = Pick<TaskReport, "state" | "message" | "error" | "isStarted" | "isStopped">;
 
 /** The error reported for a task whose container cannot be stopped. */
-export const unkillable = "failed to stop the container: it is still running long after it was killed";
+export const unkillableError = "failed to stop the container: it is still running long after it was killed";
 
 /** Reported when the task may start. */
-const starting: Said = { state: "starting", message: "starting" };
+const starting: StatusUpdate = { state: "starting", message: "starting" };
 
-function say(facts: TaskFacts, said: Said): Step {
-  return { do: "report", report: reportOf(facts, said) };
+function reportStatus(context: TaskFacts, update: StatusUpdate): Step {
+  return { do: "report", report: buildReport(context, update) };
 }
 
-function reportOf(facts: TaskFacts, said: Said): NewReport {
-  const { item, container, report } = facts;
+function buildReport(context: TaskFacts, update: StatusUpdate): NewReport {
+  const { item, container, report } = context;
   const hostPorts = item?.ports.filter((port) => port.PublishMode === "host") ?? [];
   const containerId = container?.id ?? report?.containerId;
   return {
     taskId: assertPresent(item, "the assignment of a reported task").id,
-    ...said,
+    ...update,
     ...(report?.imageWarning !== undefined && { imageWarning: report.imageWarning }),
     ...(containerId !== undefined && { containerId }),
     ...(container?.state === "running" && { pid: container.pid }),
@@ -303,6 +313,6 @@ function reportOf(facts: TaskFacts, said: Said): NewReport {
     ...(container !== undefined &&
       (container.state === "exited" || container.exitCode !== 0) && { exitCode: container.exitCode }),
     ...(hostPorts.length > 0 && { hostPorts }),
-    ...findReportedNames(facts),
+    ...findReportedNames(context),
   };
 }

@@ -14,12 +14,12 @@ export function requiredNetworks(
   { mode }: ContainerNetwork,
 ): readonly string[] {
   if (mode === "host" || mode === "none") return [];
-  const ofUser = attachments.slice(0, task.attachments.length);
-  const required = ofUser.some(isOfSkeinDriver) ? attachments : ofUser;
+  const userAttachments = attachments.slice(0, task.attachments.length);
+  const required = userAttachments.some(usesSkeinDriver) ? attachments : userAttachments;
   return [...new Set([mode, ...required.map(({ network }) => network.name)])];
 }
 
-function isOfSkeinDriver({ network }: EngineAttachment): boolean {
+function usesSkeinDriver({ network }: EngineAttachment): boolean {
   return !localDrivers.includes(network.driver) && network.driver !== network.name;
 }
 
@@ -36,7 +36,7 @@ export function reconnectionsOf(
   const sysctls = Object.keys(task.spec.ContainerSpec.Sysctls ?? {});
   if (sysctls.some((name) => /^net\.\w+\.\w+\.eth\d/.test(name))) return undefined;
   const found = [...attachments, ...(gateway === undefined ? [] : [gateway])].filter(
-    (attachment) => isOfSkeinDriver(attachment) && disconnected.includes(attachment.network.name),
+    (attachment) => usesSkeinDriver(attachment) && disconnected.includes(attachment.network.name),
   );
   return found.length === disconnected.length ? found : undefined;
 }

@@ -1,16 +1,18 @@
 import { expect, test } from "vitest";
-import { askedOf, isPointer, suits, volumeText } from "./volume-options.ts";
+import { formatVolume, isDeviceReference, matchesRequest, requestedVolume } from "./volume-options.ts";
 
 const nfs = { type: "nfs", device: ":/data", o: "addr=192.0.2.7,rw,nfsvers=4" };
 const volume = (options: Record<string, string>, driver = "local") => ({ driver, options });
 
 test("accepts any existing volume for a mount without options", () => {
   const mount = { Type: "volume", Source: "data", Target: "/data" } as const;
-  expect(askedOf(mount)).toBe(undefined);
-  expect(askedOf({ ...mount, VolumeOptions: { Labels: { a: "b" } } })).toBe(undefined);
-  expect(askedOf({ ...mount, VolumeOptions: { DriverConfig: {} } })).toBe(undefined);
-  expect(askedOf({ ...mount, Type: "bind", VolumeOptions: { DriverConfig: { Options: nfs } } })).toBe(undefined);
-  expect(askedOf({ ...mount, VolumeOptions: { DriverConfig: { Options: nfs } } })).toEqual(volume(nfs, ""));
+  expect(requestedVolume(mount)).toBe(undefined);
+  expect(requestedVolume({ ...mount, VolumeOptions: { Labels: { a: "b" } } })).toBe(undefined);
+  expect(requestedVolume({ ...mount, VolumeOptions: { DriverConfig: {} } })).toBe(undefined);
+  expect(requestedVolume({ ...mount, Type: "bind", VolumeOptions: { DriverConfig: { Options: nfs } } })).toBe(
+    undefined,
+  );
+  expect(requestedVolume({ ...mount, VolumeOptions: { DriverConfig: { Options: nfs } } })).toEqual(volume(nfs, ""));
 });
 
 test.each([
@@ -18,7 +20,7 @@ test.each([
   ["what is so anyway", { ...nfs, o: "addr=192.0.2.7, vers=4,defaults", device: ":/data/" }],
   ["no options, but the driver", {}],
 ])("matches: %s", (_, asked) => {
-  expect(suits(volume(nfs), volume(asked))).toBe(true);
+  expect(matchesRequest(volume(nfs), volume(asked))).toBe(true);
 });
 
 test.each([
@@ -27,34 +29,34 @@ test.each([
   ["only to be read", nfs, { ...nfs, o: `${nfs.o},ro` }],
   ["a file system instead of a folder of the node", {}, nfs],
 ])("does not match: %s", (_, has, asked) => {
-  expect(suits(volume(has), volume(asked))).toBe(false);
+  expect(matchesRequest(volume(has), volume(asked))).toBe(false);
 });
 
 test("normalizes the units of a tmpfs size", () => {
   const sized = (size: string) => volume({ type: "tmpfs", device: "tmpfs", o: `size=${size}` });
-  expect(suits(sized("1m"), sized("1024k"))).toBe(true);
-  expect(suits(sized("1M"), sized("1048576"))).toBe(true);
-  expect(suits(sized("1m"), sized("2m"))).toBe(false);
+  expect(matchesRequest(sized("1m"), sized("1024k"))).toBe(true);
+  expect(matchesRequest(sized("1M"), sized("1048576"))).toBe(true);
+  expect(matchesRequest(sized("1m"), sized("2m"))).toBe(false);
 });
 
 test("compares a plugin volume's driver name, and its options only if the engine reports them", () => {
   const asked = volume({ size: "10" }, "vieux/sshfs");
-  expect(suits(volume({}, "vieux/sshfs:latest"), asked)).toBe(true);
-  expect(suits(volume({ size: "20" }, "vieux/sshfs:latest"), asked)).toBe(false);
-  expect(suits(volume({}), asked)).toBe(false);
+  expect(matchesRequest(volume({}, "vieux/sshfs:latest"), asked)).toBe(true);
+  expect(matchesRequest(volume({ size: "20" }, "vieux/sshfs:latest"), asked)).toBe(false);
+  expect(matchesRequest(volume({}), asked)).toBe(false);
 });
 
 test("allows recreating only volumes that point to data elsewhere", () => {
-  expect(isPointer(volume(nfs))).toBe(true);
-  expect(isPointer(volume({ type: "none", o: "bind", device: "/srv/data" }))).toBe(true);
-  expect(isPointer(volume({}))).toBe(false);
-  expect(isPointer(volume({ o: "size=10G" }))).toBe(false);
-  expect(isPointer(volume({ device: "/dev/x" }, "other"))).toBe(false);
+  expect(isDeviceReference(volume(nfs))).toBe(true);
+  expect(isDeviceReference(volume({ type: "none", o: "bind", device: "/srv/data" }))).toBe(true);
+  expect(isDeviceReference(volume({}))).toBe(false);
+  expect(isDeviceReference(volume({ o: "size=10G" }))).toBe(false);
+  expect(isDeviceReference(volume({ device: "/dev/x" }, "other"))).toBe(false);
 });
 
 test("hides passwords when formatting a volume", () => {
   const share = { type: "cifs", device: "//nas/data", o: "username=shop,password=opensesame,rw" };
-  expect(volumeText(volume(share))).toBe("driver local, device=//nas/data, o=username=shop,password=…,rw, type=cifs");
-  expect(volumeText(volume({ apiKey: "x" }, ""))).toBe("apiKey=…");
-  expect(volumeText(volume({}))).toBe("driver local, no options");
+  expect(formatVolume(volume(share))).toBe("driver local, device=//nas/data, o=username=shop,password=…,rw, type=cifs");
+  expect(formatVolume(volume({ apiKey: "x" }, ""))).toBe("apiKey=…");
+  expect(formatVolume(volume({}))).toBe("driver local, no options");
 });

@@ -12,23 +12,23 @@ interface Volume {
 }
 
 /** Returns the driver and options that a mount requests, or undefined if it accepts any volume with that name. */
-export function askedOf({ Type, Source = "", VolumeOptions }: Mount): Volume | undefined {
+export function requestedVolume({ Type, Source = "", VolumeOptions }: Mount): Volume | undefined {
   const { Name: driver = "", Options: options = {} } = VolumeOptions?.DriverConfig ?? {};
   if (Type !== "volume" || Source === "" || (driver === "" && Object.keys(options).length === 0)) return undefined;
   return { driver, options };
 }
 
 /** Whether the volume has the requested driver and options, ignoring order and equivalent spellings. */
-export function suits(volume: Volume, asked: Volume): boolean {
-  if (asked.driver !== "" && driverName(asked.driver) !== driverName(volume.driver)) return false;
-  if (Object.keys(asked.options).length === 0) return true;
+export function matchesRequest(volume: Volume, requested: Volume): boolean {
+  if (requested.driver !== "" && driverName(requested.driver) !== driverName(volume.driver)) return false;
+  if (Object.keys(requested.options).length === 0) return true;
   // The engine has no options for a plugin volume that was created on another node.
   if (volume.driver !== "local" && Object.keys(volume.options).length === 0) return true;
-  return canonical(volume.options) === canonical(asked.options);
+  return canonical(volume.options) === canonical(requested.options);
 }
 
 /** Whether the volume only refers to a device to mount. Such a volume holds no data itself, and can be recreated. */
-export function isPointer({ driver, options }: Volume): boolean {
+export function isDeviceReference({ driver, options }: Volume): boolean {
   return driver === "local" && (options["device"] ?? "") !== "";
 }
 
@@ -36,12 +36,12 @@ export function isPointer({ driver, options }: Volume): boolean {
  * Formats the volume's driver and options without passwords, such as `driver local, device=:/data, o=addr=192.0.2.7,
  * type=nfs`.
  */
-export function volumeText({ driver, options }: Volume): string {
+export function formatVolume({ driver, options }: Volume): string {
   const pairs = Object.entries(options).sort(([left], [right]) => (left < right ? -1 : 1));
-  const words = pairs.map(
+  const parts = pairs.map(
     ([key, value]) => `${key}=${isSecret(key) ? hidden : value.replace(secretOption, `$1${hidden}`)}`,
   );
-  return [...(driver === "" ? [] : [`driver ${driver}`]), ...(words.length === 0 ? ["no options"] : words)].join(", ");
+  return [...(driver === "" ? [] : [`driver ${driver}`]), ...(parts.length === 0 ? ["no options"] : parts)].join(", ");
 }
 
 const hidden = "…";
@@ -58,23 +58,24 @@ function driverName(name: string): string {
 
 function canonical(options: Labels): string {
   const pairs = Object.entries(options).flatMap(([key, value]) => {
-    const same =
+    const normalized =
       key === "o" ? mountOptions(value) : key === "device" ? value.replace(/(?<=[^/:])\/+$/, "") : value.trim();
-    return same === "" ? [] : [`${key}=${same}`];
+    return normalized === "" ? [] : [`${key}=${normalized}`];
   });
   return JSON.stringify(pairs.sort());
 }
 
 /** Normalizes mount options. As in mount(8), the last value of an option wins, and defaults can be omitted. */
 function mountOptions(text: string): string {
-  const words = new Map<string, string>();
-  for (const word of text.split(",").map((one) => one.trim())) {
-    const at = word.indexOf("=");
-    const [key, value] = at < 0 ? [word, ""] : [word.slice(0, at), word.slice(at + 1)];
-    if (key === "rw") words.delete("ro");
-    else if (key !== "" && key !== "defaults") words.set(aliases[key] ?? key, key === "size" ? bytes(value) : value);
+  const parts = new Map<string, string>();
+  for (const part of text.split(",").map((one) => one.trim())) {
+    const at = part.indexOf("=");
+    const [key, value] = at < 0 ? [part, ""] : [part.slice(0, at), part.slice(at + 1)];
+    if (key === "rw") parts.delete("ro");
+    else if (key !== "" && key !== "defaults")
+      parts.set(aliases[key] ?? key, key === "size" ? parseSize(value) : value);
   }
-  return [...words]
+  return [...parts]
     .map((pair) => pair.join("="))
     .sort()
     .join(",");
@@ -83,7 +84,7 @@ function mountOptions(text: string): string {
 const aliases: Readonly<Record<string, string>> = { vers: "nfsvers", user: "username", pass: "password" };
 
 /** Converts a tmpfs size to bytes. */
-function bytes(size: string): string {
+function parseSize(size: string): string {
   const [, count = "", unit = ""] = /^(\d+)([kmg])$/i.exec(size) ?? [];
   return count === "" ? size : `${Number(count) * 1024 ** ("kmg".indexOf(unit.toLowerCase()) + 1)}`;
 }

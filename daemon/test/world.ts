@@ -7,7 +7,7 @@ import { wait } from "../../base/io/wait.ts";
 import { type Api, createApi } from "../../manager/api/api.ts";
 import type { NodeDescription } from "../../model/node/node.ts";
 import { freePort } from "../../raft/test/free-port.ts";
-import { noDataplane } from "../../worker/dataplane.ts";
+import { noopDataPlane } from "../../worker/dataplane.ts";
 import { MemoryEngine } from "../../worker/engine/memory.ts";
 import { configureGarbageCollector } from "../garbage-collector.ts";
 import { createLogger } from "../log.ts";
@@ -98,10 +98,10 @@ export class TestCluster {
       ...common,
       credentialsDir: join(this.#memory, name),
       startWorker: recordLeaders(
-        createWorkerStarter({ ...common, socket, engine, dataplane: noDataplane }),
+        createWorkerStarter({ ...common, socket, engine, dataplane: noopDataPlane }),
         announcedLeaders,
       ),
-      keepContainers: createContainerKeeper({ ...common, engine, dataplane: noDataplane }),
+      keepContainers: createContainerKeeper({ ...common, engine, dataplane: noopDataPlane }),
       handle: (forwarded, signal) =>
         parts.api?.handle(forwarded, signal) ?? Promise.reject(new Error("the API is not initialized yet")),
       defaults: { advertise: `127.0.0.1:${port}`, dataPath: "", listen: `127.0.0.1:${port}` },

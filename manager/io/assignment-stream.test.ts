@@ -3,7 +3,7 @@ import { asId } from "../../base/id.ts";
 import { limits } from "../../base/limit.ts";
 import { type AssignmentItem, getItemKey } from "../../model/task/assignment.ts";
 import { v1 } from "../../proto/rpc.ts";
-import { shelvesOf } from "../../worker/io/shelves.ts";
+import { digestSharedBuckets } from "../../worker/io/shelves.ts";
 import type { Wanted } from "../assign/assigner.ts";
 import { SharedPart } from "../assign/shared-part.ts";
 import { AssignmentStream } from "./assignment-stream.ts";
@@ -89,7 +89,7 @@ test("sends a reconnecting worker only the buckets that differ, even after a lea
   const held = new Map(
     [...before.keys()].flatMap((key) => Object.entries({ [key]: before.get(key)?.item ?? peer("") })),
   );
-  const stream = new AssignmentStream(shelvesOf(held));
+  const stream = new AssignmentStream(digestSharedBuckets(held));
   const [all, ...others] = stream.next(sharing(after));
   expect({ complete: all?.complete, kept: all?.kept, others }).toEqual({
     complete: true,
@@ -107,7 +107,7 @@ test("sends a reconnecting worker only the buckets that differ, even after a lea
 test("ignores the worker's initial digests on a later full resync", () => {
   const part = new SharedPart();
   part.put(peer("a"));
-  const stream = new AssignmentStream(shelvesOf(new Map([["peer/a", peer("a")]])));
+  const stream = new AssignmentStream(digestSharedBuckets(new Map([["peer/a", peer("a")]])));
   expect(stream.next(sharing(part))[0]?.kept).toEqual(["peer/a"]);
   for (let at = 0; at < 25_000; at += 1) part.put(peer("b", String(at)));
   const [all] = stream.next(sharing(part));

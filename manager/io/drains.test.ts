@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { asId, type NodeId } from "../../base/id.ts";
 import { getItemKey } from "../../model/task/assignment.ts";
 import { drainOlderNodeMs, drainTimeoutMs } from "../../model/task/drain.ts";
-import { noDataplane } from "../../worker/dataplane.ts";
+import { noopDataPlane } from "../../worker/dataplane.ts";
 import { DataPath } from "../../worker/io/data-path.ts";
 import { replyTo } from "../../worker/io/reply.ts";
 import { Assigner } from "../assign/assigner.ts";
@@ -28,7 +28,7 @@ class TestNode {
   applyMs = 0;
   #version = 0;
   readonly #path = new DataPath({
-    dataplane: { ...noDataplane, apply: () => new Promise((resolve) => setTimeout(resolve, this.applyMs)) },
+    dataplane: { ...noopDataPlane, apply: () => new Promise((resolve) => setTimeout(resolve, this.applyMs)) },
     clock: { monotonic: () => performance.now() },
     log: () => undefined,
     signal: new AbortController().signal,

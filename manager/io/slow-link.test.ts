@@ -6,10 +6,10 @@ import type { Assignments } from "../../model/task/assignment.ts";
 import type { AssignmentBucket } from "../../model/task/assignment-bucket.ts";
 import { dispatcher } from "../../proto/rpc.ts";
 import { SlowLink } from "../../raft/test/slow-link.ts";
-import { descriptionOf } from "../../worker/engine/description.ts";
+import { toNodeDescription } from "../../worker/engine/description.ts";
 import { MemoryEngine } from "../../worker/engine/memory.ts";
 import { Session, type SessionOptions } from "../../worker/io/session.ts";
-import { inventoryOf } from "../../worker/io/shelves.ts";
+import { buildInventory } from "../../worker/io/shelves.ts";
 import { credentialsOf, startManager } from "./test/lone-manager.ts";
 import { Trust } from "./trust.ts";
 
@@ -33,9 +33,9 @@ async function connect(more: Partial<SessionOptions>) {
     log: (level, text, details) => level === "warn" && warnings.push(`${text}: ${details?.["reason"]}`),
     signal: stop.signal,
     credentials: () => trust.channel(),
-    describe: async () => descriptionOf(await new MemoryEngine().info(), "w1"),
+    describe: async () => toNodeDescription(await new MemoryEngine().info(), "w1"),
     assignments: () => assignments,
-    shelves: inventoryOf,
+    bucketDigests: buildInventory,
     currentReports: () => [],
     onAssignments: (next) => {
       assignments = next;
@@ -61,7 +61,7 @@ test("keeps the session open during a large reply, and sends a new description a
   const { leader, link, session, warnings } = await connect({ topics: { large: () => Promise.resolve(text) } });
   const reply = leader.questionsOf(nodeId)?.ask("large", null, AbortSignal.timeout(30_000));
   await vi.waitFor(() => expect(link.inward.deliveredBytes).toBeGreaterThan(50_000), { timeout: 10_000 });
-  session.amend({ pathMtu: 1_400 });
+  session.updateDescription({ pathMtu: 1_400 });
   await vi.waitFor(() => expect(leader.view().node(nodeId)?.description?.pathMtu).toBe(1_400), { timeout: 10_000 });
   expect(link.inward.deliveredBytes).toBeLessThan(text.length);
   expect((await reply) === text).toBe(true);
@@ -73,7 +73,7 @@ test("keeps the session open while a large inventory is sent", async () => {
     name: `task/${at}`,
     digest: "d".repeat(22),
   }));
-  const { leader, link, warnings } = await connect({ shelves: () => shelves });
+  const { leader, link, warnings } = await connect({ bucketDigests: () => shelves });
   expect(link.inward.deliveredBytes).toBeGreaterThan(500_000);
   expect(leader.view().node(nodeId)?.status.state).toBe("ready");
   expect(warnings).toEqual([]);

@@ -2,12 +2,12 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { SkeinError } from "../../base/error.ts";
 import { asId } from "../../base/id.ts";
-import { aTask, taskWith } from "../../worker/sample.ts";
+import { sampleTask, taskWith } from "../../worker/sample.ts";
 import { type TemplateNode, templateContext } from "./context.ts";
 import { expandTemplates, expandText } from "./expand.ts";
 
 const node: TemplateNode = { id: asId("node1"), hostname: "alpha", architecture: "x86_64", os: "linux" };
-const task = aTask("t1", { slot: 3, serviceName: "web", serviceLabels: { tier: "front", "com.x.y": "dotted" } });
+const task = sampleTask("t1", { slot: 3, serviceName: "web", serviceLabels: { tier: "front", "com.x.y": "dotted" } });
 
 test.each([
   ["{{.Service.Name}}-{{.Task.Slot}}", "web-3"],
@@ -53,7 +53,7 @@ test.each([
 });
 
 test("a global service's slot is its node", () => {
-  expect(expandText("", "{{.Task.Slot}} {{.Task.Name}}", templateContext(aTask("t2", { slot: 0 }), node))).toBe(
+  expect(expandText("", "{{.Task.Slot}} {{.Task.Name}}", templateContext(sampleTask("t2", { slot: 0 }), node))).toBe(
     "node1 web.node1.t2",
   );
 });
@@ -141,7 +141,7 @@ test("a share of generic resources is told in the environment, as Swarm names it
     { NamedResourceSpec: { Kind: "gpu", Value: "u2" } },
     { DiscreteResourceSpec: { Kind: "disk", Value: 3 } },
   ];
-  const { ContainerSpec } = expandTemplates(aTask("t1", { genericResources }), node);
+  const { ContainerSpec } = expandTemplates(sampleTask("t1", { genericResources }), node);
   expect(ContainerSpec.Env).toEqual(["DOCKER_RESOURCE_GPU=u1,u2", "DOCKER_RESOURCE_DISK=3"]);
 });
 

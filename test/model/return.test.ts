@@ -7,8 +7,8 @@ import { flat } from "../../manager/plan/scenario/items.ts";
 import { type AssignmentItem, type Assignments, getItemKey } from "../../model/task/assignment.ts";
 import { Random } from "../../raft/test/random.ts";
 import { AssignmentReader } from "../../worker/assignment-set.ts";
-import { partOf } from "../../worker/io/assignment-part.ts";
-import { inventoryOf } from "../../worker/io/shelves.ts";
+import { parseAssignmentPart } from "../../worker/io/assignment-part.ts";
+import { buildInventory } from "../../worker/io/shelves.ts";
 import { textOf } from "./worker.ts";
 
 /*
@@ -121,8 +121,8 @@ class Story {
 
   #greet({ isRestart = false } = {}): Talk {
     // After a restart the items of an unfinished set are gone.
-    const held = (isRestart ? undefined : this.#talk?.reader.received(this.#held)) ?? this.#held;
-    const stream = new AssignmentStream(inventoryOf(held), { isIncremental: this.#random.chance(0.8) });
+    const held = (isRestart ? undefined : this.#talk?.reader.withPartialSet(this.#held)) ?? this.#held;
+    const stream = new AssignmentStream(buildInventory(held), { isIncremental: this.#random.chance(0.8) });
     return { stream, reader: new AssignmentReader(held), messages: [] };
   }
 
@@ -159,7 +159,7 @@ class Story {
     const talk = (former?.messages.length ?? 0) > 0 && former !== undefined ? former : this.#talk;
     if (talk === this.#talk && talk.messages.length > 0) this.#former = undefined;
     const message = talk.messages.shift();
-    if (message !== undefined) this.#held = talk.reader.read(this.#held, partOf(message)) ?? this.#held;
+    if (message !== undefined) this.#held = talk.reader.read(this.#held, parseAssignmentPart(message)) ?? this.#held;
     return message !== undefined;
   }
 

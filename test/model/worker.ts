@@ -5,8 +5,8 @@ import type { Assignments, TaskReport } from "../../model/task/assignment.ts";
 import { compareStates, type DesiredState, type TaskState } from "../../model/task/task.ts";
 import type { Random } from "../../raft/test/random.ts";
 import { AssignmentReader } from "../../worker/assignment-set.ts";
-import { partOf } from "../../worker/io/assignment-part.ts";
-import { shelvesOf } from "../../worker/io/shelves.ts";
+import { parseAssignmentPart } from "../../worker/io/assignment-part.ts";
+import { digestSharedBuckets } from "../../worker/io/shelves.ts";
 
 /** A worker without an engine: it holds what it was told, and its containers change only when a test says so. */
 export class Worker {
@@ -33,7 +33,7 @@ export class Worker {
     const manner = this.#returns++ % 3;
     if (manner === 1) this.#items = fromDisk(this.#items);
     const held = manner === 2 ? this.#earlier : this.#items;
-    this.#stream = new AssignmentStream(shelvesOf(held));
+    this.#stream = new AssignmentStream(digestSharedBuckets(held));
     this.#reader = new AssignmentReader(held);
     for (const [id, state] of this.#containers) this.#report(id, state);
   }
@@ -41,7 +41,7 @@ export class Worker {
   take(wanted: Wanted): void {
     for (const part of this.#stream.next(wanted)) {
       this.#earlier = this.#items;
-      this.#items = this.#reader.read(this.#items, partOf(part)) ?? this.#items;
+      this.#items = this.#reader.read(this.#items, parseAssignmentPart(part)) ?? this.#items;
     }
     const told = new Set(this.#told().map(({ id }) => id));
     for (const id of this.#containers.keys()) if (!told.has(id)) this.#containers.delete(id);

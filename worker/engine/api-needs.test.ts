@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import type { ContainerSpec } from "../../model/service/spec.ts";
-import { aTask, taskWith } from "../sample.ts";
-import { droppedReason, unsupportedReason } from "./api-needs.ts";
+import { sampleTask, taskWith } from "../sample.ts";
+import { findDiscardedLimit, findUnsupportedField } from "./api-needs.ts";
 
 const reasonOf = (container: Partial<ContainerSpec>, minor: number): string | undefined =>
-  unsupportedReason(taskWith("t1", container).spec, minor);
+  findUnsupportedField(taskWith("t1", container).spec, minor);
 
 test.each<[Partial<ContainerSpec>, RegExp]>([
   [{ Isolation: "hyperv" }, /^Isolation "hyperv" requires a Windows node$/],
@@ -53,17 +53,17 @@ test.each([
   [{ SwapBytes: 5 }, /^Resources.SwapBytes cannot be enforced: Your kernel .* without swap.$/],
   [{ Limits: { NanoCPUs: 5e8 } }, /^Resources.Limits.NanoCPUs cannot be enforced: Your kernel .* discarded.$/],
 ])("reports an error when the engine discards %j", (Resources, reason) => {
-  const { spec } = aTask("t1");
-  expect(droppedReason({ ...spec, Resources }, warnings)).toMatch(reason);
-  expect(droppedReason({ ...spec, Resources }, [])).toBeUndefined();
+  const { spec } = sampleTask("t1");
+  expect(findDiscardedLimit({ ...spec, Resources }, warnings)).toMatch(reason);
+  expect(findDiscardedLimit({ ...spec, Resources }, [])).toBeUndefined();
 });
 
 test("accepts a task when the engine discards its swappiness, as on cgroup v2", () => {
-  const { spec } = aTask("t1");
-  expect(droppedReason({ ...spec, Resources: { MemorySwappiness: 5 } }, warnings)).toBeUndefined();
+  const { spec } = sampleTask("t1");
+  expect(findDiscardedLimit({ ...spec, Resources: { MemorySwappiness: 5 } }, warnings)).toBeUndefined();
 });
 
 test("ignores warnings about limits that the spec does not set", () => {
-  const { spec } = aTask("t1");
-  expect(droppedReason({ ...spec, Resources: { MemorySwappiness: -1 } }, warnings)).toBeUndefined();
+  const { spec } = sampleTask("t1");
+  expect(findDiscardedLimit({ ...spec, Resources: { MemorySwappiness: -1 } }, warnings)).toBeUndefined();
 });

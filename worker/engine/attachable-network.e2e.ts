@@ -3,7 +3,7 @@ import { assertPresent } from "../../base/assert.ts";
 import { DockerHttp } from "../../base/io/docker-client.ts";
 import type { EngineNetwork } from "../../model/network/container-networking.ts";
 import { DockerEngine } from "./docker.ts";
-import type { CreateAnswer, NetworkAnswer } from "./docker-shapes.ts";
+import type { CreateResponse, NetworkResponse } from "./docker-shapes.ts";
 
 const socketPath = assertPresent(
   process.env["SKEIN_ENGINE_SOCKET"],
@@ -30,7 +30,7 @@ afterAll(async () => {
 
 async function isAttachableAfterEnsure(): Promise<boolean | undefined> {
   await engine.ensureNetwork(network, owner);
-  return ((await http.call({ path: `/networks/${network.name}` })) as NetworkAnswer).Attachable;
+  return ((await http.call({ path: `/networks/${network.name}` })) as NetworkResponse).Attachable;
 }
 
 test("recreates an attachable network of an older version only when no container refers to it", async () => {
@@ -39,7 +39,7 @@ test("recreates an attachable network of an older version only when no container
   await http.call({ method: "POST", path: "/networks/create", body: older });
   const Image = process.env["SKEIN_ENGINE_IMAGE"] ?? "busybox:latest";
   const body = { Image, Cmd: ["true"], HostConfig: { NetworkMode: network.name } };
-  const stopped = (await http.call({ method: "POST", path: "/containers/create", body })) as CreateAnswer;
+  const stopped = (await http.call({ method: "POST", path: "/containers/create", body })) as CreateResponse;
   expect(await isAttachableAfterEnsure()).toBe(true);
   await engine.remove(stopped.Id);
   expect(await isAttachableAfterEnsure()).toBe(false);

@@ -25,7 +25,7 @@ afterAll(async () => {
 });
 
 test.each(fieldCases)("$what", async (field) => {
-  const shown = await made(field);
+  const shown = await created(field);
   expect(shown).toMatchObject({ State: { Status: "running" } });
   const { HostConfig = {}, ...config } = field.shown ?? field.body;
   expect(shown["Config"]).toMatchObject(config);
@@ -33,7 +33,7 @@ test.each(fieldCases)("$what", async (field) => {
 });
 
 test.each(kernelCases)("applies or rejects $what", async (field) => {
-  const outcome = await made(field).then(
+  const outcome = await created(field).then(
     (shown) => shown["HostConfig"],
     (error: unknown) => isEngineError(error, "refused") && String(error),
   );
@@ -50,7 +50,7 @@ test.each(unstartedCases)("$what", async (field) => {
 
 test("applies a field that older engines lack, or rejects it by name", async () => {
   const Healthcheck = { Test: ["CMD", "true"], StartPeriod: 1_000_000_000, StartInterval: 5_000_000 };
-  const outcome = await made({ what: "", container: { Healthcheck }, body: {} }).then(
+  const outcome = await created({ what: "", container: { Healthcheck }, body: {} }).then(
     (shown) => shown["Config"],
     (error: unknown) => isEngineError(error, "refused") && String(error),
   );
@@ -63,7 +63,7 @@ test("applies a field that older engines lack, or rejects it by name", async () 
 });
 
 /** Creates and starts the container for a test case, and returns its `inspect` output. */
-async function made(field: FieldCase): Promise<Readonly<Record<string, unknown>>> {
+async function created(field: FieldCase): Promise<Readonly<Record<string, unknown>>> {
   const id = await create(field);
   await engine.start(id);
   return await call("GET", `/containers/${id}/json`);

@@ -9,7 +9,7 @@ import {
 } from "../../model/labels/container.ts";
 import type { EngineAttachment } from "../../model/network/container-networking.ts";
 import type { Mount, Privileges, TaskSpec } from "../../model/service/spec.ts";
-import { mountOf, tmpfsOf } from "./mount-body.ts";
+import { tmpfsOf, toMountBody } from "./mount-body.ts";
 import type { ContainerPlan } from "./plan.ts";
 
 /**
@@ -66,12 +66,12 @@ function hostConfig({ spec: task, networking, files }: ContainerPlan): Readonly<
   const mounts = spec.Mounts ?? [];
   return compact({
     ...resources(task),
-    ...ofLabels(spec.Labels ?? {}),
+    ...fieldsFromLabels(spec.Labels ?? {}),
     Init: spec.Init,
     GroupAdd: spec.Groups,
     ReadonlyRootfs: spec.ReadOnly,
     Mounts: nonEmpty([
-      ...mounts.filter((mount) => !needsTmpfsTable(mount)).map(mountOf),
+      ...mounts.filter((mount) => !needsTmpfsTable(mount)).map(toMountBody),
       ...files.map(({ source, target, isWritable = false }) => {
         return { Type: "bind", Source: source, Target: target, ReadOnly: !isWritable };
       }),
@@ -99,7 +99,7 @@ function hostConfig({ spec: task, networking, files }: ContainerPlan): Readonly<
 }
 
 /** Container fields that Docker's service API lacks. Services set them through labels. */
-function ofLabels(labels: Labels): Readonly<Record<string, unknown>> {
+function fieldsFromLabels(labels: Labels): Readonly<Record<string, unknown>> {
   const devices = parseDevices(labels).map(({ pathOnHost, pathInContainer, permissions }) => {
     return { PathOnHost: pathOnHost, PathInContainer: pathInContainer, CgroupPermissions: permissions };
   });
@@ -120,7 +120,7 @@ function resources({ Resources }: TaskSpec): Readonly<Record<string, unknown>> {
   const reserved = Resources?.Reservations?.MemoryBytes ?? 0;
   const pids = Resources?.Limits?.Pids ?? 0;
   return {
-    ...cpuShare(Resources?.Limits?.NanoCPUs ?? 0),
+    ...cpuQuota(Resources?.Limits?.NanoCPUs ?? 0),
     Memory: limit,
     MemoryReservation: reserved >= memoryMin && reserved <= (limit ?? reserved) ? reserved : undefined,
     PidsLimit: pids > 0 ? Math.min(pids, pidsMax) : undefined,
@@ -139,7 +139,7 @@ const cpuQuotaMicrosMax = cpuPeriodMicros * 1_000_000;
 /**
  * Expresses the CPU limit as a CFS quota. With `NanoCpus`, the engine would reject a limit above the host's CPU count.
  */
-function cpuShare(nanoCpus: number): Readonly<Record<string, unknown>> {
+function cpuQuota(nanoCpus: number): Readonly<Record<string, unknown>> {
   if (nanoCpus === 0) return {};
   const quota = Math.trunc((nanoCpus * cpuPeriodMicros) / 1e9);
   return { CpuPeriod: cpuPeriodMicros, CpuQuota: Math.min(quota, cpuQuotaMicrosMax) };
@@ -168,14 +168,14 @@ function securityOptions(privileges: Privileges | undefined): readonly string[] 
   return [
     ...(NoNewPrivileges ? ["no-new-privileges=true"] : []),
     ...(Seccomp?.Mode === "unconfined" ? ["seccomp=unconfined"] : []),
-    ...(Seccomp?.Mode === "custom" ? [`seccomp=${decoded(Seccomp.Profile ?? "")}`] : []),
+    ...(Seccomp?.Mode === "custom" ? [`seccomp=${decodeBase64(Seccomp.Profile ?? "")}`] : []),
     ...(AppArmor?.Mode === "disabled" ? ["apparmor=unconfined"] : []),
     ...labels,
   ];
 }
 
 /** The API carries the seccomp profile as Base64. */
-function decoded(base64: string): string {
+function decodeBase64(base64: string): string {
   return new TextDecoder().decode(Uint8Array.from(atob(base64), (character) => character.charCodeAt(0)));
 }
 

@@ -3,7 +3,7 @@ import type { NodeDescription } from "../../model/node/node.ts";
 import type { EngineInfo } from "./engine.ts";
 
 /** Builds the node description for the managers from the engine's info. */
-export function descriptionOf(info: EngineInfo, hostname: string): NodeDescription {
+export function toNodeDescription(info: EngineInfo, hostname: string): NodeDescription {
   const { unsupportedLimits = [] } = info;
   return {
     hostname,

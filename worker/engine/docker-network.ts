@@ -4,8 +4,8 @@ import type { DockerHttp } from "../../base/io/docker-client.ts";
 import { getPools } from "../../model/network/addressing.ts";
 import type { EngineNetwork } from "../../model/network/container-networking.ts";
 import { localDrivers } from "../../model/network/local.ts";
-import type { NetworkAnswer } from "./docker-shapes.ts";
-import { explained, withConfig } from "./local-network.ts";
+import type { NetworkResponse } from "./docker-shapes.ts";
+import { withConfig, withNetworkName } from "./local-network.ts";
 
 /**
  * Creates the network unless the engine already has a matching one. An outdated network is replaced if Skein owns it
@@ -23,7 +23,7 @@ export async function ensureDockerNetwork(http: DockerHttp, network: EngineNetwo
   } catch (error) {
     // An earlier call may have created the network even though its response was lost.
     const now = isEngineError(error, "conflict") ? await inspect(http, network.name) : undefined;
-    if (now === undefined || !isSame(now, network)) throw explained(error, network);
+    if (now === undefined || !isSame(now, network)) throw withNetworkName(error, network);
   }
 }
 
@@ -32,7 +32,7 @@ export async function ensureDockerNetwork(http: DockerHttp, network: EngineNetwo
  * The network is kept while any container refers to it, because a stopped container cannot start after its network's ID
  * has changed.
  */
-async function removeIfAttachable(http: DockerHttp, found: NetworkAnswer, ownerLabel: string): Promise<boolean> {
+async function removeIfAttachable(http: DockerHttp, found: NetworkResponse, ownerLabel: string): Promise<boolean> {
   if (found.Attachable !== true || found.Labels?.[ownerLabel] === undefined) return false;
   const query = { all: "1", limit: "1", filters: JSON.stringify({ network: [found.Name, found.Id] }) };
   const users = (await http.call({ path: "/containers/json", query })) as readonly unknown[]; // The cast matches the Docker API.
@@ -54,9 +54,9 @@ function isPredefined({ name, driver }: EngineNetwork): boolean {
 /**
  * Inspects the network with exactly this name. If there is none, the engine treats a name such as "db" as an ID prefix.
  */
-async function inspect(http: DockerHttp, name: string): Promise<NetworkAnswer | undefined> {
+async function inspect(http: DockerHttp, name: string): Promise<NetworkResponse | undefined> {
   try {
-    const found = (await http.call({ path: `/networks/${encodeURIComponent(name)}` })) as NetworkAnswer; // The cast matches the Docker API.
+    const found = (await http.call({ path: `/networks/${encodeURIComponent(name)}` })) as NetworkResponse; // The cast matches the Docker API.
     return found.Name === name ? found : undefined;
   } catch (error) {
     if (isEngineError(error, "absent") || /based on ID prefix/.test(getErrorMessage(error))) return undefined;
@@ -68,23 +68,27 @@ async function inspect(http: DockerHttp, name: string): Promise<NetworkAnswer | 
  * Docker Engine 29 shows a config-only network's subnets only on networks created from it, so this creates a temporary
  * network.
  */
-async function readConfig(http: DockerHttp, name: string, network: EngineNetwork): Promise<NetworkAnswer | undefined> {
+async function readConfig(
+  http: DockerHttp,
+  name: string,
+  network: EngineNetwork,
+): Promise<NetworkResponse | undefined> {
   const config = await inspect(http, name);
   if (config?.ConfigOnly !== true || (config.IPAM.Config ?? []).length > 0) return config;
   const body = { Name: `skein_config_${network.name}`, Driver: network.driver, ConfigFrom: { Network: name } };
   await removeDockerNetwork(http, body.Name); // A crash may have left the temporary network behind.
   try {
     await http.call({ method: "POST", path: "/networks/create", body });
-    const made = await inspect(http, body.Name);
-    return made && { ...config, IPAM: made.IPAM };
+    const created = await inspect(http, body.Name);
+    return created && { ...config, IPAM: created.IPAM };
   } catch (error) {
-    throw explained(error, network);
+    throw withNetworkName(error, network);
   } finally {
     await removeDockerNetwork(http, body.Name);
   }
 }
 
-async function discard(http: DockerHttp, found: NetworkAnswer, ownerLabel: string): Promise<void> {
+async function discard(http: DockerHttp, found: NetworkResponse, ownerLabel: string): Promise<void> {
   if (found.Labels?.[ownerLabel] === undefined) {
     throw new EngineError(
       "conflict",
@@ -108,16 +112,16 @@ export async function removeDockerNetwork(http: DockerHttp, name: string): Promi
   }
 }
 
-function isSame(found: NetworkAnswer, wanted: EngineNetwork): boolean {
+function isSame(found: NetworkResponse, desired: EngineNetwork): boolean {
   // Engines modify the settings of local networks, so the label identifies the swarm network instead.
-  const id = localDrivers.includes(wanted.driver) ? wanted.labels["skein.network"] : undefined;
+  const id = localDrivers.includes(desired.driver) ? desired.labels["skein.network"] : undefined;
   if (id !== undefined) return found.Labels?.["skein.network"] === id;
   const subnets = (found.IPAM.Config ?? []).map(({ Subnet }) => Subnet);
   return (
-    found.Driver === wanted.driver &&
-    found.Internal === wanted.internal &&
-    getPools(wanted).every(({ subnet }) => subnets.includes(subnet)) &&
-    Object.entries(wanted.options).every(([key, value]) => found.Options?.[key] === value)
+    found.Driver === desired.driver &&
+    found.Internal === desired.internal &&
+    getPools(desired).every(({ subnet }) => subnets.includes(subnet)) &&
+    Object.entries(desired.options).every(([key, value]) => found.Options?.[key] === value)
   );
 }
 

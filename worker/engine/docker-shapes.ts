@@ -8,7 +8,7 @@ import type { ContainerEvent, ContainerListing, EngineInfo } from "./engine.ts";
  * absent lists and maps as null.
  */
 
-export interface InspectAnswer {
+export interface InspectResponse {
   readonly Id: string;
   readonly Name: string;
   readonly Config: {
@@ -42,13 +42,13 @@ export interface InspectAnswer {
   };
 }
 
-export interface CreateAnswer {
+export interface CreateResponse {
   readonly Id: string;
   /** Includes any requested limits that the engine did not apply. */
   readonly Warnings?: readonly string[] | null;
 }
 
-export interface ListAnswer {
+export interface ListResponse {
   readonly Id: string;
   readonly Names: readonly string[] | null;
   readonly State: string;
@@ -57,19 +57,19 @@ export interface ListAnswer {
   readonly Labels: Readonly<Record<string, string>> | null;
 }
 
-export interface VolumeAnswer {
+export interface VolumeResponse {
   readonly Driver: string;
   readonly Mountpoint: string;
   readonly Options: Readonly<Record<string, string>> | null;
 }
 
-export interface EventAnswer {
+export interface EventResponse {
   readonly Type: string;
   readonly Action: string;
   readonly Actor: { readonly ID: string; readonly Attributes: Readonly<Record<string, string>> | null };
 }
 
-export interface NetworkAnswer {
+export interface NetworkResponse {
   readonly Id: string;
   readonly Name: string;
   readonly Driver: string;
@@ -82,7 +82,7 @@ export interface NetworkAnswer {
   readonly IPAM: { readonly Config: readonly { readonly Subnet?: string }[] | null };
 }
 
-export interface InfoAnswer {
+export interface InfoResponse {
   readonly Name: string;
   readonly ServerVersion: string;
   readonly Architecture: string;
@@ -101,15 +101,15 @@ export interface InfoAnswer {
   readonly PidsLimit?: boolean;
 }
 
-export function containerStatus(answer: InspectAnswer): ContainerStatus {
-  const { Id, Name, Config, State } = answer;
-  const network = State.Running ? containerNetwork(answer) : undefined;
+export function toContainerStatus(response: InspectResponse): ContainerStatus {
+  const { Id, Name, Config, State } = response;
+  const network = State.Running ? toContainerNetwork(response) : undefined;
   return {
     id: Id,
     name: Name.replace(/^\//, ""),
     ...(Config.Hostname !== undefined && { hostname: Config.Hostname }),
     labels: Config.Labels ?? {},
-    state: containerState(State),
+    state: toContainerState(State),
     pid: State.Pid,
     exitCode: State.ExitCode,
     error: State.Error,
@@ -122,7 +122,7 @@ export function containerStatus(answer: InspectAnswer): ContainerStatus {
   };
 }
 
-function containerNetwork({ HostConfig, NetworkSettings }: InspectAnswer): ContainerNetwork | undefined {
+function toContainerNetwork({ HostConfig, NetworkSettings }: InspectResponse): ContainerNetwork | undefined {
   if (HostConfig === undefined || NetworkSettings === undefined) return undefined;
   const { NetworkMode, Privileged, CapAdd, Runtime = "runc" } = HostConfig;
   const hasNetAdmin = Privileged || (CapAdd ?? []).some((name) => /^(CAP_)?(NET_ADMIN|ALL)$/i.test(name));
@@ -137,35 +137,35 @@ function containerNetwork({ HostConfig, NetworkSettings }: InspectAnswer): Conta
   };
 }
 
-export function containerListing({ Id, State, Status, Labels }: ListAnswer): ContainerListing {
-  const runs = ["running", "paused", "restarting"].includes(State);
+export function toContainerListing({ Id, State, Status, Labels }: ListResponse): ContainerListing {
+  const isRunning = ["running", "paused", "restarting"].includes(State);
   const [, health] = /\((?:health: )?(\w+)\)$/.exec(Status) ?? [];
-  const state = containerState({ Running: runs, Status: State });
+  const state = toContainerState({ Running: isRunning, Status: State });
   return { id: Id, labels: Labels ?? {}, state, health: healthOf(health) };
 }
 
-export function engineInfo(answer: InfoAnswer): EngineInfo {
-  const plugins = Object.entries(answer.Plugins).flatMap(([type, names]) =>
+export function toEngineInfo(response: InfoResponse): EngineInfo {
+  const plugins = Object.entries(response.Plugins).flatMap(([type, names]) =>
     (names ?? []).map((name) => ({ type, name })),
   );
   return {
-    version: answer.ServerVersion,
-    name: answer.Name,
-    architecture: answer.Architecture,
-    os: answer.OSType,
-    cpus: answer.NCPU,
-    memoryBytes: answer.MemTotal,
-    directory: answer.DockerRootDir,
-    genericResources: answer.GenericResources ?? [],
-    labels: Object.fromEntries((answer.Labels ?? []).map(splitLabel)),
+    version: response.ServerVersion,
+    name: response.Name,
+    architecture: response.Architecture,
+    os: response.OSType,
+    cpus: response.NCPU,
+    memoryBytes: response.MemTotal,
+    directory: response.DockerRootDir,
+    genericResources: response.GenericResources ?? [],
+    labels: Object.fromEntries((response.Labels ?? []).map(splitLabel)),
     plugins,
-    unsupportedLimits: unsupportedLimits(answer),
-    ...(hasSecurityOption(answer, "selinux") && { hasSelinux: true }),
-    ...(hasSecurityOption(answer, "userns") && remappedRoot(answer)),
+    unsupportedLimits: unsupportedLimits(response),
+    ...(hasSecurityOption(response, "selinux") && { hasSelinux: true }),
+    ...(hasSecurityOption(response, "userns") && remappedRoot(response)),
   };
 }
 
-function unsupportedLimits({ MemoryLimit, PidsLimit, CgroupVersion }: InfoAnswer): readonly LimitName[] {
+function unsupportedLimits({ MemoryLimit, PidsLimit, CgroupVersion }: InfoResponse): readonly LimitName[] {
   return [
     ...(MemoryLimit === false ? (["memory"] as const) : []),
     ...(PidsLimit === false ? (["pids"] as const) : []),
@@ -173,21 +173,21 @@ function unsupportedLimits({ MemoryLimit, PidsLimit, CgroupVersion }: InfoAnswer
   ];
 }
 
-function hasSecurityOption({ SecurityOptions }: InfoAnswer, name: string): boolean {
+function hasSecurityOption({ SecurityOptions }: InfoResponse, name: string): boolean {
   return (SecurityOptions ?? []).some((option) => option.split(",").includes(`name=${name}`));
 }
 
 /** The API has no field for the mapping, but with userns-remap the engine's data is in a subdirectory named "UID.GID". */
-function remappedRoot({ DockerRootDir }: InfoAnswer): Pick<EngineInfo, "remappedRoot"> {
+function remappedRoot({ DockerRootDir }: InfoResponse): Pick<EngineInfo, "remappedRoot"> {
   const [, uid, gid] = /\/(\d+)\.(\d+)$/.exec(DockerRootDir) ?? [];
   return uid === undefined ? {} : { remappedRoot: { uid: Number(uid), gid: Number(gid) } };
 }
 
 /** Returns undefined for an event that is irrelevant to a task's container. */
-export function containerEvent(answer: EventAnswer): ContainerEvent | undefined {
-  const action = actionOf(answer.Action);
-  if (answer.Type !== "container" || action === undefined) return undefined;
-  return { containerId: answer.Actor.ID, action, labels: answer.Actor.Attributes ?? {} };
+export function toContainerEvent(response: EventResponse): ContainerEvent | undefined {
+  const action = actionOf(response.Action);
+  if (response.Type !== "container" || action === undefined) return undefined;
+  return { containerId: response.Actor.ID, action, labels: response.Actor.Attributes ?? {} };
 }
 
 function actionOf(action: string): ContainerEvent["action"] | undefined {
@@ -195,7 +195,7 @@ function actionOf(action: string): ContainerEvent["action"] | undefined {
   return action === "start" || action === "die" || action === "destroy" || action === "rename" ? action : undefined;
 }
 
-function containerState(state: Pick<InspectAnswer["State"], "Running" | "Status">): ContainerState {
+function toContainerState(state: Pick<InspectResponse["State"], "Running" | "Status">): ContainerState {
   if (state.Running) return "running";
   return state.Status === "created" ? "created" : "exited";
 }

@@ -7,11 +7,11 @@ import type { Labels } from "../../model/cluster/meta.ts";
 import { isAnonymousName, type ReportedVolume, type VolumeContent } from "../../model/cluster/volume.ts";
 import { stackLabel } from "../../model/labels/affinity.ts";
 import { isLocalVolume } from "../../model/labels/volume-affinity.ts";
-import type { EventAnswer, VolumeAnswer } from "./docker-shapes.ts";
+import type { EventResponse, VolumeResponse } from "./docker-shapes.ts";
 import { jsonLines } from "./json-lines.ts";
 import type { VolumeStore } from "./volume-store.ts";
 
-interface ListedVolume extends VolumeAnswer {
+interface ListedVolume extends VolumeResponse {
   readonly Name: string;
   readonly Labels: Labels | null;
 }
@@ -145,7 +145,7 @@ class VolumeEvents {
 
   async #read(stream: AsyncIterable<Buffer>): Promise<void> {
     for await (const line of jsonLines(stream)) {
-      const { Type, Action, Actor } = line as EventAnswer;
+      const { Type, Action, Actor } = line as EventResponse;
       if (Type === "volume" && !isAnonymousName(Actor.ID)) this.#volumes.add(Actor.ID);
       if (Type === "container" && (Action === "start" || Action === "die")) this.#containers = true;
       this.#onEvent();

@@ -30,10 +30,10 @@ engineContract("the Docker Engine", async () => ({
   engine: new DockerEngine(socketPath),
   image,
   sleeper: { Command: ["/bin/sh", "-c", script] },
-  end: (name, exitCode) => order(name, `echo ${exitCode} >/end.new; mv /end.new /end`),
-  printTwo: (name) => order(name, "touch /print"),
+  end: (name, exitCode) => exec(name, `echo ${exitCode} >/end.new; mv /end.new /end`),
+  printTwo: (name) => exec(name, "touch /print"),
   healthcheck: { Test: ["CMD-SHELL", "test -e /healthy"], Interval: 100_000_000, Retries: 1_000 },
-  becomeHealthy: (name) => order(name, "touch /healthy"),
+  becomeHealthy: (name) => exec(name, "touch /healthy"),
   network: {
     name: "skein-contract",
     driver: "bridge",
@@ -48,7 +48,7 @@ engineContract("the Docker Engine", async () => ({
 }));
 
 /** Like docker exec. The Engine interface has no exec, because workers do not need it. */
-async function order(name: string, command: string): Promise<void> {
+async function exec(name: string, command: string): Promise<void> {
   const { Id } = await post(`/containers/${name}/exec`, { Cmd: ["/bin/sh", "-c", command] });
   await post(`/exec/${Id}/start`, { Detach: true });
 }

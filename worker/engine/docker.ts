@@ -2,22 +2,22 @@ import { EngineError, type EngineFailure, isEngineError } from "../../base/docke
 import { awayError, DockerHttp, type SilenceMax } from "../../base/io/docker-client.ts";
 import type { EngineAttachment, EngineNetwork } from "../../model/network/container-networking.ts";
 import type { ContainerStatus } from "../container.ts";
-import { droppedReason, unsupportedReason } from "./api-needs.ts";
+import { findDiscardedLimit, findUnsupportedField } from "./api-needs.ts";
 import { createBody, endpointSettings } from "./create-body.ts";
 import { findRegistryDigest, type ImageInspection, pullImage } from "./docker-images.ts";
 import { ensureDockerNetwork, hasDockerNetwork, removeDockerNetwork } from "./docker-network.ts";
 import {
-  type CreateAnswer,
-  containerEvent,
-  containerListing,
-  containerStatus,
-  type EventAnswer,
-  engineInfo,
-  type InfoAnswer,
-  type InspectAnswer,
-  type ListAnswer,
-  type NetworkAnswer,
-  type VolumeAnswer,
+  type CreateResponse,
+  type EventResponse,
+  type InfoResponse,
+  type InspectResponse,
+  type ListResponse,
+  type NetworkResponse,
+  toContainerEvent,
+  toContainerListing,
+  toContainerStatus,
+  toEngineInfo,
+  type VolumeResponse,
 } from "./docker-shapes.ts";
 import { DockerVolumeStore, storeIdOf } from "./docker-volume-store.ts";
 import type {
@@ -31,7 +31,7 @@ import type {
   NetworkListing,
   PullRequest,
 } from "./engine.ts";
-import { imageDirectory, type StoreAnswer } from "./image-directory.ts";
+import { type ImageStoreInfo, imageDirectory } from "./image-directory.ts";
 import { withInterfaceSysctls } from "./interface-sysctls.ts";
 import { jsonLines } from "./json-lines.ts";
 import { LogFrames } from "./log-frames.ts";
@@ -60,7 +60,7 @@ export class DockerEngine implements Engine {
    * starts three processes for each response.
    */
   async info(): Promise<EngineInfo> {
-    const info = this.#info ?? this.#freshInfo();
+    const info = this.#info ?? this.#fetchInfo();
     this.#info = info;
     try {
       return await info;
@@ -70,29 +70,29 @@ export class DockerEngine implements Engine {
     }
   }
 
-  async #freshInfo(): Promise<EngineInfo> {
+  async #fetchInfo(): Promise<EngineInfo> {
     const event = ["reload", "enable", "disable", "remove"];
     const query = { filters: JSON.stringify({ type: ["daemon", "plugin"], event }) };
-    const news = await this.#http.open({ path: "/events", query, signal: this.#closed.signal, endless: true });
+    const events = await this.#http.open({ path: "/events", query, signal: this.#closed.signal, endless: true });
     // Invalidates the cache on any event, and when the stream closes.
-    const forget = (): void => {
+    const invalidate = (): void => {
       this.#info = undefined;
-      news.destroy();
+      events.destroy();
     };
-    news.once("data", forget).once("close", forget).on("error", forget);
-    const answer = (await this.#http.call({ path: "/info" })) as InfoAnswer & StoreAnswer;
-    const info = engineInfo(answer);
+    events.once("data", invalidate).once("close", invalidate).on("error", invalidate);
+    const response = (await this.#http.call({ path: "/info" })) as InfoResponse & ImageStoreInfo;
+    const info = toEngineInfo(response);
     const plugins = await withManagedPlugins(this.#http, info.plugins);
-    return { ...info, plugins, directory: imageDirectory(answer), volumeStoreId: await storeIdOf(answer) };
+    return { ...info, plugins, directory: imageDirectory(response), volumeStoreId: await storeIdOf(response) };
   }
 
   async imageId(image: string): Promise<string | undefined> {
-    const found = await unless("absent", this.#http.call({ path: `/images/${image}/json` }));
+    const found = await ignoreError("absent", this.#http.call({ path: `/images/${image}/json` }));
     return (found as { readonly Id: string } | undefined)?.Id;
   }
 
   async registryDigest(image: string): Promise<string | undefined> {
-    const found = await unless("absent", this.#http.call({ path: `/images/${image}/json` }));
+    const found = await ignoreError("absent", this.#http.call({ path: `/images/${image}/json` }));
     return found === undefined ? undefined : findRegistryDigest(image, found as ImageInspection);
   }
 
@@ -100,65 +100,65 @@ export class DockerEngine implements Engine {
     return pullImage(this.#http, image, { ...request, signal: AbortSignal.any([request.signal, this.#closed.signal]) });
   }
 
-  async create(plan: ContainerPlan, patience?: AbortSignal): Promise<string> {
+  async create(plan: ContainerPlan, waitSignal?: AbortSignal): Promise<string> {
     const minor = await this.#http.minorVersion();
-    const reason = unsupportedReason(plan.spec, minor);
+    const reason = findUnsupportedField(plan.spec, minor);
     if (reason !== undefined) throw new EngineError("refused", reason);
     const call = {
       method: "POST",
       path: "/containers/create",
       query: { name: plan.name },
       body: createBody(withInterfaceSysctls(plan, minor)),
-      patience,
+      patience: waitSignal,
     } as const;
-    const made = (await this.#http.call(call)) as CreateAnswer;
-    const dropped = droppedReason(plan.spec, made.Warnings ?? []);
-    if (dropped === undefined) return made.Id;
-    await this.remove(made.Id);
+    const created = (await this.#http.call(call)) as CreateResponse;
+    const dropped = findDiscardedLimit(plan.spec, created.Warnings ?? []);
+    if (dropped === undefined) return created.Id;
+    await this.remove(created.Id);
     throw new EngineError("refused", dropped);
   }
 
   async relabel(containerId: string, paths: readonly string[]): Promise<void> {
-    const answer = (await this.#http.call({ path: `/containers/${containerId}/json` })) as InspectAnswer;
-    await relabel(paths, answer.MountLabel ?? "");
+    const response = (await this.#http.call({ path: `/containers/${containerId}/json` })) as InspectResponse;
+    await relabel(paths, response.MountLabel ?? "");
   }
 
-  async connect(containerId: string, leg: EngineAttachment): Promise<void> {
-    const body = { Container: containerId, EndpointConfig: endpointSettings(leg) };
-    await this.#http.call({ method: "POST", path: `/networks/${leg.network.name}/connect`, body });
+  async connect(containerId: string, attachment: EngineAttachment): Promise<void> {
+    const body = { Container: containerId, EndpointConfig: endpointSettings(attachment) };
+    await this.#http.call({ method: "POST", path: `/networks/${attachment.network.name}/connect`, body });
   }
 
-  async start(containerId: string, patience?: AbortSignal): Promise<void> {
-    await this.#http.call({ method: "POST", path: `/containers/${containerId}/start`, patience });
+  async start(containerId: string, waitSignal?: AbortSignal): Promise<void> {
+    await this.#http.call({ method: "POST", path: `/containers/${containerId}/start`, patience: waitSignal });
   }
 
   async signal(containerId: string, signal: string): Promise<void> {
     const call = this.#http.call({ method: "POST", path: `/containers/${containerId}/kill`, query: { signal } });
     // 409 means that the container has already stopped, which was the goal.
-    await unless("absent", unless("conflict", call));
+    await ignoreError("absent", ignoreError("conflict", call));
   }
 
   async remove(containerId: string): Promise<void> {
     const query = { v: "1", force: "1" };
-    await unless("absent", this.#http.call({ method: "DELETE", path: `/containers/${containerId}`, query }));
+    await ignoreError("absent", this.#http.call({ method: "DELETE", path: `/containers/${containerId}`, query }));
   }
 
   async removeImage(idOrName: string): Promise<void> {
     // Removes by ID, because the engine does not store names that have both a tag and a digest.
     const id = await this.imageId(idOrName);
-    if (id !== undefined) await unless("absent", this.#http.call({ method: "DELETE", path: `/images/${id}` }));
+    if (id !== undefined) await ignoreError("absent", this.#http.call({ method: "DELETE", path: `/images/${id}` }));
   }
 
   async inspect(containerIdOrName: string): Promise<ContainerStatus | undefined> {
     const call = this.#http.call({ path: `/containers/${containerIdOrName}/json`, silence: "inspectMs" });
-    const answer = await unless("absent", call);
-    return answer === undefined ? undefined : containerStatus(answer as InspectAnswer);
+    const response = await ignoreError("absent", call);
+    return response === undefined ? undefined : toContainerStatus(response as InspectResponse);
   }
 
   async list(label: string): Promise<readonly ContainerListing[]> {
     const query = { all: "1", filters: JSON.stringify({ label: [label] }) };
-    const answer = (await this.#http.call({ path: "/containers/json", query })) as readonly ListAnswer[];
-    return answer.map(containerListing);
+    const response = (await this.#http.call({ path: "/containers/json", query })) as readonly ListResponse[];
+    return response.map(toContainerListing);
   }
 
   events(label: string, signal: AbortSignal): Promise<AsyncIterable<ContainerEvent>> {
@@ -175,14 +175,14 @@ export class DockerEngine implements Engine {
     const event = ["start", "die", "destroy", "rename", "health_status"];
     const query = { filters: JSON.stringify({ type: ["container"], event, ...filters }) };
     // The engine sends the headers once it has subscribed, so no later event is missed.
-    return eventsOf(await this.#http.open({ path: "/events", query, signal, endless: true }));
+    return parseEvents(await this.#http.open({ path: "/events", query, signal, endless: true }));
   }
 
   async *logs(containerId: string, request: LogRequest, signal: AbortSignal): AsyncIterable<LogLine> {
     // Uses the log request's timeout instead of the shorter `inspect` timeout, because a user is waiting for the log.
-    const answer = await unless("absent", this.#http.call({ path: `/containers/${containerId}/json`, signal }));
+    const answer = await ignoreError("absent", this.#http.call({ path: `/containers/${containerId}/json`, signal }));
     if (answer === undefined) throw new EngineError("absent", `No such container: ${containerId}`);
-    const { tty } = containerStatus(answer as InspectAnswer);
+    const { tty } = toContainerStatus(answer as InspectResponse);
     const { follow, stdout, stderr, tail, since } = request;
     const query = {
       follow: `${follow}`,
@@ -202,27 +202,30 @@ export class DockerEngine implements Engine {
   }
 
   async volume(name: string): Promise<EngineVolume | undefined> {
-    const found = await unless("absent", this.#http.call({ path: `/volumes/${encodeURIComponent(name)}` }));
+    const found = await ignoreError("absent", this.#http.call({ path: `/volumes/${encodeURIComponent(name)}` }));
     if (found === undefined) return undefined;
-    const { Driver, Options, Mountpoint } = found as VolumeAnswer;
+    const { Driver, Options, Mountpoint } = found as VolumeResponse;
     const query = { all: "1", filters: JSON.stringify({ volume: [name] }) };
-    const users = (await this.#http.call({ path: "/containers/json", query })) as readonly ListAnswer[];
+    const users = (await this.#http.call({ path: "/containers/json", query })) as readonly ListResponse[];
     return {
       driver: Driver,
       options: Options ?? {},
-      folder: Mountpoint,
-      users: users.map((user) => ({ ...containerListing(user), name: (user.Names?.[0] ?? user.Id).replace("/", "") })),
+      directory: Mountpoint,
+      users: users.map((user) => ({
+        ...toContainerListing(user),
+        name: (user.Names?.[0] ?? user.Id).replace("/", ""),
+      })),
     };
   }
 
   async removeVolume(name: string): Promise<void> {
-    await unless("absent", this.#http.call({ method: "DELETE", path: `/volumes/${encodeURIComponent(name)}` }));
+    await ignoreError("absent", this.#http.call({ method: "DELETE", path: `/volumes/${encodeURIComponent(name)}` }));
   }
 
   async networks(label: string): Promise<readonly NetworkListing[]> {
     const query = { filters: JSON.stringify({ label: [label] }) };
-    const answer = (await this.#http.call({ path: "/networks", query })) as readonly NetworkAnswer[];
-    return answer.map(({ Name, Labels }) => ({ name: Name, labels: Labels ?? {} }));
+    const response = (await this.#http.call({ path: "/networks", query })) as readonly NetworkResponse[];
+    return response.map(({ Name, Labels }) => ({ name: Name, labels: Labels ?? {} }));
   }
 
   hasNetwork(name: string): Promise<boolean> {
@@ -243,18 +246,18 @@ export class DockerEngine implements Engine {
   }
 }
 
-async function* eventsOf(response: AsyncIterable<Buffer>): AsyncIterable<ContainerEvent> {
+async function* parseEvents(response: AsyncIterable<Buffer>): AsyncIterable<ContainerEvent> {
   for await (const line of jsonLines(response)) {
-    const event = containerEvent(line as EventAnswer);
+    const event = toContainerEvent(line as EventResponse);
     if (event !== undefined) yield event;
   }
   throw new EngineError("away", "the engine closed its event stream");
 }
 
 /** Returns the response, or undefined if the call failed with an EngineError of that kind. */
-async function unless(kind: EngineFailure, answer: Promise<unknown>): Promise<unknown> {
+async function ignoreError(kind: EngineFailure, response: Promise<unknown>): Promise<unknown> {
   try {
-    return (await answer) ?? true;
+    return (await response) ?? true;
   } catch (error) {
     if (isEngineError(error, kind)) return undefined;
     throw error;

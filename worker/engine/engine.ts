@@ -30,15 +30,15 @@ export interface Engine {
    * Populating a new volume can be slow, so with `waitSignal` the call waits until that signal aborts, as long as the
    * engine responds to pings.
    */
-  create(plan: ContainerPlan, patience?: AbortSignal): Promise<string>;
+  create(plan: ContainerPlan, waitSignal?: AbortSignal): Promise<string>;
   /** Applies the container's SELinux label to files that it mounts. */
   relabel?(containerId: string, paths: readonly string[]): Promise<void>;
-  connect(containerId: string, leg: EngineAttachment): Promise<void>;
+  connect(containerId: string, attachment: EngineAttachment): Promise<void>;
   /**
    * Does nothing if the container is already running. `waitSignal` works as in `create`, because a volume's server may
    * be slow or down.
    */
-  start(containerId: string, patience?: AbortSignal): Promise<void>;
+  start(containerId: string, waitSignal?: AbortSignal): Promise<void>;
   /** Sends a signal. Does nothing if the container is not running or does not exist. */
   signal(containerId: string, signal: string): Promise<void>;
   /** Force-removes the container and its anonymous volumes. Does nothing if it does not exist. */
@@ -126,7 +126,7 @@ export interface EngineVolume {
   /** The driver options that the volume was created with. */
   readonly options: Labels;
   /** The volume's mount point on this host. It shows the content while a container uses the volume. */
-  readonly folder: string;
+  readonly directory: string;
   readonly users: readonly VolumeUser[];
 }
 

@@ -2,9 +2,9 @@
  * An async queue that consumers iterate over while producers push values. The iteration stops on `end`, `fail` or the
  * signal.
  */
-export class Feed<Value> implements AsyncIterable<Value> {
+export class AsyncQueue<Value> implements AsyncIterable<Value> {
   readonly #values: Value[] = [];
-  readonly #branches = new Set<Feed<Value>>();
+  readonly #branches = new Set<AsyncQueue<Value>>();
   #done = false;
   #error: Error | undefined;
   #wake: () => void = () => undefined;
@@ -34,8 +34,8 @@ export class Feed<Value> implements AsyncIterable<Value> {
   }
 
   /** Returns a new queue that also receives every value pushed from now on. */
-  branch(signal: AbortSignal): Feed<Value> {
-    const branch = new Feed<Value>(signal);
+  branch(signal: AbortSignal): AsyncQueue<Value> {
+    const branch = new AsyncQueue<Value>(signal);
     if (this.#done) branch.end();
     else this.#branches.add(branch);
     return branch;

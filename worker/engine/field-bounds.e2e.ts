@@ -2,8 +2,8 @@ import { afterAll, afterEach, expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
 import { isEngineError } from "../../base/docker/error.ts";
 import { DockerEngine } from "./docker.ts";
-import { type BoundCase, refusedCases, takenCases } from "./test/field-bounds.ts";
-import { parsedCase } from "./test/parsed-case.ts";
+import { acceptedCases, type BoundCase, rejectedCases } from "./test/field-bounds.ts";
+import { parseCase } from "./test/parsed-case.ts";
 
 /*
  * Managers must reject exactly the values that every engine rejects. field-bounds.test.ts checks the managers' parser,
@@ -18,11 +18,11 @@ const name = "skein-bounds";
 afterEach(() => engine.remove(name));
 afterAll(() => engine.close());
 
-test.each(takenCases)("the engine accepts $what", async (field) => {
+test.each(acceptedCases)("the engine accepts $what", async (field) => {
   await expect(run(field)).resolves.toBeUndefined();
 });
 
-test.each(refusedCases)("the engine rejects $what", async (field) => {
+test.each(rejectedCases)("the engine rejects $what", async (field) => {
   const refusal = await run(field).then(
     () => "none",
     (error: unknown) => error,
@@ -32,6 +32,6 @@ test.each(refusedCases)("the engine rejects $what", async (field) => {
 
 async function run(field: BoundCase): Promise<void> {
   const networking = { attachments: [], dns: [] };
-  await engine.create({ name, labels: {}, spec: parsedCase(field).TaskTemplate, networking, files: [] });
+  await engine.create({ name, labels: {}, spec: parseCase(field).TaskTemplate, networking, files: [] });
   await engine.start(name);
 }

@@ -1,7 +1,7 @@
 import { isIpAddress } from "../../base/ip/address.ts";
 import type { ContainerPlan } from "./plan.ts";
 
-const usual = [
+const defaultEntries = [
   "127.0.0.1\tlocalhost",
   "::1\tlocalhost ip6-localhost ip6-loopback",
   "fe00::0\tip6-localnet",
@@ -19,11 +19,11 @@ const target = "/etc/hosts";
 export function needsHostsFile({ networking, spec }: Pick<ContainerPlan, "networking" | "spec">): boolean {
   const { Hosts = [], Mounts = [] } = spec.ContainerSpec;
   // Only the engine can resolve "host-gateway".
-  const isPlain = Hosts.every((line) => isIpAddress(line.trim().split(/\s/, 1)[0] ?? ""));
+  const hasOnlyAddresses = Hosts.every((line) => isIpAddress(line.trim().split(/\s/, 1)[0] ?? ""));
   return (
     networking.attachments.length > 1 &&
     ownAddressOf(networking) !== "" &&
-    isPlain &&
+    hasOnlyAddresses &&
     !Mounts.some((mount) => mount.Target === target)
   );
 }
@@ -39,7 +39,7 @@ export function hostsFile(
   const first = networking.attachments.find(({ address }) => address === ownAddressOf(networking));
   const addresses = [ownAddressOf(networking), first?.ipv6Address].filter((address) => address !== undefined);
   const own = addresses.map((address) => `${address}\t${name}${short === name ? "" : ` ${short}`}`);
-  return [...usual, ...Hosts, ...own, ""].join("\n");
+  return [...defaultEntries, ...Hosts, ...own, ""].join("\n");
 }
 
 /** Returns an empty string if the engine assigns the address. */

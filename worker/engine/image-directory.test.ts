@@ -19,8 +19,8 @@ test.each([[null], [undefined], [[["Backing Filesystem", "extfs"]] as const]])(
   "uses the engine's data directory when the driver status is %j",
   (status) => {
     mkdirSync(join(DockerRootDir, "containerd/daemon"), { recursive: true });
-    const answer = { DockerRootDir, ...(status !== undefined && { DriverStatus: status }) };
-    expect(imageDirectory(answer, settings)).toBe(DockerRootDir);
+    const response = { DockerRootDir, ...(status !== undefined && { DriverStatus: status }) };
+    expect(imageDirectory(response, settings)).toBe(DockerRootDir);
   },
 );
 

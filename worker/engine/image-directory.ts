@@ -1,31 +1,31 @@
 import { existsSync, readFileSync } from "node:fs";
 
 /** The fields of the engine's `/info` that show where it stores images. */
-export interface StoreAnswer {
+export interface ImageStoreInfo {
   readonly DockerRootDir: string;
   readonly DriverStatus?: readonly (readonly [string, string])[] | null;
 }
 
 const settingsFile = "/etc/containerd/config.toml";
-const usualDirectory = "/var/lib/containerd";
+const defaultDirectory = "/var/lib/containerd";
 
 /**
  * Returns the directory that stores images and container file systems. This is containerd's directory if the engine
  * uses the containerd image store, as is usual since Docker Engine 29. The API does not report that directory.
  */
-export function imageDirectory({ DockerRootDir, DriverStatus }: StoreAnswer, settings = settingsFile): string {
-  const isContainerds = (DriverStatus ?? []).some(
+export function imageDirectory({ DockerRootDir, DriverStatus }: ImageStoreInfo, settings = settingsFile): string {
+  const usesContainerdStore = (DriverStatus ?? []).some(
     ([name, value]) => name === "driver-type" && value.startsWith("io.containerd.snapshotter"),
   );
-  if (!isContainerds) return DockerRootDir;
+  if (!usesContainerdStore) return DockerRootDir;
   // An engine that finds no containerd at startup runs its own, which uses this directory.
   const own = `${DockerRootDir}/containerd/daemon`;
   if (existsSync(own)) return own;
-  return existsSync(settings) ? rootIn(readFileSync(settings, "utf8")) : usualDirectory;
+  return existsSync(settings) ? parseContainerdRoot(readFileSync(settings, "utf8")) : defaultDirectory;
 }
 
 /** Reads containerd's top-level `root` setting, which precedes all sections of the file. */
-function rootIn(toml: string): string {
+function parseContainerdRoot(toml: string): string {
   const [general = ""] = toml.split(/^\s*\[/m, 1);
-  return /^\s*root\s*=\s*(["'])(.+?)\1/m.exec(general)?.[2] ?? usualDirectory;
+  return /^\s*root\s*=\s*(["'])(.+?)\1/m.exec(general)?.[2] ?? defaultDirectory;
 }

@@ -1,7 +1,7 @@
 import type { ContainerPlan } from "./plan.ts";
 
 /** From this API version on, the engine rejects per-interface sysctls at the container level. */
-const refusingMinor = 48;
+const endpointSysctlsMinor = 48;
 const option = "com.docker.network.endpoint.sysctls";
 
 /**
@@ -10,20 +10,20 @@ const option = "com.docker.network.endpoint.sysctls";
  */
 export function withInterfaceSysctls(plan: ContainerPlan, minor: number): ContainerPlan {
   const all = Object.entries(plan.spec.ContainerSpec.Sysctls ?? {});
-  const moved = all.filter(([name]) => ofFirstInterface.test(name));
+  const moved = all.filter(([name]) => firstInterfacePattern.test(name));
   const [first, ...others] = plan.networking.attachments;
-  if (minor < refusingMinor || moved.length === 0 || first === undefined) return plan;
-  const settings = moved.map(([name, value]) => `${name.replace(ofFirstInterface, "$1.IFNAME.")}=${value}`);
+  if (minor < endpointSysctlsMinor || moved.length === 0 || first === undefined) return plan;
+  const settings = moved.map(([name, value]) => `${name.replace(firstInterfacePattern, "$1.IFNAME.")}=${value}`);
   // Later values win, and the user's per-network values are more specific.
   const given = first.driverOptions?.[option] ?? "";
-  const together = [...settings, given].filter((one) => one !== "").join(",");
-  const leg = { ...first, driverOptions: { ...first.driverOptions, [option]: together } };
-  const Sysctls = Object.fromEntries(all.filter((one) => !moved.includes(one)));
+  const combined = [...settings, given].filter((entry) => entry !== "").join(",");
+  const attachment = { ...first, driverOptions: { ...first.driverOptions, [option]: combined } };
+  const Sysctls = Object.fromEntries(all.filter((entry) => !moved.includes(entry)));
   return {
     ...plan,
     spec: { ...plan.spec, ContainerSpec: { ...plan.spec.ContainerSpec, Sysctls } },
-    networking: { ...plan.networking, attachments: [leg, ...others] },
+    networking: { ...plan.networking, attachments: [attachment, ...others] },
   };
 }
 
-const ofFirstInterface = /^(net\.[^.]+\.[^.]+)\.eth0\./;
+const firstInterfacePattern = /^(net\.[^.]+\.[^.]+)\.eth0\./;

@@ -1,7 +1,7 @@
 import { EngineError } from "../../base/docker/error.ts";
 import type { EngineNetwork } from "../../model/network/container-networking.ts";
 import { localDrivers } from "../../model/network/local.ts";
-import type { NetworkAnswer } from "./docker-shapes.ts";
+import type { NetworkResponse } from "./docker-shapes.ts";
 
 /**
  * Adds the settings of the network's config-only network, if it has one, to the create request. They are copied,
@@ -10,21 +10,21 @@ import type { NetworkAnswer } from "./docker-shapes.ts";
 export async function withConfig(
   body: Readonly<Record<string, unknown>>,
   { name, configFrom }: EngineNetwork,
-  inspect: (name: string) => Promise<NetworkAnswer | undefined>,
+  inspect: (name: string) => Promise<NetworkResponse | undefined>,
 ): Promise<Readonly<Record<string, unknown>>> {
   if (configFrom === undefined) return body;
   const config = await inspect(configFrom);
   if (config?.ConfigOnly === true)
     return { ...body, IPAM: config.IPAM, Options: config.Options, EnableIPv6: config.EnableIPv6 };
-  const remedy = `run "docker network create --config-only … ${configFrom}" on that node`;
+  const hint = `run "docker network create --config-only … ${configFrom}" on that node`;
   throw new EngineError(
     "refused",
-    `network ${name}: config-only network ${configFrom} does not exist on this node; ${remedy}`,
+    `network ${name}: config-only network ${configFrom} does not exist on this node; ${hint}`,
   );
 }
 
 /** Adds the network's name to an error from one of the engine's built-in drivers, which omit it. */
-export function explained(error: unknown, { name, driver }: EngineNetwork): unknown {
+export function withNetworkName(error: unknown, { name, driver }: EngineNetwork): unknown {
   if (!(error instanceof EngineError) || error.kind === "away" || !localDrivers.includes(driver)) return error;
   // The engine interprets an unknown parent interface as a VLAN to create.
   const reason = error.message.replace(/invalid subinterface vlan name ([^\s,]+),.*/, "interface $1 does not exist");

@@ -3,7 +3,7 @@ import type { DockerHttp } from "../../base/io/docker-client.ts";
 import type { EngineInfo } from "./engine.ts";
 
 /** An item of `GET /plugins`. A type looks like "docker.volumedriver/1.0". */
-interface PluginAnswer {
+interface PluginResponse {
   readonly Name: string;
   readonly Enabled: boolean;
   readonly Config: { readonly Interface: { readonly Types: readonly string[] | null } };
@@ -22,11 +22,11 @@ const typeNames: Readonly<Record<string, string>> = {
  * Adds the enabled plugins from `docker plugin install`. The engine's `/info` omits them, except for network plugins.
  */
 export async function withManagedPlugins(http: Pick<DockerHttp, "call">, listed: Plugins): Promise<Plugins> {
-  const answer = await http.call({ path: "/plugins" }).catch((error: unknown) => {
+  const response = await http.call({ path: "/plugins" }).catch((error: unknown) => {
     if (isEngineError(error, "away")) throw error;
     return null; // An authorization plugin may deny the request, which must not take the node down.
   });
-  const managed = (Array.isArray(answer) ? (answer as readonly PluginAnswer[]) : [])
+  const managed = (Array.isArray(response) ? (response as readonly PluginResponse[]) : [])
     .filter(({ Enabled }) => Enabled)
     .flatMap(({ Name: name, Config }) =>
       (Config.Interface.Types ?? []).flatMap((type) => {

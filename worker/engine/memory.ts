@@ -15,7 +15,7 @@ import type {
   NetworkListing,
   PullRequest,
 } from "./engine.ts";
-import { Feed } from "./feed.ts";
+import { AsyncQueue } from "./feed.ts";
 import { MemoryVolumeStore } from "./memory-volume-store.ts";
 import type { ContainerPlan } from "./plan.ts";
 
@@ -25,7 +25,7 @@ interface Held {
   status: ContainerStatus;
   readonly legs: EngineAttachment[];
   readonly lines: LogLine[];
-  readonly logFeed: Feed<LogLine>;
+  readonly logFeed: AsyncQueue<LogLine>;
 }
 
 /** Calls that a test can make fail. */
@@ -41,7 +41,7 @@ export class MemoryEngine implements Engine {
   readonly images = new Set<string>();
   readonly registry = new Set<string>();
   /** The current image ID of each moved tag, locally and in the registry. */
-  readonly #newer = { here: new Map<string, string>(), registry: new Map<string, string>() };
+  readonly #movedTags = { here: new Map<string, string>(), registry: new Map<string, string>() };
   /** Makes pulls hang, as with a very slow registry. */
   pullsHang = false;
   /** Makes pulls fail with a registry timeout. */
@@ -57,7 +57,7 @@ export class MemoryEngine implements Engine {
   /** Makes every call time out, while the event streams stay open. */
   hangs = false;
   /** The mount point of every volume. */
-  volumeFolder = "/absent";
+  volumeDirectory = "/absent";
   /** Every volume has data. */
   readonly volumeStore = new MemoryVolumeStore();
   /** A log of all mutating calls, such as "create web.1.t1". */
@@ -66,9 +66,9 @@ export class MemoryEngine implements Engine {
   readonly #byName = new Map<string, Held>();
   readonly #networks = new Map<string, EngineNetwork & { readonly ownerLabel: string }>();
   readonly #volumes = new Map<string, Pick<EngineVolume, "driver" | "options">>();
-  readonly #feeds = new Set<{ readonly label: string; readonly feed: Feed<ContainerEvent> }>();
+  readonly #feeds = new Set<{ readonly label: string; readonly feed: AsyncQueue<ContainerEvent> }>();
   readonly #failures = new Map<MemoryCall, EngineError>();
-  #away = false;
+  #isUnavailable = false;
   #created = 0;
 
   /** Makes the next call of that kind fail with this error. */
@@ -78,34 +78,34 @@ export class MemoryEngine implements Engine {
 
   /** Moves the tag to another image in the registry. */
   moveTag(image: string, id: string): void {
-    this.#newer.registry.set(image, id);
+    this.#movedTags.registry.set(image, id);
   }
 
   /** Makes the engine unavailable or available. Containers keep running, as with live-restore. */
-  setAway(away: boolean): void {
-    this.#away = away;
-    if (!away) return;
+  setUnavailable(isUnavailable: boolean): void {
+    this.#isUnavailable = isUnavailable;
+    if (!isUnavailable) return;
     for (const { feed } of this.#feeds) feed.fail(new EngineError("away", "the engine is unavailable"));
     this.#feeds.clear();
   }
 
   /** Makes the container's process exit on its own. */
   exit(name: string, exitCode: number): void {
-    this.#end(this.#named(name), exitCode);
+    this.#terminate(this.#named(name), exitCode);
   }
 
   setHealth(name: string, health: Health): void {
-    const held = this.#named(name);
-    held.status = { ...held.status, health };
-    this.#announce(held, "health");
+    const fake = this.#named(name);
+    fake.status = { ...fake.status, health };
+    this.#emit(fake, "health");
   }
 
   /** Makes the container's process write a line. */
   print(name: string, stream: LogLine["stream"], text: string, timestamp: string): void {
-    const held = this.#named(name);
+    const fake = this.#named(name);
     const line = { stream, timestamp, text: new TextEncoder().encode(`${text}\n`) };
-    held.lines.push(line);
-    held.logFeed.push(line);
+    fake.lines.push(line);
+    fake.logFeed.push(line);
   }
 
   /** All containers, by name. */
@@ -119,11 +119,11 @@ export class MemoryEngine implements Engine {
   }
 
   async ping(): Promise<void> {
-    this.#reach();
+    this.#checkAvailable();
   }
 
   async info(): Promise<EngineInfo> {
-    this.#reach();
+    this.#checkAvailable();
     return {
       version: "20.10.24",
       name: "memory",
@@ -140,12 +140,12 @@ export class MemoryEngine implements Engine {
   }
 
   async imageId(image: string): Promise<string | undefined> {
-    this.#reach();
+    this.#checkAvailable();
     return this.images.has(image) ? this.#idOf(image) : undefined;
   }
 
   async removeImage(idOrName: string): Promise<void> {
-    this.#reach();
+    this.#checkAvailable();
     const image = [...this.images].find((one) => one === idOrName || this.#idOf(one) === idOrName);
     if (image === undefined) return;
     const isUsed = [...this.#containers.values()].some(({ imageId }) => imageId === this.#idOf(image));
@@ -160,21 +160,21 @@ export class MemoryEngine implements Engine {
   }
 
   async pull(image: string, { signal }: PullRequest): Promise<void> {
-    this.#reach("pull");
-    if (this.pullsHang) await aborted(signal);
+    this.#checkAvailable("pull");
+    if (this.pullsHang) await rejectOnAbort(signal);
     if (this.isRegistrySilent) throw new EngineError("away", "the registry did not respond");
     if (!this.registry.has(image)) throw new EngineError("absent", `pull access denied for ${image}`);
     this.calls.push(`pull ${image}`);
-    const newer = this.#newer.registry.get(image);
+    const newer = this.#movedTags.registry.get(image);
     if (newer !== undefined && newer !== this.#idOf(image)) {
       if (this.images.has(image)) this.images.add(this.#idOf(image));
-      this.#newer.here.set(image, newer);
+      this.#movedTags.here.set(image, newer);
     }
     this.images.add(image);
   }
 
   async create(plan: ContainerPlan): Promise<string> {
-    this.#reach("create");
+    this.#checkAvailable("create");
     const { Image, Healthcheck, StopSignal, TTY } = plan.spec.ContainerSpec;
     if (!this.images.has(Image)) throw new EngineError("absent", `No such image: ${Image}`);
     if (this.#byName.has(plan.name)) {
@@ -198,58 +198,58 @@ export class MemoryEngine implements Engine {
       tty: TTY ?? false,
     };
     const legs = plan.networking.attachments.slice(0, 1);
-    const held = { plan, imageId: this.#idOf(Image), status, legs, lines: [], logFeed: new Feed<LogLine>() };
-    this.#containers.set(id, held);
-    this.#byName.set(plan.name, held);
+    const fake = { plan, imageId: this.#idOf(Image), status, legs, lines: [], logFeed: new AsyncQueue<LogLine>() };
+    this.#containers.set(id, fake);
+    this.#byName.set(plan.name, fake);
     this.calls.push(`create ${plan.name}`);
     return id;
   }
 
-  async connect(containerId: string, leg: EngineAttachment): Promise<void> {
-    this.#reach("connect");
-    this.#requireNetwork(leg.network);
-    const held = this.#require(containerId);
-    if (!held.legs.some(({ network }) => network.name === leg.network.name)) held.legs.push(leg);
-    this.calls.push(`connect ${held.status.name} ${leg.network.name}`);
+  async connect(containerId: string, attachment: EngineAttachment): Promise<void> {
+    this.#checkAvailable("connect");
+    this.#requireNetwork(attachment.network);
+    const fake = this.#require(containerId);
+    if (!fake.legs.some(({ network }) => network.name === attachment.network.name)) fake.legs.push(attachment);
+    this.calls.push(`connect ${fake.status.name} ${attachment.network.name}`);
   }
 
-  async start(containerId: string, patience?: AbortSignal): Promise<void> {
-    this.#reach("start");
-    const held = this.#require(containerId);
-    if (held.status.state === "running") return;
+  async start(containerId: string, waitSignal?: AbortSignal): Promise<void> {
+    this.#checkAvailable("start");
+    const fake = this.#require(containerId);
+    if (fake.status.state === "running") return;
     if (this.startsHang) {
-      this.busy.add(held.status.name);
-      await aborted(patience);
+      this.busy.add(fake.status.name);
+      await rejectOnAbort(waitSignal);
     }
-    this.busy.delete(held.status.name);
-    held.status = { ...held.status, state: "running", pid: 1000 + this.#created, exitCode: 0 };
-    this.calls.push(`start ${held.status.name}`);
-    this.#announce(held, "start");
+    this.busy.delete(fake.status.name);
+    fake.status = { ...fake.status, state: "running", pid: 1000 + this.#created, exitCode: 0 };
+    this.calls.push(`start ${fake.status.name}`);
+    this.#emit(fake, "start");
   }
 
   async signal(containerId: string, signal: string): Promise<void> {
-    this.#reach("signal");
-    const held = this.#find(containerId);
-    if (held?.status.state !== "running") return;
-    this.calls.push(`signal ${held.status.name} ${signal}`);
-    const stubborn = held.plan.spec.ContainerSpec.Command?.[0] === "stubborn";
-    if (signal === "SIGKILL") this.#end(held, 137);
-    else if (!stubborn) this.#end(held, 143);
+    this.#checkAvailable("signal");
+    const fake = this.#find(containerId);
+    if (fake?.status.state !== "running") return;
+    this.calls.push(`signal ${fake.status.name} ${signal}`);
+    const stubborn = fake.plan.spec.ContainerSpec.Command?.[0] === "stubborn";
+    if (signal === "SIGKILL") this.#terminate(fake, 137);
+    else if (!stubborn) this.#terminate(fake, 143);
   }
 
   async remove(containerId: string): Promise<void> {
-    this.#reach("remove");
-    const held = this.#find(containerId);
-    if (held === undefined) return;
-    if (held.status.state === "running") this.#end(held, 137);
-    this.#containers.delete(held.status.id);
-    this.#byName.delete(held.status.name);
-    this.calls.push(`remove ${held.status.name}`);
-    this.#announce(held, "destroy");
+    this.#checkAvailable("remove");
+    const fake = this.#find(containerId);
+    if (fake === undefined) return;
+    if (fake.status.state === "running") this.#terminate(fake, 137);
+    this.#containers.delete(fake.status.id);
+    this.#byName.delete(fake.status.name);
+    this.calls.push(`remove ${fake.status.name}`);
+    this.#emit(fake, "destroy");
   }
 
   async inspect(containerIdOrName: string): Promise<ContainerStatus | undefined> {
-    this.#reach();
+    this.#checkAvailable();
     const status = this.#find(containerIdOrName)?.status;
     if (status !== undefined && this.busy.has(status.name)) throw new EngineError("away", "the engine did not respond");
     if (status === undefined || !this.damaged.has(status.name)) return status;
@@ -257,27 +257,27 @@ export class MemoryEngine implements Engine {
   }
 
   async list(label: string): Promise<readonly ContainerListing[]> {
-    this.#reach();
+    this.#checkAvailable();
     return [...this.#containers.values()]
       .map(({ status: { id, state, health, labels } }) => ({ id, state, health, labels }))
       .filter(({ labels }) => label in labels);
   }
 
   async events(label: string, signal: AbortSignal): Promise<AsyncIterable<ContainerEvent>> {
-    this.#reach();
-    const feed = new Feed<ContainerEvent>(signal);
+    this.#checkAvailable();
+    const feed = new AsyncQueue<ContainerEvent>(signal);
     this.#feeds.add({ label, feed });
     return feed;
   }
 
   async *logs(containerId: string, request: LogRequest, signal: AbortSignal): AsyncIterable<LogLine> {
-    this.#reach();
-    const held = this.#require(containerId);
-    if (this.busy.has(held.status.name)) throw new EngineError("away", "the engine did not respond");
+    this.#checkAvailable();
+    const fake = this.#require(containerId);
+    if (this.busy.has(fake.status.name)) throw new EngineError("away", "the engine did not respond");
     const wanted = ({ stream }: LogLine): boolean => request[stream];
-    const before = held.lines.filter(wanted);
+    const before = fake.lines.filter(wanted);
     // There is no await since `before` was read, so no line is lost in between.
-    const after = request.follow && held.status.state === "running" ? held.logFeed.branch(signal) : [];
+    const after = request.follow && fake.status.state === "running" ? fake.logFeed.branch(signal) : [];
     const count = request.tail === "all" ? before.length : Number(request.tail);
     const since = parseSince(request.since);
     yield* before.slice(Math.max(0, before.length - count)).filter((line) => timestampNanos(line.timestamp) >= since);
@@ -285,25 +285,25 @@ export class MemoryEngine implements Engine {
   }
 
   async volume(name: string): Promise<EngineVolume | undefined> {
-    this.#reach();
+    this.#checkAvailable();
     const found = this.#volumes.get(name);
     if (found === undefined) return undefined;
     const users = this.#usersOf(name).map(({ status }) => {
       const { id, name: container, state, health, labels } = status;
       return { id, name: container, state, health, labels };
     });
-    return { ...found, folder: this.volumeFolder, users };
+    return { ...found, directory: this.volumeDirectory, users };
   }
 
   async removeVolume(name: string): Promise<void> {
-    this.#reach();
+    this.#checkAvailable();
     if (this.#usersOf(name).length > 0) throw new EngineError("conflict", `remove ${name}: volume is in use`);
     this.volumeStore.set(name, undefined);
     if (this.#volumes.delete(name)) this.calls.push(`remove volume ${name}`);
   }
 
   async networks(label: string): Promise<readonly NetworkListing[]> {
-    this.#reach();
+    this.#checkAvailable();
     const all = [...this.#networks.values()].map(({ name, labels, ownerLabel }) => ({
       name,
       labels: { ...labels, [ownerLabel]: "" },
@@ -312,12 +312,12 @@ export class MemoryEngine implements Engine {
   }
 
   async hasNetwork(name: string): Promise<boolean> {
-    this.#reach();
+    this.#checkAvailable();
     return name === "bridge" || this.#networks.has(name);
   }
 
   async ensureNetwork(network: EngineNetwork, ownerLabel: string): Promise<void> {
-    this.#reach("ensureNetwork");
+    this.#checkAvailable("ensureNetwork");
     const found = this.#networks.get(network.name);
     const same = JSON.stringify(found?.options) === JSON.stringify(network.options) && found?.subnet === network.subnet;
     if (same) return;
@@ -327,7 +327,7 @@ export class MemoryEngine implements Engine {
   }
 
   async removeNetwork(name: string): Promise<void> {
-    this.#reach();
+    this.#checkAvailable();
     const uses = ({ status, legs }: Held): boolean =>
       status.state === "running" && legs.some(({ network }) => network.name === name);
     if ([...this.#containers.values()].some(uses)) {
@@ -353,19 +353,19 @@ export class MemoryEngine implements Engine {
     }
   }
 
-  #end(held: Held, exitCode: number): void {
-    held.status = { ...held.status, state: "exited", pid: 0, exitCode };
-    held.logFeed.end();
-    this.#announce(held, "die");
+  #terminate(fake: Held, exitCode: number): void {
+    fake.status = { ...fake.status, state: "exited", pid: 0, exitCode };
+    fake.logFeed.end();
+    this.#emit(fake, "die");
   }
 
-  #announce({ status }: Held, action: ContainerEvent["action"]): void {
+  #emit({ status }: Held, action: ContainerEvent["action"]): void {
     const event = { containerId: status.id, action, labels: status.labels };
     for (const { label, feed } of this.#feeds) if (label in status.labels) feed.push(event);
   }
 
-  #reach(call?: MemoryCall): void {
-    if (this.#away || this.hangs) throw new EngineError("away", "the engine is unavailable");
+  #checkAvailable(call?: MemoryCall): void {
+    if (this.#isUnavailable || this.hangs) throw new EngineError("away", "the engine is unavailable");
     const failure = call === undefined ? undefined : this.#failures.get(call);
     if (call === undefined || failure === undefined) return;
     this.#failures.delete(call);
@@ -377,7 +377,7 @@ export class MemoryEngine implements Engine {
   }
 
   #idOf(image: string): string {
-    return this.#newer.here.get(image) ?? (image.startsWith("sha256:") ? image : `sha256:${image}`);
+    return this.#movedTags.here.get(image) ?? (image.startsWith("sha256:") ? image : `sha256:${image}`);
   }
 
   #find(idOrName: string): Held | undefined {
@@ -385,9 +385,9 @@ export class MemoryEngine implements Engine {
   }
 
   #require(idOrName: string): Held {
-    const held = this.#find(idOrName);
-    if (held === undefined) throw new EngineError("absent", `No such container: ${idOrName}`);
-    return held;
+    const fake = this.#find(idOrName);
+    if (fake === undefined) throw new EngineError("absent", `No such container: ${idOrName}`);
+    return fake;
   }
 
   #named(name: string): Held {
@@ -399,7 +399,7 @@ function volumesOf({ spec }: ContainerPlan): readonly Mount[] {
   return (spec.ContainerSpec.Mounts ?? []).filter(({ Type, Source = "" }) => Type === "volume" && Source !== "");
 }
 
-function aborted(signal?: AbortSignal): Promise<never> {
+function rejectOnAbort(signal?: AbortSignal): Promise<never> {
   return new Promise((_, reject) => {
     signal?.addEventListener("abort", () => reject(new EngineError("away", "aborted")), { once: true });
   });

@@ -1,7 +1,7 @@
 import type { Mount } from "../../model/service/spec.ts";
 
 /** Builds one entry of HostConfig.Mounts. */
-export function mountOf(mount: Mount): Readonly<Record<string, unknown>> {
+export function toMountBody(mount: Mount): Readonly<Record<string, unknown>> {
   const { BindOptions: bind, VolumeOptions: volume, TmpfsOptions: tmpfs } = mount;
   return {
     Type: mount.Type,
@@ -38,13 +38,13 @@ export function tmpfsOf(mounts: readonly Mount[]): Readonly<Record<string, strin
   if (mounts.length === 0) return undefined;
   return Object.fromEntries(
     mounts.map(({ Target, ReadOnly, TmpfsOptions: options }) => {
-      const words = [
+      const parts = [
         ...(ReadOnly ? ["ro"] : []),
         ...(options?.SizeBytes ? [`size=${options.SizeBytes}`] : []),
         ...(options?.Mode ? [`mode=${options.Mode.toString(8)}`] : []),
         ...(options?.Options ?? []).map((pair) => pair.join("=")),
       ];
-      return [Target, words.filter((word) => word !== "").join(",")];
+      return [Target, parts.filter((part) => part !== "").join(",")];
     }),
   );
 }

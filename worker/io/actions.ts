@@ -9,64 +9,64 @@ import { findIgnoredFields } from "../../model/service/unsupported-limits.ts";
 import type { Assignments, TaskItem } from "../../model/task/assignment.ts";
 import { expandTemplates } from "../../model/template/expand.ts";
 import type { ContainerStatus } from "../container.ts";
-import type { Dataplane } from "../dataplane.ts";
+import type { DataPlane } from "../dataplane.ts";
 import { withDockerSocket } from "../docker-socket.ts";
 import type { Engine, FileOwner } from "../engine/engine.ts";
 import { hostsFile, needsHostsFile } from "../engine/hosts-file.ts";
 import type { ContainerPlan } from "../engine/plan.ts";
 import { publishedWithoutNetwork } from "../late-ports.ts";
 import { containerLabels, containerName, label } from "../naming.ts";
-import { Images, type PullStatus } from "./images.ts";
+import { ImageManager, type PullStatus } from "./images.ts";
 import type { Log } from "./log.ts";
-import { Networks } from "./networks.ts";
-import { type PayloadFolders, Payloads } from "./payloads.ts";
-import { statusOf } from "./task-record.ts";
-import { Volumes } from "./volumes.ts";
+import { NetworkManager } from "./networks.ts";
+import { type TaskFileDirectories, TaskFiles } from "./payloads.ts";
+import { statusFromListing } from "./task-record.ts";
+import { VolumeManager } from "./volumes.ts";
 
-export interface ActionsOptions {
+export interface ContainerActionsOptions {
   readonly nodeId: NodeId;
   readonly engine: Engine;
   readonly clock: Pick<Clock, "now">;
-  readonly dataplane: Dataplane;
-  readonly folders: PayloadFolders;
+  readonly dataplane: DataPlane;
+  readonly directories: TaskFileDirectories;
   /** Skein's API socket on this node. */
   readonly socket: string;
   readonly log: Log;
   describe(): Promise<NodeDescription>;
   assignments(): Assignments;
   /** Resolves when the leader has no more secrets or configs to send for this task. Throws the signal's reason. */
-  awaitPayloads(task: TaskItem, signal: AbortSignal): Promise<void>;
+  awaitSecretsAndConfigs(task: TaskItem, signal: AbortSignal): Promise<void>;
 }
 
 /** Container operations. Each is idempotent: a second call finishes the work of an interrupted call. */
-export class Actions {
-  readonly images: Images;
-  readonly networks: Networks;
-  readonly payloads: Payloads;
-  readonly #volumes: Volumes;
+export class ContainerActions {
+  readonly images: ImageManager;
+  readonly networks: NetworkManager;
+  readonly taskFiles: TaskFiles;
+  readonly #volumes: VolumeManager;
   /** Tasks that are known to be on the gateway network. After a restart, the engine is queried again. */
   readonly #onMesh = new Set<TaskId>();
-  readonly #options: ActionsOptions;
+  readonly #options: ContainerActionsOptions;
 
-  constructor(options: ActionsOptions) {
+  constructor(options: ContainerActionsOptions) {
     this.#options = options;
-    this.images = new Images(options.engine, options.clock);
-    this.networks = new Networks(options.engine);
-    this.payloads = new Payloads(options.folders);
-    this.#volumes = new Volumes(options.engine, options.log);
+    this.images = new ImageManager(options.engine, options.clock);
+    this.networks = new NetworkManager(options.engine);
+    this.taskFiles = new TaskFiles(options.directories);
+    this.#volumes = new VolumeManager(options.engine, options.log);
   }
 
   /** Pulls the task's image and waits for its secrets and configs. Both can take minutes on a slow link. */
   async prepare(task: TaskItem, signal: AbortSignal, onStatus: (status: PullStatus) => void): Promise<void> {
     await this.images.ensure(task, signal, onStatus);
-    await this.#options.awaitPayloads(task, signal);
+    await this.#options.awaitSecretsAndConfigs(task, signal);
   }
 
   /**
    * Creates the task's container and connects all its networks. Throws VolumeInUseError if the previous task must first
    * release a volume.
    */
-  async create(task: TaskItem, patience: AbortSignal): Promise<ContainerStatus> {
+  async create(task: TaskItem, waitSignal: AbortSignal): Promise<ContainerStatus> {
     const { engine, log } = this.#options;
     const { remappedRoot, hasSelinux = false, unsupportedLimits = [] } = await engine.info();
     for (const field of findIgnoredFields(task.spec, unsupportedLimits))
@@ -76,20 +76,20 @@ export class Actions {
       });
     const plan = await this.#withHosts(await this.#plan(task, remappedRoot), task.id, remappedRoot);
     const { hostname } = await this.#options.describe();
-    await this.#volumes.renew({ plan, task, hostname, assignments: this.#options.assignments() });
+    await this.#volumes.reconcile({ plan, task, hostname, assignments: this.#options.assignments() });
     for (const { network } of plan.networking.attachments) await this.networks.ensure(network);
     try {
-      const container = await this.#made(plan, task, patience);
+      const container = await this.#createOrFind(plan, task, waitSignal);
       const { id } = container;
       if (plan.networking.gateway === undefined) this.#onMesh.add(task.id);
-      if (needsHostsFile(plan)) await this.payloads.writeHosts(task.id, hostsFile(plan, id));
+      if (needsHostsFile(plan)) await this.taskFiles.writeHosts(task.id, hostsFile(plan, id));
       const files = plan.files.map(({ source }) => source);
       if (hasSelinux && files.length > 0) await engine.relabel?.(id, files);
-      for (const leg of plan.networking.attachments.slice(1)) await this.#connect(id, leg);
+      for (const attachment of plan.networking.attachments.slice(1)) await this.#connect(id, attachment);
       return container;
     } catch (error) {
       // A user may have removed a network, so the next attempt checks all of them again.
-      this.networks.doubt();
+      this.networks.invalidate();
       throw error;
     }
   }
@@ -113,19 +113,19 @@ export class Actions {
       const { gateway } = dataplane.networkingOf({ ...task, ports: [] }, assignments());
       if (id === undefined || gateway === undefined) continue;
       await this.networks.ensure(gateway.network);
-      const leg = { driverOptions: { [defaultRouteOption]: "override" }, ...gateway };
-      await unlessConnected(engine.connect(id, leg));
+      const attachment = { driverOptions: { [defaultRouteOption]: "override" }, ...gateway };
+      await ignoreAlreadyConnected(engine.connect(id, attachment));
       this.#onMesh.add(task.id);
     }
   }
 
   /** Reconnects a running container to networks that the engine has disconnected it from. */
   async reconnect(containerId: string, attachments: readonly EngineAttachment[]): Promise<void> {
-    this.networks.doubt(); // An engine that leaves its built-in swarm also removes the networks.
+    this.networks.invalidate(); // An engine that leaves its built-in swarm also removes the networks.
     for (const attachment of attachments) {
       await this.networks.ensure(attachment.network);
       const driverOptions = { ...attachment.driverOptions, [reconnectedOption]: "true" };
-      await unlessConnected(this.#options.engine.connect(containerId, { ...attachment, driverOptions }));
+      await ignoreAlreadyConnected(this.#options.engine.connect(containerId, { ...attachment, driverOptions }));
     }
   }
 
@@ -134,7 +134,7 @@ export class Actions {
     const { dataplane, assignments } = this.#options;
     const { gateway } = dataplane.networkingOf({ ...task, ports: [] }, assignments());
     if (gateway === undefined || connected.includes(gateway.network.name) || !this.#onMesh.delete(task.id)) return;
-    this.networks.doubt();
+    this.networks.invalidate();
     await this.openPorts(({ id }) => (id === task.id ? containerId : undefined));
   }
 
@@ -144,7 +144,7 @@ export class Actions {
    */
   async #withHosts(plan: ContainerPlan, id: TaskId, remappedRoot: FileOwner | undefined): Promise<ContainerPlan> {
     if (!needsHostsFile(plan)) return plan;
-    const source = await this.payloads.writeHosts(id, "", remappedRoot);
+    const source = await this.taskFiles.writeHosts(id, "", remappedRoot);
     return { ...plan, files: [...plan.files, { source, target: "/etc/hosts", isWritable: true }] };
   }
 
@@ -166,15 +166,15 @@ export class Actions {
       labels: containerLabels(task, nodeId),
       spec: withDockerSocket(expandTemplates(task, node), socket),
       networking: await this.#networkingOf(task, now),
-      files: await this.payloads.write(task, node, now, remappedRoot),
+      files: await this.taskFiles.write(task, node, now, remappedRoot),
     };
   }
 
-  async #made(plan: ContainerPlan, task: TaskItem, patience: AbortSignal): Promise<ContainerStatus> {
+  async #createOrFind(plan: ContainerPlan, task: TaskItem, waitSignal: AbortSignal): Promise<ContainerStatus> {
     const { engine } = this.#options;
     try {
-      const id = await engine.create(plan, patience);
-      return statusOf({ id, labels: plan.labels, state: "created", health: "none" });
+      const id = await engine.create(plan, waitSignal);
+      return statusFromListing({ id, labels: plan.labels, state: "created", health: "none" });
     } catch (error) {
       if (!isEngineError(error, "conflict")) throw error;
       // The name contains the task ID, so an earlier call must have created the container and lost the response.
@@ -184,10 +184,10 @@ export class Actions {
     }
   }
 
-  async #connect(id: string, leg: ContainerPlan["networking"]["attachments"][number]): Promise<void> {
+  async #connect(id: string, attachment: ContainerPlan["networking"]["attachments"][number]): Promise<void> {
     const { engine } = this.#options;
     try {
-      await unlessConnected(engine.connect(id, leg));
+      await ignoreAlreadyConnected(engine.connect(id, attachment));
     } catch (error) {
       if (!isEngineError(error, "away")) await engine.remove(id); // The container is useless without this network.
       throw error;
@@ -198,11 +198,11 @@ export class Actions {
    * Returns the names of the engine networks that the assigned tasks need, or undefined while the assignments are
    * incomplete.
    */
-  wantedNetworks(assignments: Assignments): ReadonlySet<string> | undefined {
+  neededNetworks(assignments: Assignments): ReadonlySet<string> | undefined {
     const tasks = [...assignments.values()].filter((item) => item.kind === "task");
-    const legs = (task: TaskItem) => this.#options.dataplane.networkingOf(task, assignments).attachments;
+    const attachmentsOf = (task: TaskItem) => this.#options.dataplane.networkingOf(task, assignments).attachments;
     try {
-      return new Set(tasks.flatMap(legs).map(({ network }) => network.name));
+      return new Set(tasks.flatMap(attachmentsOf).map(({ network }) => network.name));
     } catch (error) {
       if (error instanceof SkeinError) return undefined; // The assignments are still incomplete.
       throw error;
@@ -211,7 +211,7 @@ export class Actions {
 }
 
 /** Ignores the engine's error for a container that is already connected to the network. */
-async function unlessConnected(connection: Promise<void>): Promise<void> {
+async function ignoreAlreadyConnected(connection: Promise<void>): Promise<void> {
   try {
     await connection;
   } catch (error) {

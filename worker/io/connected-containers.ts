@@ -11,15 +11,15 @@ const reconnectMs = 2_000;
  * Watches containers that were attached to swarm networks with `docker network connect`. They have no Skein label, so
  * the main watcher does not receive their events.
  */
-export class ConnectedContainers {
+export class ConnectedContainerWatcher {
   readonly #engine: Engine;
-  readonly #look: (record: TaskRecord) => Promise<void>;
+  readonly #inspect: (record: TaskRecord) => Promise<void>;
   readonly #signal: AbortSignal;
   readonly #watches = new Map<TaskRecord, AbortController>();
 
-  constructor(engine: Engine, look: (record: TaskRecord) => Promise<void>, signal: AbortSignal) {
+  constructor(engine: Engine, inspect: (record: TaskRecord) => Promise<void>, signal: AbortSignal) {
     this.#engine = engine;
-    this.#look = look;
+    this.#inspect = inspect;
     this.#signal = signal;
   }
 
@@ -36,23 +36,23 @@ export class ConnectedContainers {
 
   async #follow(record: TaskRecord, id: string, signal: AbortSignal): Promise<void> {
     for (;;) {
-      const episode = new AbortController();
+      const attempt = new AbortController();
       try {
         // The stream is opened before the inspection, so that no change is missed.
-        const events = await this.#engine.containerEvents?.(id, AbortSignal.any([signal, episode.signal]));
-        await this.#look(record);
+        const events = await this.#engine.containerEvents?.(id, AbortSignal.any([signal, attempt.signal]));
+        await this.#inspect(record);
         if (events === undefined) return;
-        for await (const _ of events) await this.#look(record);
+        for await (const _ of events) await this.#inspect(record);
       } catch {
         // The engine is restarting. The watcher logs that.
       } finally {
-        episode.abort();
+        attempt.abort();
       }
       await wait(reconnectMs, signal);
     }
   }
 
-  forget(record: TaskRecord): void {
+  unwatch(record: TaskRecord): void {
     this.#watches.get(record)?.abort();
     this.#watches.delete(record);
   }

@@ -6,13 +6,13 @@ import { wait } from "../../base/io/wait.ts";
 import { withTimeout } from "../../base/io/with-timeout.ts";
 import type { Assignments } from "../../model/task/assignment.ts";
 import { type DrainRequest, drainTimeoutMs, drainTopic } from "../../model/task/drain.ts";
-import type { Dataplane } from "../dataplane.ts";
-import type { PathFacts } from "../step.ts";
+import type { DataPlane } from "../dataplane.ts";
+import type { DataPlaneStatus } from "../step.ts";
 import type { Log } from "./log.ts";
 import type { Topics } from "./reply.ts";
 
 export interface DataPathOptions {
-  readonly dataplane: Dataplane;
+  readonly dataplane: DataPlane;
   readonly clock: Pick<Clock, "monotonic">;
   readonly log: Log;
   readonly signal: AbortSignal;
@@ -56,7 +56,7 @@ export class DataPath {
   }
 
   /** Whether the data path has applied the assignments of that version or newer ones. */
-  facts(version: number): PathFacts {
+  context(version: number): DataPlaneStatus {
     const ready = this.#applied >= version;
     return { ready, since: this.#since, ...(!ready && this.#error !== undefined && { error: this.#error }) };
   }

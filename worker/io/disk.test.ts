@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import { type AssignmentItem, getItemKey, type TaskReport } from "../../model/task/assignment.ts";
-import { aTask } from "../sample.ts";
-import { Disk, type Remembered } from "./disk.ts";
+import { sampleTask } from "../sample.ts";
+import { type SavedState, StateStore } from "./disk.ts";
 
 let directory: string;
 let file: string;
@@ -25,26 +25,26 @@ const config = (id: string, bytes: number): AssignmentItem => ({
   data: "A".repeat(bytes),
 });
 
-function stateOf(items: readonly AssignmentItem[], message = "started"): Remembered {
+function stateOf(items: readonly AssignmentItem[], message = "started"): SavedState {
   const report: TaskReport = { taskId: asId("t1"), state: "running", timestamp: 1, message };
   const assignments = new Map(items.map((item) => [getItemKey(item), item]));
   return { assignments, reports: [report], managers, images: [["sha256:a", 1]] };
 }
 
-const load = (): Promise<Remembered> => new Disk(directory, nodeId).load();
+const load = (): Promise<SavedState> => new StateStore(directory, nodeId).load();
 
-async function openDisk(): Promise<{ readonly disk: Disk; save(state: Remembered): Promise<void> }> {
-  const disk = new Disk(directory, nodeId);
+async function openDisk(): Promise<{ readonly disk: StateStore; save(state: SavedState): Promise<void> }> {
+  const disk = new StateStore(directory, nodeId);
   await disk.load();
-  const save = (state: Remembered): Promise<void> => {
-    disk.source(() => state);
+  const save = (state: SavedState): Promise<void> => {
+    disk.setSource(() => state);
     return disk.save();
   };
   return { disk, save };
 }
 
 test("writes only the changes on each save, even after a crash", async () => {
-  const items = [config("c1", 2_000_000), aTask("t1")];
+  const items = [config("c1", 2_000_000), sampleTask("t1")];
   await (await openDisk()).save(stateOf(items));
   const before = statSync(journal);
   const { save } = await openDisk();
@@ -57,10 +57,10 @@ test("writes only the changes on each save, even after a crash", async () => {
 
 test("recovers the previous save when the last save is truncated at any byte", async () => {
   const { save } = await openDisk();
-  const [first, third] = [stateOf([aTask("t1"), config("c1", 5)]), stateOf([aTask("t3")])];
+  const [first, third] = [stateOf([sampleTask("t1"), config("c1", 5)]), stateOf([sampleTask("t3")])];
   await save(first);
   const { size } = statSync(journal);
-  await save(stateOf([aTask("t1"), config("c2", 5)], "größer"));
+  await save(stateOf([sampleTask("t1"), config("c2", 5)], "größer"));
   const whole = readFileSync(journal);
   for (let length = size; length < whole.length; length += 1) {
     writeFileSync(journal, whole.subarray(0, length));
@@ -74,9 +74,9 @@ test("recovers the previous save when the last save is truncated at any byte", a
 
 test("loads no assignments when an earlier save is corrupt", async () => {
   const { save } = await openDisk();
-  await save(stateOf([aTask("t1")]));
+  await save(stateOf([sampleTask("t1")]));
   const { size } = statSync(journal);
-  for (const id of ["t2", "t3"]) await save(stateOf([aTask(id)]));
+  for (const id of ["t2", "t3"]) await save(stateOf([sampleTask(id)]));
   writeFileSync(journal, readFileSync(journal).fill(0, size, size + 10));
   expect(await load()).toEqual({ assignments: new Map(), reports: [], images: [], managers });
 });
@@ -90,15 +90,15 @@ test("keeps the journal size proportional to the state when configs are added an
 
 test("recreates a deleted journal on the next save", async () => {
   const { save } = await openDisk();
-  await save(stateOf([aTask("t1")]));
+  await save(stateOf([sampleTask("t1")]));
   rmSync(journal);
-  await save(stateOf([aTask("t1"), aTask("t2")]));
-  expect(await load()).toEqual(stateOf([aTask("t1"), aTask("t2")]));
+  await save(stateOf([sampleTask("t1"), sampleTask("t2")]));
+  expect(await load()).toEqual(stateOf([sampleTask("t1"), sampleTask("t2")]));
 });
 
 test("never writes a secret", async () => {
   const { disk, save } = await openDisk();
-  await save(stateOf([aTask("t1"), { kind: "secret", id: "s1", name: "key", data: "opensesame" }]));
+  await save(stateOf([sampleTask("t1"), { kind: "secret", id: "s1", name: "key", data: "opensesame" }]));
   expect(readFileSync(journal, "utf8")).not.toContain("opensesame");
   await disk.close();
   expect(readFileSync(file, "utf8")).not.toContain("opensesame");
@@ -106,7 +106,7 @@ test("never writes a secret", async () => {
 
 test("leaves the full state for an older version after a stop, and only the managers after a crash", async () => {
   const { disk, save } = await openDisk();
-  const items = [aTask("t1"), config("c1", 5)];
+  const items = [sampleTask("t1"), config("c1", 5)];
   await save(stateOf(items));
   const read = (): unknown => JSON.parse(readFileSync(file, "utf8"));
   expect(read()).toMatchObject({ version: 1, nodeId, assignments: [], reports: [], managers });
@@ -116,9 +116,9 @@ test("leaves the full state for an older version after a stop, and only the mana
 });
 
 test("ignores the journal when an older version has written worker.json since", async () => {
-  await (await openDisk()).save(stateOf([aTask("t1")]));
-  writeFileSync(file, JSON.stringify({ version: 1, nodeId, assignments: [aTask("t2")], reports: [], managers }));
-  expect(await load()).toEqual({ ...stateOf([aTask("t2")]), reports: [], images: [] });
-  await (await openDisk()).save(stateOf([aTask("t3")]));
-  expect(await load()).toEqual(stateOf([aTask("t3")]));
+  await (await openDisk()).save(stateOf([sampleTask("t1")]));
+  writeFileSync(file, JSON.stringify({ version: 1, nodeId, assignments: [sampleTask("t2")], reports: [], managers }));
+  expect(await load()).toEqual({ ...stateOf([sampleTask("t2")]), reports: [], images: [] });
+  await (await openDisk()).save(stateOf([sampleTask("t3")]));
+  expect(await load()).toEqual(stateOf([sampleTask("t3")]));
 });

@@ -9,7 +9,7 @@ import { type AssignmentItem, type Assignments, getItemKey, type TaskReport } fr
 import { Journal, unlessMissing } from "./journal.ts";
 
 /** The state that a worker needs after a restart and cannot get from its engine. */
-export interface Remembered {
+export interface SavedState {
   readonly assignments: Assignments;
   readonly reports: readonly TaskReport[];
   readonly managers: readonly string[];
@@ -17,14 +17,14 @@ export interface Remembered {
   readonly images: readonly (readonly [string, Instant])[];
 }
 
-interface FileShape {
+interface StateFile {
   readonly version: 1;
   /** The node that wrote the file. After leaving and rejoining, the node has a new ID and ignores the file. */
   readonly nodeId: NodeId;
   readonly assignments: readonly AssignmentItem[];
   readonly reports: readonly TaskReport[];
   readonly managers: readonly string[];
-  readonly images?: Remembered["images"];
+  readonly images?: SavedState["images"];
   /** The state is in the journal. Older versions ignore this field, and omit it when they write the file. */
   readonly hasJournal?: true;
 }
@@ -41,13 +41,13 @@ const fileBytesMax = 256 * 1024 * 1024;
  * waits for the leader instead of acting on stale assignments. A stop moves the state back into worker.json, which
  * every version reads. Secrets are never written to disk.
  */
-export class Disk {
+export class StateStore {
   readonly #path: string;
   readonly #directory: string;
   readonly #nodeId: NodeId;
   readonly #journal: Journal;
   readonly #writer = new CoalescedJob(() => this.#write());
-  #collect: () => Remembered = () => nothing;
+  #collect: () => SavedState = () => emptyState;
   /** The content of worker.json, once this process has pointed that file at the journal. */
   #reference: string | undefined;
   #isClosing = false;
@@ -60,19 +60,19 @@ export class Disk {
   }
 
   /** Loads the saved state, which is empty on a new node. */
-  async load(): Promise<Remembered> {
+  async load(): Promise<SavedState> {
     await mkdir(this.#directory, { recursive: true, mode: 0o700 });
     const text = await unlessMissing(readFile(this.#path, "utf8"));
-    if (text === undefined) return nothing;
-    const file = parsed(text);
-    if (file?.version !== 1 || file.nodeId !== this.#nodeId) return nothing;
+    if (text === undefined) return emptyState;
+    const file = parseStateFile(text);
+    if (file?.version !== 1 || file.nodeId !== this.#nodeId) return emptyState;
     const { assignments, reports, images = [] } = file.hasJournal ? stateOf(await this.#journal.load()) : file;
     const byKey = new Map(assignments.map((item) => [getItemKey(item), item]));
     return { assignments: byKey, reports, images, managers: file.managers };
   }
 
   /** Sets the function that returns the state to save. It is called at the time of each write. */
-  source(collect: () => Remembered): void {
+  setSource(collect: () => SavedState): void {
     this.#collect = collect;
   }
 
@@ -99,21 +99,21 @@ export class Disk {
     const state = { assignments: [...assignments.values()].flatMap(storedItem), reports, images };
     const header = { version: 1, nodeId: this.#nodeId, managers } as const;
     if (this.#isClosing && configBytes(state.assignments) <= fileBytesMax) {
-      await replaceFile(this.#path, JSON.stringify({ ...header, ...state } satisfies FileShape));
+      await replaceFile(this.#path, JSON.stringify({ ...header, ...state } satisfies StateFile));
       await this.#journal.remove();
       return;
     }
     // The journal is written first, because the state in worker.json is valid until that file points at the journal.
     await this.#journal.save(entriesOf(state));
-    const reference = JSON.stringify({ ...header, assignments: [], reports: [], hasJournal: true } satisfies FileShape);
+    const reference = JSON.stringify({ ...header, assignments: [], reports: [], hasJournal: true } satisfies StateFile);
     if (reference !== this.#reference) await replaceFile(this.#path, reference);
     this.#reference = reference;
   }
 }
 
-const nothing: Remembered = { assignments: new Map(), reports: [], managers: [], images: [] };
+const emptyState: SavedState = { assignments: new Map(), reports: [], managers: [], images: [] };
 
-type JournalState = Required<Pick<FileShape, "assignments" | "reports" | "images">>;
+type JournalState = Required<Pick<StateFile, "assignments" | "reports" | "images">>;
 
 function storedItem(item: AssignmentItem): readonly AssignmentItem[] {
   if (item.kind === "secret") return [];
@@ -143,9 +143,9 @@ function stateOf(entries: ReadonlyMap<string, unknown>): JournalState {
  * Returns undefined for a corrupt file, which is treated as missing. The state is then recovered from the engine and
  * the leader.
  */
-function parsed(text: string): FileShape | undefined {
+function parseStateFile(text: string): StateFile | undefined {
   try {
-    return JSON.parse(text) as FileShape; // The cast is safe because this class writes the file atomically.
+    return JSON.parse(text) as StateFile; // The cast is safe because this class writes the file atomically.
   } catch {
     return undefined;
   }

@@ -7,9 +7,9 @@ import type { ContainerNetworking, EngineAttachment, SandboxState } from "../../
 import type { TaskItem } from "../../model/task/assignment.ts";
 import type { ContainerNetwork } from "../container.ts";
 import { MemoryEngine } from "../engine/memory.ts";
-import { aContainer, aTask, taskWith } from "../sample.ts";
-import { step } from "../step.ts";
-import { Actions } from "./actions.ts";
+import { sampleContainer, sampleTask, taskWith } from "../sample.ts";
+import { nextStep } from "../step.ts";
+import { ContainerActions } from "./actions.ts";
 import { EndpointMonitor } from "./endpoint-monitor.ts";
 import { sampleNetwork } from "./recording-path.ts";
 import { TaskRecord } from "./task-record.ts";
@@ -33,7 +33,7 @@ class ScriptedEngine extends MemoryEngine {
 
   override async inspect() {
     this.inspections += 1;
-    return aContainer({ network: this.network });
+    return sampleContainer({ network: this.network });
   }
 
   override async connect(_: string, attachment: EngineAttachment): Promise<void> {
@@ -52,26 +52,29 @@ beforeEach(() => {
 afterEach(() => rmSync(processes, { recursive: true }));
 
 /** Sets up a running task whose container is on its first network and has passed one check. */
-async function monitored(networking: Omit<ContainerNetworking, "dns">, task: TaskItem = aTask("t1", onOneNetwork)) {
+async function startMonitor(
+  networking: Omit<ContainerNetworking, "dns">,
+  task: TaskItem = sampleTask("t1", onOneNetwork),
+) {
   const engine = new ScriptedEngine();
   const { network: { name } = sampleNetwork, address = "" } = networking.attachments[0] ?? {};
   engine.network = { ...engine.network, mode: name, endpoints: [{ network: name, address }] };
   const kernel: { state: SandboxState; now: number } = { state: { interfaces: [eth0], hasDefaultRoute: true }, now: 0 };
   const log = (): void => undefined;
   const record = new TaskRecord(task.id, engine, log);
-  record.made(await engine.inspect());
-  record.learn({ item: task, report: { taskId: task.id, state: "running", message: "started", timestamp: 0 } });
+  record.markCreated(await engine.inspect());
+  record.update({ item: task, report: { taskId: task.id, state: "running", message: "started", timestamp: 0 } });
   const dataplane = { apply: async () => undefined, networkingOf: () => ({ ...networking, dns: [] }) };
   const common = { dataplane, log, assignments: () => new Map() };
-  const actions = new Actions({
+  const actions = new ContainerActions({
     ...common,
     engine,
     nodeId: asId("node1"),
     clock: { now: () => 0 },
-    folders: { secrets: processes, configs: processes },
+    directories: { secrets: processes, configs: processes },
     socket: "/skein.sock",
     describe: () => Promise.reject(new Error("unused")),
-    awaitPayloads: async () => undefined,
+    awaitSecretsAndConfigs: async () => undefined,
   });
   const monitor = new EndpointMonitor({
     ...common,
@@ -85,7 +88,7 @@ async function monitored(networking: Omit<ContainerNetworking, "dns">, task: Tas
   /** Runs `count` checks, and returns the error that the task is being stopped with. */
   const check = async (count: number): Promise<string | undefined> => {
     for (let done = 0; done < count; done += 1) await monitor.check();
-    return record.facts.stop?.cause;
+    return record.context.stop?.cause;
   };
   const change = (state: Partial<SandboxState>): void => {
     kernel.state = { ...kernel.state, ...state };
@@ -99,7 +102,7 @@ async function monitored(networking: Omit<ContainerNetworking, "dns">, task: Tas
 }
 
 test("sends no request to the engine while a container's routes are unchanged", async () => {
-  const { engine, kernel, check } = await monitored({ attachments: [blue] });
+  const { engine, kernel, check } = await startMonitor({ attachments: [blue] });
   engine.inspections = 0;
   kernel.now += 60_000;
   expect(await check(5)).toBeUndefined();
@@ -107,7 +110,7 @@ test("sends no request to the engine while a container's routes are unchanged", 
 });
 
 test("reconnects a disconnected container with its address, and recreates the removed network", async () => {
-  const { engine, check, disconnect } = await monitored({ attachments: [blue] });
+  const { engine, check, disconnect } = await startMonitor({ attachments: [blue] });
   disconnect();
   expect(await check(5)).toBeUndefined();
   expect(engine.calls).toEqual(["network blue"]);
@@ -115,15 +118,15 @@ test("reconnects a disconnected container with its address, and recreates the re
 });
 
 test("reconnects the container of a job", async () => {
-  const job = aTask("t1", { ...onOneNetwork, desiredState: "complete" });
-  const { engine, check, disconnect } = await monitored({ attachments: [blue] }, job);
+  const job = sampleTask("t1", { ...onOneNetwork, desiredState: "complete" });
+  const { engine, check, disconnect } = await startMonitor({ attachments: [blue] }, job);
   disconnect();
   expect(await check(5)).toBeUndefined();
   expect(engine.connections).toHaveLength(1);
 });
 
 test("fails the task when reconnecting keeps failing, but not while the engine is unavailable", async () => {
-  const { engine, check, disconnect } = await monitored({ attachments: [blue] });
+  const { engine, check, disconnect } = await startMonitor({ attachments: [blue] });
   disconnect();
   engine.connectError = new EngineError("away", "timeout");
   expect(await check(5)).toBeUndefined();
@@ -132,29 +135,29 @@ test("fails the task when reconnecting keeps failing, but not while the engine i
 });
 
 test("fails the task when the engine reports a disconnected container as connected", async () => {
-  const { engine, check, disconnect } = await monitored({ attachments: [blue] });
+  const { engine, check, disconnect } = await startMonitor({ attachments: [blue] });
   disconnect();
   engine.connectError = new EngineError("refused", "endpoint with name web.1.t1 already exists in network blue");
   expect(await check(4)).toMatch(/disconnected from network blue$/);
 });
 
 test.each([
-  ["a macvlan network", [lan], aTask("t1", onOneNetwork)],
-  ["the default bridge", [bridge], aTask("t1")],
+  ["a macvlan network", [lan], sampleTask("t1", onOneNetwork)],
+  ["the default bridge", [bridge], sampleTask("t1")],
   [
     "an overlay, with sysctls for eth0",
     [blue],
     { ...taskWith("t1", { Sysctls: { "net.ipv4.conf.eth0.arp_ignore": "1" } }), ...onOneNetwork },
   ],
 ])("fails a task that was disconnected from %s", async (_, attachments, task) => {
-  const { check, disconnect } = await monitored({ attachments }, task);
+  const { check, disconnect } = await startMonitor({ attachments }, task);
   disconnect();
   expect(await check(1)).toMatch(/^network endpoint lost: the container was disconnected from network/);
 });
 
 test("ignores a task on the default bridge after its service has published a port", async () => {
   const networking = { attachments: [bridge] };
-  const { engine, check, change } = await monitored(networking, aTask("t1"));
+  const { engine, check, change } = await startMonitor(networking, sampleTask("t1"));
   networking.attachments = [gateway];
   change({});
   expect(await check(5)).toBeUndefined();
@@ -167,12 +170,16 @@ test.each<[Partial<SandboxState>, string]>([
   [{ interfaces: [{ ...eth0, isUp: false }] }, "interface eth0 of network blue is down"],
   [{ hasDefaultRoute: false }, "the default route was deleted"],
 ])("fails the task when two consecutive checks find %j", async (state, reason) => {
-  const { record, check, change } = await monitored({ attachments: [blue] });
+  const { record, check, change } = await startMonitor({ attachments: [blue] });
   change(state);
   expect(await check(1)).toBeUndefined();
   await check(1);
-  const exited = { ...record.facts, container: aContainer({ state: "exited" }), path: { ready: true, since: 0 } };
-  expect(step(exited, 0)).toMatchObject({ report: { state: "failed", error: `network endpoint lost: ${reason}` } });
+  const exited = {
+    ...record.context,
+    container: sampleContainer({ state: "exited" }),
+    path: { ready: true, since: 0 },
+  };
+  expect(nextStep(exited, 0)).toMatchObject({ report: { state: "failed", error: `network endpoint lost: ${reason}` } });
 });
 
 test.each([
@@ -181,7 +188,7 @@ test.each([
 ])(
   "detects a lost carrier at the next full check, and treats it as a fault only for a veth: %s",
   async (kind, error) => {
-    const { kernel, check } = await monitored({ attachments: [blue] });
+    const { kernel, check } = await startMonitor({ attachments: [blue] });
     kernel.state = { ...kernel.state, interfaces: [{ ...eth0, kind, hasCarrier: false }] };
     kernel.now += 30_000;
     expect(await check(4)).toBe(error);
@@ -189,7 +196,7 @@ test.each([
 );
 
 test("lets a container with NET_ADMIN change its address and routes, but not remove its interface", async () => {
-  const { engine, check, change } = await monitored({ attachments: [blue] });
+  const { engine, check, change } = await startMonitor({ attachments: [blue] });
   engine.network = { ...engine.network, isSelfManaged: true };
   const tunnel = { ...eth0, name: "wg0", kind: "wireguard", addresses: ["192.0.2.1"] };
   change({ interfaces: [{ ...eth0, addresses: [] }, tunnel], hasDefaultRoute: false });

@@ -5,21 +5,21 @@ import { waitCoalesced } from "../../base/io/coalesced-wait.ts";
 import type { ContainerNetworking, SandboxState } from "../../model/network/container-networking.ts";
 import type { Assignments, TaskItem } from "../../model/task/assignment.ts";
 import type { ContainerNetwork } from "../container.ts";
-import type { Dataplane } from "../dataplane.ts";
+import type { DataPlane } from "../dataplane.ts";
 import { findInterfaceFault, reconnectionsOf, requiredNetworks } from "../task-endpoints.ts";
-import type { Actions } from "./actions.ts";
+import type { ContainerActions } from "./actions.ts";
 import type { Executor } from "./executor.ts";
 import type { Log } from "./log.ts";
 import type { TaskRecord } from "./task-record.ts";
-import { kernelText } from "./usage/kernel-files.ts";
+import { readKernelFile } from "./usage/kernel-files.ts";
 
 /** Reads the network namespace at a path. Returns undefined if the namespace no longer exists. */
 export type ReadSandbox = (namespace: string) => Promise<SandboxState | undefined>;
 
 export interface EndpointMonitorOptions {
   readonly executor: Pick<Executor, "records" | "advance">;
-  readonly actions: Pick<Actions, "reconnect" | "restoreLatePorts" | "networks">;
-  readonly dataplane: Pick<Dataplane, "networkingOf">;
+  readonly actions: Pick<ContainerActions, "reconnect" | "restoreLatePorts" | "networks">;
+  readonly dataplane: Pick<DataPlane, "networkingOf">;
   readonly readSandbox: ReadSandbox | undefined;
   /** The procfs mount point, normally "/proc". */
   readonly processes: string;
@@ -38,7 +38,7 @@ const fullCheckMs = 30_000;
 const failuresMax = { inside: 2, outside: 4, reconnect: 3 } as const;
 
 /** A container's state at the last check in which all its endpoints worked. */
-interface Verified {
+interface HealthyState {
   readonly routes: string;
   readonly at: MonotonicTime;
   readonly hasDefaultRoute: boolean;
@@ -58,7 +58,7 @@ interface RunningTask {
  */
 export class EndpointMonitor {
   readonly #options: EndpointMonitorOptions;
-  readonly #verified = new WeakMap<TaskRecord, Verified>();
+  readonly #verified = new WeakMap<TaskRecord, HealthyState>();
   readonly #failures = new WeakMap<TaskRecord, number>();
 
   constructor(options: EndpointMonitorOptions) {
@@ -93,7 +93,7 @@ export class EndpointMonitor {
     const { executor, actions, dataplane, assignments, processes, clock } = this.#options;
     const before = runningTaskOf(record);
     if (before === undefined) return;
-    const routes = kernelText(`${processes}/${before.pid}/net/route`);
+    const routes = readKernelFile(`${processes}/${before.pid}/net/route`);
     const verified = this.#verified.get(record);
     const hasChanged = verified?.routes !== routes || this.#failures.has(record);
     if (!hasChanged && clock.monotonic() - verified.at < fullCheckMs) return;
@@ -113,16 +113,16 @@ export class EndpointMonitor {
 
     const own = [
       ...required,
-      ...networking.attachments.map((one) => one.network.name),
+      ...networking.attachments.map((entry) => entry.network.name),
       networking.gateway?.network.name,
     ];
-    const endpoints = required.length === 0 ? [] : network.endpoints.filter((one) => own.includes(one.network));
+    const endpoints = required.length === 0 ? [] : network.endpoints.filter((entry) => own.includes(entry.network));
     const sandbox = endpoints.length === 0 ? undefined : await this.#options.readSandbox?.(network.namespace);
     const fault = sandbox && findInterfaceFault(endpoints, sandbox, network.isSelfManaged);
-    if (fault !== undefined) return this.#failed(record, fault.reason, fault.isOutside ? "outside" : "inside");
+    if (fault !== undefined) return this.#recordFailure(record, fault.reason, fault.isOutside ? "outside" : "inside");
     // Linux deletes the routes of an interface that goes down, and does not restore them when it comes up.
     if (sandbox?.hasDefaultRoute === false && verified?.hasDefaultRoute === true && !network.isSelfManaged)
-      return this.#failed(record, "the default route was deleted", "inside");
+      return this.#recordFailure(record, "the default route was deleted", "inside");
     this.#failures.delete(record);
     this.#verified.set(record, { routes, at: clock.monotonic(), hasDefaultRoute: sandbox?.hasDefaultRoute ?? false });
   }
@@ -145,7 +145,7 @@ export class EndpointMonitor {
       log("warn", "reconnected a task to its networks", { task: task.id, reason });
     } catch (error) {
       if (isEngineError(error, "away")) throw error;
-      this.#failed(record, `${reason}, and reconnecting it failed: ${getErrorMessage(error)}`, "reconnect");
+      this.#recordFailure(record, `${reason}, and reconnecting it failed: ${getErrorMessage(error)}`, "reconnect");
       return;
     }
     // The attempt is treated as failed until the next check finds the endpoints, because the engine may have kept a
@@ -153,7 +153,7 @@ export class EndpointMonitor {
     this.#failures.set(record, (this.#failures.get(record) ?? 0) + 1);
   }
 
-  #failed(record: TaskRecord, reason: string, kind: keyof typeof failuresMax): void {
+  #recordFailure(record: TaskRecord, reason: string, kind: keyof typeof failuresMax): void {
     const failures = (this.#failures.get(record) ?? 0) + 1;
     this.#failures.set(record, failures);
     if (failures >= failuresMax[kind]) this.#replace(record, reason);
@@ -166,8 +166,8 @@ export class EndpointMonitor {
     const { executor, actions, clock, log } = this.#options;
     if (runningTaskOf(record) === undefined) return;
     log("warn", "stopping a task that has lost a network endpoint", { task: record.id, reason });
-    actions.networks.doubt(); // The network itself may have been removed.
-    record.learn({
+    actions.networks.invalidate(); // The network itself may have been removed.
+    record.update({
       stop: { because: "unhealthy", since: clock.monotonic(), cause: `network endpoint lost: ${reason}` },
     });
     executor.advance(record);
@@ -178,7 +178,7 @@ export class EndpointMonitor {
  * Returns undefined unless the task's container is running and should keep running. Users manage the networks of
  * standalone containers themselves.
  */
-function runningTaskOf({ facts: { item, container, report, gone, stop } }: TaskRecord): RunningTask | undefined {
+function runningTaskOf({ context: { item, container, report, gone, stop } }: TaskRecord): RunningTask | undefined {
   // The tasks of jobs have the desired state "complete".
   if (item?.desiredState !== "running" && item?.desiredState !== "complete") return undefined;
   if (item.spec.Runtime === "attachment" || gone || stop !== undefined) return undefined;

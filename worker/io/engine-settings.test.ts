@@ -5,11 +5,11 @@ import { json } from "node:stream/consumers";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { asId } from "../../base/id.ts";
 import type { AssignmentItem } from "../../model/task/assignment.ts";
-import { noDataplane } from "../dataplane.ts";
-import { descriptionOf } from "../engine/description.ts";
+import { noopDataPlane } from "../dataplane.ts";
+import { toNodeDescription } from "../engine/description.ts";
 import { DockerEngine } from "../engine/docker.ts";
 import { taskWith } from "../sample.ts";
-import { Actions } from "./actions.ts";
+import { ContainerActions } from "./actions.ts";
 
 /*
  * Runs the worker's client against a stub Engine API, for engine settings that a test cannot enable in the host's
@@ -72,17 +72,17 @@ async function create(Resources = {}): Promise<void> {
     ["secret/s1", { kind: "secret", id: asId("s1"), name: "key", data: "eA==" }],
     ["config/c1", { kind: "config", id: asId("c1"), name: "app", data: "eA==" }],
   ]);
-  const actions = new Actions({
+  const actions = new ContainerActions({
     nodeId: asId("node1"),
     engine,
     clock: { now: () => 0 },
-    dataplane: noDataplane,
-    folders: { secrets: `${directory}/secrets`, configs: `${directory}/configs` },
+    dataplane: noopDataPlane,
+    directories: { secrets: `${directory}/secrets`, configs: `${directory}/configs` },
     socket: "/skein.sock",
     log: (_level, _text, details) => warnings.push(details?.["reason"]),
-    describe: async () => descriptionOf(await engine.info(), "alpha"),
+    describe: async () => toNodeDescription(await engine.info(), "alpha"),
     assignments: () => assignments,
-    awaitPayloads: async () => undefined,
+    awaitSecretsAndConfigs: async () => undefined,
   });
   await actions.create({ ...task, spec: { ...task.spec, Resources } }, new AbortController().signal);
 }
@@ -117,7 +117,7 @@ test.each([
   [{ PidsLimit: false }, ["pids"]],
 ])("reports that an engine with %j does not support the limits %j", async (fields, limits) => {
   setInfo(fields);
-  expect(descriptionOf(await engine.info(), "alpha").unsupportedLimits).toEqual(limits);
+  expect(toNodeDescription(await engine.info(), "alpha").unsupportedLimits).toEqual(limits);
 });
 
 test.runIf(isRoot)("creates the container and logs a warning when cgroup v2 discards its swappiness", async () => {

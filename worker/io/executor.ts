@@ -7,20 +7,28 @@ import { limits } from "../../base/limit.ts";
 import type { TaskItem, TaskReport } from "../../model/task/assignment.ts";
 import type { AwaitedPorts } from "../awaited-ports.ts";
 import type { Engine } from "../engine/engine.ts";
-import { failure, type NewReport, pathPatienceMs, resisted, type Step, step, type TaskFacts } from "../step.ts";
-import type { Actions } from "./actions.ts";
-import { answers } from "./answers.ts";
+import {
+  afterFailedSignal,
+  dataPlaneTimeoutMs,
+  failureReport,
+  type NewReport,
+  nextStep,
+  type Step,
+  type TaskFacts,
+} from "../step.ts";
+import type { ContainerActions } from "./actions.ts";
+import { respondsToPing } from "./answers.ts";
 import type { DataPath } from "./data-path.ts";
 import { type OpenPorts, untilListening } from "./listening.ts";
 import type { Log } from "./log.ts";
 import { pullReport } from "./pull/report.ts";
-import { Slots } from "./slots.ts";
+import { Semaphore } from "./slots.ts";
 import { TaskRecord } from "./task-record.ts";
-import { VolumeAwaited } from "./volumes.ts";
+import { VolumeInUseError } from "./volumes.ts";
 
 export interface ExecutorOptions {
   readonly engine: Engine;
-  readonly actions: Actions;
+  readonly actions: ContainerActions;
   readonly dataPath: DataPath;
   readonly clock: Clock;
   readonly random: Random;
@@ -34,10 +42,10 @@ export interface ExecutorOptions {
   onForget(id: TaskId): void;
 }
 
-type Deed = Exclude<Step, { readonly do: "report" | "note" | "wait" | "forget" }>;
+type EngineAction = Exclude<Step, { readonly do: "report" | "note" | "wait" | "forget" }>;
 
 const retryMs = { first: 100, max: 5_000 } as const;
-const failuresToSay = 5;
+const failuresBeforeWarning = 5;
 
 /**
  * Drives every task with nextStep(). Each task runs one action at a time, with at most workerParallelMax concurrent
@@ -47,8 +55,11 @@ export class Executor {
   readonly #options: ExecutorOptions;
   readonly #records = new Map<TaskId, TaskRecord>();
   /** Separate semaphores, so that stops never queue behind starts. */
-  readonly #slots = { starting: new Slots(limits.workerParallelMax), stopping: new Slots(limits.workerParallelMax) };
-  readonly #working = new Set<Promise<void>>();
+  readonly #semaphores = {
+    starting: new Semaphore(limits.workerParallelMax),
+    stopping: new Semaphore(limits.workerParallelMax),
+  };
+  readonly #pendingActions = new Set<Promise<void>>();
   /**
    * False until the engine's containers have been listed once. No task is driven before that, because an undiscovered
    * container would be created again.
@@ -77,7 +88,7 @@ export class Executor {
 
   /** The number of containers that are being created or started. */
   get starting(): number {
-    return this.#slots.starting.taken;
+    return this.#semaphores.starting.inUse;
   }
 
   /** Starts driving tasks, once the engine's containers have been listed. */
@@ -95,18 +106,18 @@ export class Executor {
   advance(record: TaskRecord): void {
     const { clock, signal } = this.#options;
     if (!this.#open || signal.aborted) return;
-    if (record.effort !== undefined) {
+    if (record.abortController !== undefined) {
       // Cancels a pull immediately, and a start that has been pending for a long time. The engine may still complete
       // that start.
-      if (record.facts.gone || isUnwanted(record.facts.item))
-        record.effort.abort(new Error("the task is no longer desired"));
+      if (record.context.gone || isShuttingDown(record.context.item))
+        record.abortController.abort(new Error("the task is no longer desired"));
       return;
     }
     record.cancelTimer();
     let next = this.#next(record);
     while (next.do === "report" || next.do === "note") {
       if (next.do === "report") this.report(next.report);
-      else record.learn({ stop: next.stop });
+      else record.update({ stop: next.stop });
       next = this.#next(record);
     }
     if (next.do === "forget") this.#forget(record);
@@ -115,15 +126,15 @@ export class Executor {
     else this.#begin(record, next);
   }
 
-  report(said: NewReport): void {
-    const report = { ...said, timestamp: this.#options.clock.now() };
-    this.remember(report);
+  report(newReport: NewReport): void {
+    const report = { ...newReport, timestamp: this.#options.clock.now() };
+    this.recordReport(report);
     this.#options.onReport(report);
   }
 
   /** Records the task's last report, whether it was just made or loaded after a restart. */
-  remember(report: TaskReport): void {
-    this.record(report.taskId).learn({ report, reportedAt: this.#options.clock.monotonic() });
+  recordReport(report: TaskReport): void {
+    this.record(report.taskId).update({ report, reportedAt: this.#options.clock.monotonic() });
   }
 
   /** Inspects the task's container, then drives the task. */
@@ -140,15 +151,15 @@ export class Executor {
   /** Resolves when no action is in progress. */
   async idle(): Promise<void> {
     for (const record of this.#records.values()) record.cancelTimer();
-    while (this.#working.size > 0) await Promise.all(this.#working);
+    while (this.#pendingActions.size > 0) await Promise.all(this.#pendingActions);
   }
 
   #next(record: TaskRecord): Step {
-    return step(this.#factsOf(record), this.#options.clock.monotonic());
+    return nextStep(this.#contextOf(record), this.#options.clock.monotonic());
   }
 
-  #factsOf(record: TaskRecord): TaskFacts {
-    return { ...record.facts, path: this.#options.dataPath.facts(record.version) };
+  #contextOf(record: TaskRecord): TaskFacts {
+    return { ...record.context, path: this.#options.dataPath.context(record.version) };
   }
 
   #forget(record: TaskRecord): void {
@@ -160,39 +171,39 @@ export class Executor {
     record.wakeAfter(until - this.#options.clock.monotonic(), () => this.advance(record));
   }
 
-  #begin(record: TaskRecord, deed: Deed): void {
-    const effort = new AbortController();
-    record.effort = effort;
-    const work = this.#work(record, deed, AbortSignal.any([effort.signal, this.#options.signal]))
-      .catch((error: unknown) => this.#failed(record, deed, error))
+  #begin(record: TaskRecord, action: EngineAction): void {
+    const abortController = new AbortController();
+    record.abortController = abortController;
+    const work = this.#work(record, action, AbortSignal.any([abortController.signal, this.#options.signal]))
+      .catch((error: unknown) => this.#handleFailure(record, action, error))
       .finally(() => {
-        record.effort = undefined;
-        this.#working.delete(work);
+        record.abortController = undefined;
+        this.#pendingActions.delete(work);
         this.advance(record);
       });
-    this.#working.add(work);
+    this.#pendingActions.add(work);
   }
 
-  async #work(record: TaskRecord, deed: Deed, signal: AbortSignal): Promise<void> {
-    if (deed.do === "pull") return await this.#pull(record, signal);
-    if (deed.do === "listen") return await this.#listen(record, deed.ports, signal);
-    const isStart = deed.do === "create" || deed.do === "start";
-    await this.#slots[isStart ? "starting" : "stopping"].run(async () => {
+  async #work(record: TaskRecord, action: EngineAction, signal: AbortSignal): Promise<void> {
+    if (action.do === "pull") return await this.#pull(record, signal);
+    if (action.do === "listen") return await this.#listen(record, action.ports, signal);
+    const isStart = action.do === "create" || action.do === "start";
+    await this.#semaphores[isStart ? "starting" : "stopping"].run(async () => {
       // If the task changed while the action waited for the semaphore, the action is skipped and nextStep() decides
       // again.
-      const still = this.#next(record);
-      if (still.do === deed.do && !this.#options.signal.aborted) await this.#act(record, still, signal);
+      const current = this.#next(record);
+      if (current.do === action.do && !this.#options.signal.aborted) await this.#act(record, current, signal);
     });
-    record.succeeded();
+    record.markSucceeded();
   }
 
   async #pull(record: TaskRecord, signal: AbortSignal): Promise<void> {
     try {
       await this.#options.actions.prepare(record.item(), signal, (status) => {
-        const report = pullReport(record.facts.report, status);
+        const report = pullReport(record.context.report, status);
         if (report !== undefined) this.report(report);
       });
-      record.learn({ imageReady: true });
+      record.update({ imageReady: true });
     } catch (error) {
       if (!signal.aborted) throw error;
     }
@@ -200,92 +211,93 @@ export class Executor {
 
   async #listen(record: TaskRecord, ports: AwaitedPorts, signal: AbortSignal): Promise<void> {
     const { processes, openPorts, clock } = this.#options;
-    const folder = `${processes}/${record.facts.container?.pid}`;
-    const runs = (): boolean => record.facts.container?.state === "running";
+    const directory = `${processes}/${record.context.container?.pid}`;
+    const runs = (): boolean => record.context.container?.state === "running";
     try {
-      await untilListening({ folder, ports, openPorts, runs, clock, signal });
-      record.learn({ listens: true });
+      await untilListening({ directory, ports, openPorts, isRunning: runs, clock, signal });
+      record.update({ listens: true });
     } catch (error) {
       if (!signal.aborted) throw error;
     }
   }
 
-  async #act(record: TaskRecord, deed: Step, signal: AbortSignal): Promise<void> {
+  async #act(record: TaskRecord, action: Step, signal: AbortSignal): Promise<void> {
     const { engine, actions } = this.#options;
-    switch (deed.do) {
+    switch (action.do) {
       case "create":
-        return record.made(await actions.create(record.item(), signal));
+        return record.markCreated(await actions.create(record.item(), signal));
       case "start":
-        await record.causing("start", engine.start(record.requireContainer(), signal));
+        await record.expectEvent("start", engine.start(record.requireContainer(), signal));
         return await record.refresh();
       case "signal":
-        await engine.signal(record.requireContainer(), deed.signal);
-        record.learn({ stop: deed.stop });
+        await engine.signal(record.requireContainer(), action.signal);
+        record.update({ stop: action.stop });
         return;
       case "remove":
-        await record.causing("destroy", engine.remove(record.requireContainer()));
-        await actions.payloads.remove(record.id);
-        return record.removed();
+        await record.expectEvent("destroy", engine.remove(record.requireContainer()));
+        await actions.taskFiles.remove(record.id);
+        return record.markRemoved();
       default:
     }
   }
 
-  async #failed(record: TaskRecord, deed: Deed, error: unknown): Promise<void> {
+  async #handleFailure(record: TaskRecord, action: EngineAction, error: unknown): Promise<void> {
     const { clock, log, signal } = this.#options;
     if (signal.aborted) return;
-    if (error instanceof VolumeAwaited) return record.learn({ awaitsVolume: true });
+    if (error instanceof VolumeInUseError) return record.update({ awaitsVolume: true });
     const now = clock.monotonic();
     const reason = getErrorMessage(error);
-    if (this.#isPassing(record, deed, error, now)) {
-      const isThere = !isEngineError(error, "away") || (deed.do === "signal" && (await answers(this.#options.engine)));
-      if (deed.do === "signal" && isThere) this.#resisted(record, now);
-      record.failed(now, withJitter(backoffDelay(retryMs, record.failures), this.#options.random.fraction()));
+    if (this.#isRetryable(record, action, error, now)) {
+      const isEngineAvailable =
+        !isEngineError(error, "away") || (action.do === "signal" && (await respondsToPing(this.#options.engine)));
+      if (action.do === "signal" && isEngineAvailable) this.#recordFailedSignal(record, now);
+      record.markFailed(now, withJitter(backoffDelay(retryMs, record.failures), this.#options.random.fraction()));
       // Logged once, because the task's state does not show the problem and an operator may need to act.
-      if (record.failures === failuresToSay)
-        log("warn", `${deed.do} operation keeps failing`, { task: record.id, reason });
-      else log("debug", `${deed.do} operation failed; retrying`, { task: record.id, reason });
+      if (record.failures === failuresBeforeWarning)
+        log("warn", `${action.do} operation keeps failing`, { task: record.id, reason });
+      else log("debug", `${action.do} operation failed; retrying`, { task: record.id, reason });
       return;
     }
     // A user may have removed a network, which older engines only detect at start.
-    if (deed.do === "start") this.#options.actions.networks.doubt();
-    log("warn", `${deed.do} operation failed`, { task: record.id, reason });
-    const text = deed.do === "start" ? `starting container failed: ${withCause(reason)}` : reason;
+    if (action.do === "start") this.#options.actions.networks.invalidate();
+    log("warn", `${action.do} operation failed`, { task: record.id, reason });
+    const text = action.do === "start" ? `starting container failed: ${withCause(reason)}` : reason;
     // The engine sets an exit code for a failed start. If the inspection fails too, the report has no exit code.
-    if (deed.do === "start") await record.refresh().catch(() => undefined);
-    this.report(failure(this.#factsOf(record), text));
+    if (action.do === "start") await record.refresh().catch(() => undefined);
+    this.report(failureReport(this.#contextOf(record), text));
   }
 
-  #resisted(record: TaskRecord, now: number): void {
-    const { stop } = record.facts;
-    if (stop !== undefined) record.learn({ stop: resisted(this.#factsOf(record), stop, now) });
+  #recordFailedSignal(record: TaskRecord, now: number): void {
+    const { stop } = record.context;
+    if (stop !== undefined) record.update({ stop: afterFailedSignal(this.#contextOf(record), stop, now) });
   }
 
   /** Whether to retry the action. If not, the task fails. */
-  #isPassing(record: TaskRecord, deed: Deed, error: unknown, now: number): boolean {
-    if (isEngineError(error, "away") || deed.do === "signal" || deed.do === "remove") return true;
-    if (deed.do !== "create") return false;
+  #isRetryable(record: TaskRecord, action: EngineAction, error: unknown, now: number): boolean {
+    if (isEngineError(error, "away") || action.do === "signal" || action.do === "remove") return true;
+    if (action.do !== "create") return false;
     // A network with this name is being replaced. The timeout starts when the stop grace period of the old network's
     // containers has expired.
     if (getErrorMessage(error).includes("active endpoints") && this.#hasStoppingContainer(now))
       record.failingSince = now;
-    const known = now - (record.failingSince ?? now) < pathPatienceMs;
+    const known = now - (record.failingSince ?? now) < dataPlaneTimeoutMs;
     if (isEngineError(error, "conflict")) return known;
     // The assignments are still incomplete, and the missing items will arrive.
     if (error instanceof SkeinError) return known && (error.code === "NOT_FOUND" || error.code === "UNAVAILABLE");
     const vanished = error instanceof EngineError && error.kind === "absent" && record.failures < 2;
-    if (vanished) record.learn({ imageReady: false });
+    if (vanished) record.update({ imageReady: false });
     return vanished;
   }
 
   #hasStoppingContainer(now: number): boolean {
     return [...this.#records.values()].some(
-      ({ facts: { container, stop } }) =>
+      ({ context: { container, stop } }) =>
         container?.state === "running" && stop !== undefined && now < (stop.overdueSince ?? never),
     );
   }
 }
 
-function isUnwanted(item: TaskItem | undefined): boolean {
+function isShuttingDown(item: TaskItem | undefined): boolean {
   return item?.desiredState === "shutdown" || item?.desiredState === "remove";
 }
 

@@ -1,9 +1,9 @@
 import { expect, onTestFinished, test } from "vitest";
 import { EngineError } from "../../base/docker/error.ts";
 import { MemoryEngine } from "../engine/memory.ts";
-import { aTask } from "../sample.ts";
-import { RecordingPath } from "./recording-path.ts";
-import { World } from "./world.ts";
+import { sampleTask } from "../sample.ts";
+import { RecordingDataPlane } from "./recording-path.ts";
+import { WorkerHarness } from "./world.ts";
 
 /** Like Docker Engine, keeps the container in the state "created" and sets its exit code when the command is missing. */
 class MissingCommandEngine extends MemoryEngine {
@@ -23,12 +23,12 @@ class MissingCommandEngine extends MemoryEngine {
 test("reports the engine's exit code when a container fails to start", async () => {
   const engine = new MissingCommandEngine();
   engine.images.add("busybox:latest");
-  const world = await World.open(engine, new RecordingPath(engine.calls));
-  onTestFinished(() => world.close());
-  world.leader.assign(aTask("t1"));
-  await world.start();
-  await world.untilState("t1", "failed");
-  expect(world.leader.lastOf("t1")).toMatchObject({
+  const harness = await WorkerHarness.open(engine, new RecordingDataPlane(engine.calls));
+  onTestFinished(() => harness.close());
+  harness.leader.assign(sampleTask("t1"));
+  await harness.start();
+  await harness.untilState("t1", "failed");
+  expect(harness.leader.lastOf("t1")).toMatchObject({
     error: expect.stringMatching(/^starting container failed: /),
     exitCode: 127,
   });

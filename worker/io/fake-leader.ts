@@ -5,7 +5,7 @@ import { getSharedBucket } from "../../model/task/assignment-bucket.ts";
 import type { TaskState } from "../../model/task/task.ts";
 import type { skein } from "../../proto/gen/skein.js";
 import { dispatcher } from "../../proto/rpc.ts";
-import { shelvesOf } from "./shelves.ts";
+import { digestSharedBuckets } from "./shelves.ts";
 
 type Call = grpc.ServerDuplexStream<skein.v1.WorkerMessage.$Properties, skein.v1.ManagerMessage.$Properties>;
 type LogCall = grpc.ServerReadableStream<skein.v1.LogChunk.$Properties, skein.v1.PublishLogResponse.$Properties>;
@@ -21,11 +21,11 @@ export class FakeLeader {
   sessions = 0;
   heartbeats = 0;
   /** The reasons that workers gave for leaving. */
-  readonly farewells: (string | null | undefined)[] = [];
+  readonly leaveReasons: (string | null | undefined)[] = [];
   /** The buckets that a connecting worker already had, and that were therefore not sent. */
   readonly kept: string[] = [];
   /** The number of sessions that this manager has rejected. */
-  refusals = 0;
+  rejections = 0;
   /** The heartbeat period for every worker. It is short, so that tests with an unresponsive leader are fast. */
   heartbeatMs = 1_000;
   /** The period over which workers spread their reconnects after losing this leader. */
@@ -33,7 +33,7 @@ export class FakeLeader {
   /** Undefined while this manager is the leader. Otherwise it rejects sessions, and redirects to `to` if set. */
   redirect: { readonly to?: string } | undefined;
   /** Whether this manager responds to heartbeats. */
-  answers = true;
+  respondsToHeartbeats = true;
   readonly #server = new grpc.Server();
   readonly #calls = new Set<Call>();
   #items: readonly AssignmentItem[] = [];
@@ -106,7 +106,7 @@ export class FakeLeader {
 
   #session(call: Call): void {
     if (this.redirect !== undefined) {
-      this.refusals += 1;
+      this.rejections += 1;
       const metadata = new grpc.Metadata();
       if (this.redirect.to !== undefined) metadata.set("leader-address", this.redirect.to);
       // This is the only way to make grpc-js send a status. After destroy() it sends none.
@@ -117,21 +117,22 @@ export class FakeLeader {
       return;
     }
     this.sessions += 1;
-    call.on("data", (message: skein.v1.WorkerMessage.$Properties) => this.#hear(call, message));
+    call.on("data", (message: skein.v1.WorkerMessage.$Properties) => this.#receive(call, message));
     for (const event of ["end", "error", "cancelled"]) call.on(event, () => this.#calls.delete(call));
     call.on("end", () => call.end());
   }
 
-  #hear(call: Call, { hello, heartbeat, reports, unable, restarting }: skein.v1.WorkerMessage.$Properties): void {
+  #receive(call: Call, { hello, heartbeat, reports, unable, restarting }: skein.v1.WorkerMessage.$Properties): void {
     if (heartbeat != null) this.heartbeats += 1;
-    if (unable != null) this.farewells.push(unable.reason);
-    if (restarting != null) this.farewells.push("restarts");
-    if (hello?.unable) this.farewells.push(hello.unable);
+    if (unable != null) this.leaveReasons.push(unable.reason);
+    if (restarting != null) this.leaveReasons.push("restarts");
+    if (hello?.unable) this.leaveReasons.push(hello.unable);
     if (hello != null) {
       this.#calls.add(call);
       call.write({ welcome: { nodeId: "node1", heartbeatMs: this.heartbeatMs, spreadMs: this.spreadMs } });
       this.#sendAll(call, hello.shelves ?? []);
-    } else if (heartbeat != null && this.answers) call.write({ heartbeat: { heartbeatMs: this.heartbeatMs } });
+    } else if (heartbeat != null && this.respondsToHeartbeats)
+      call.write({ heartbeat: { heartbeatMs: this.heartbeatMs } });
     else if (reports != null) {
       for (const bytes of reports.reports ?? []) this.reports.push(JSON.parse(Buffer.from(bytes).toString()));
       call.write({ reportsTaken: { sequence: assertPresent(reports.sequence, "a sequence") } });
@@ -139,8 +140,8 @@ export class FakeLeader {
   }
 
   #sendAll(call: Call, held: readonly skein.v1.Shelf.$Properties[] = []): void {
-    const wanted = shelvesOf(new Map(this.#items.map((item) => [getItemKey(item), item])));
-    const kept = wanted.flatMap(({ name, digest }) => (held.some((one) => one.digest === digest) ? [name] : []));
+    const buckets = digestSharedBuckets(new Map(this.#items.map((item) => [getItemKey(item), item])));
+    const kept = buckets.flatMap(({ name, digest }) => (held.some((one) => one.digest === digest) ? [name] : []));
     this.kept.push(...kept);
     const left = this.#items.filter((item) => !kept.includes(getSharedBucket(item) ?? ""));
     // Sends the set in two parts, like a large set.

@@ -1,26 +1,26 @@
 import type { Session } from "./session.ts";
 
 /** A dependency of all tasks on a node. */
-type Need = "engine" | "network";
+type Dependency = "engine" | "network";
 
 /**
  * Suspends the node's session while the engine or the network is unavailable, so that the node is not considered ready.
  */
-export class Fitness {
+export class NodeHealth {
   readonly #session: Pick<Session, "suspend" | "resume">;
-  readonly #lacking = new Set<Need>();
+  readonly #unavailable = new Set<Dependency>();
 
   constructor(session: Pick<Session, "suspend" | "resume">) {
     this.#session = session;
   }
 
-  lost(need: Need, reason: string): void {
-    this.#lacking.add(need);
+  markUnavailable(dependency: Dependency, reason: string): void {
+    this.#unavailable.add(dependency);
     this.#session.suspend(`the node cannot run tasks: ${reason}`);
   }
 
-  found(need: Need): void {
-    this.#lacking.delete(need);
-    if (this.#lacking.size === 0) this.#session.resume();
+  markAvailable(dependency: Dependency): void {
+    this.#unavailable.delete(dependency);
+    if (this.#unavailable.size === 0) this.#session.resume();
   }
 }

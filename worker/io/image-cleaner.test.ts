@@ -26,7 +26,7 @@ function cleaner(limit: number): ImageCleaner {
   return new ImageCleaner({
     engine,
     pulled,
-    wanted: () => wanted,
+    neededImages: () => wanted,
     limit: () => limit,
     usageOf: async () => others + engine.images.size / 10,
     log: () => undefined,

@@ -14,11 +14,11 @@ export interface ImageCleanerOptions {
    */
   readonly pulled: Map<string, Instant>;
   /** Returns the names of the images that this node's tasks use or will use. */
-  readonly wanted: () => ReadonlySet<string>;
+  readonly neededImages: () => ReadonlySet<string>;
   /** Images are removed when disk usage exceeds this fraction. */
   readonly limit: () => number;
   /** Returns the used fraction of the disk that contains the directory. */
-  readonly usageOf?: (folder: string) => Promise<number>;
+  readonly usageOf?: (directory: string) => Promise<number>;
   readonly log: Log;
 }
 
@@ -39,28 +39,28 @@ export class ImageCleaner {
 
   /** Cleans up every minute until the signal aborts. */
   async run(signal: AbortSignal): Promise<void> {
-    let trouble = "";
+    let lastError = "";
     while (!signal.aborted) {
       try {
         await this.clean();
       } catch (error) {
         // Not fatal, because the cleanup runs again in a minute. The same error is logged only once.
-        const isNew = getErrorMessage(error) !== trouble && !isEngineError(error, "away");
-        trouble = getErrorMessage(error);
-        if (isNew) this.#options.log("warn", "failed to remove unused images", { reason: trouble });
+        const isNew = getErrorMessage(error) !== lastError && !isEngineError(error, "away");
+        lastError = getErrorMessage(error);
+        if (isNew) this.#options.log("warn", "failed to remove unused images", { reason: lastError });
       }
       await wait(periodMs, signal).catch(() => undefined); // Rejects only when the signal aborts, which ends the loop.
     }
   }
 
   async clean(): Promise<void> {
-    const { engine, pulled, wanted, limit, usageOf = diskUsageOf, log } = this.#options;
+    const { engine, pulled, neededImages, limit, usageOf = diskUsageOf, log } = this.#options;
     if (pulled.size === 0) return;
     const { directory } = await engine.info();
     const before = await usageOf(directory);
     if (before <= limit()) return;
     const failures: unknown[] = [];
-    const kept = new Set(await Promise.all([...wanted()].map((name) => engine.imageId(name))));
+    const kept = new Set(await Promise.all([...neededImages()].map((name) => engine.imageId(name))));
     for (const [image, neededAt] of [...pulled].sort(([, left], [, right]) => left - right)) {
       const isNeededAgain = pulled.get(image) !== neededAt;
       if (kept.has(image) || isNeededAgain) continue;
@@ -81,7 +81,7 @@ export class ImageCleaner {
   }
 }
 
-async function diskUsageOf(folder: string): Promise<number> {
-  const { used, size } = await diskSpaceOf(folder);
+async function diskUsageOf(directory: string): Promise<number> {
+  const { used, size } = await diskSpaceOf(directory);
   return used / size;
 }

@@ -3,16 +3,16 @@ import { beforeEach, expect, test } from "vitest";
 import type { TaskItem } from "../../model/task/assignment.ts";
 import { MemoryEngine } from "../engine/memory.ts";
 import { taskWith } from "../sample.ts";
-import { Images } from "./images.ts";
+import { ImageManager } from "./images.ts";
 
 let engine: MemoryEngine;
-let images: Images;
+let images: ImageManager;
 
 beforeEach(() => {
   engine = new MemoryEngine();
   engine.images.add("app:1").add("app@sha256:1");
   engine.registry.add("app:1").add("app@sha256:1");
-  images = new Images(engine, { now: () => 0 });
+  images = new ImageManager(engine, { now: () => 0 });
 });
 
 /** Ensures each task's image in order, and returns the number of pulls. */

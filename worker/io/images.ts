@@ -42,7 +42,7 @@ const checksMax = 1_000;
  * Ensures that task images are present on this node. A tag is pulled once for each version of a service. If that fails,
  * the task uses the cached image and gets a warning, so that a restart needs no registry.
  */
-export class Images {
+export class ImageManager {
   readonly #engine: Engine;
   readonly #clock: Pick<Clock, "now">;
   readonly #puller: Puller;

@@ -5,7 +5,7 @@ import { replaceFile } from "../../base/io/replace-file.ts";
 type Entries = ReadonlyMap<string, unknown>;
 
 /** An entry as stored in the file. */
-interface Stored {
+interface StoredEntry {
   readonly value: unknown;
   readonly bytes: number;
 }
@@ -23,7 +23,7 @@ const slackBytes = 1024 * 1024;
  */
 export class Journal {
   readonly #path: string;
-  #stored = new Map<string, Stored>();
+  #stored = new Map<string, StoredEntry>();
   /** The length of the file up to its last commit line. Undefined if the next save must rewrite the file. */
   #length: number | undefined;
 
@@ -42,14 +42,14 @@ export class Journal {
         changes = [];
         continue;
       }
-      const line = parsedLine(text);
+      const line = parseLine(text);
       if (line !== undefined) {
         changes.push([line[0], line.length > 1 ? { value: line[1], bytes: end - start } : undefined]);
         continue;
       }
       // A power loss can corrupt only the last save. Earlier corruption would leave entries of unknown age.
       const commit = content.indexOf(`\n${commitLine}\n`, start);
-      if (commit >= 0 && commit + commitLine.length + 2 < content.length) this.#forget();
+      if (commit >= 0 && commit + commitLine.length + 2 < content.length) this.#reset();
       break;
     }
     return new Map([...this.#stored].map(([key, { value }]) => [key, value]));
@@ -71,7 +71,7 @@ export class Journal {
   }
 
   async remove(): Promise<void> {
-    this.#forget();
+    this.#reset();
     await rm(this.#path, { force: true });
   }
 
@@ -92,7 +92,7 @@ export class Journal {
     const { lines, changes } = difference(new Map(), entries);
     const content = contentOf(lines);
     // After a failure, the path may refer to either the old or the new file.
-    this.#forget();
+    this.#reset();
     await replaceFile(this.#path, content);
     this.#apply(changes);
     this.#length = Buffer.byteLength(content);
@@ -105,16 +105,16 @@ export class Journal {
     }
   }
 
-  #forget(): void {
+  #reset(): void {
     this.#stored = new Map();
     this.#length = undefined;
   }
 }
 
-type Changes = readonly (readonly [string, Stored | undefined])[];
+type Changes = readonly (readonly [string, StoredEntry | undefined])[];
 
 function difference(
-  before: ReadonlyMap<string, Stored>,
+  before: ReadonlyMap<string, StoredEntry>,
   after: Entries,
 ): { readonly lines: readonly string[]; readonly changes: Changes } {
   const lines: string[] = [];
@@ -145,7 +145,7 @@ function* linesOf(content: Buffer): Iterable<{ readonly text: string; readonly s
   }
 }
 
-function parsedLine(text: string): readonly [string, ...unknown[]] | undefined {
+function parseLine(text: string): readonly [string, ...unknown[]] | undefined {
   try {
     const line: unknown = JSON.parse(text);
     return Array.isArray(line) && typeof line[0] === "string" ? [line[0], ...line.slice(1)] : undefined;

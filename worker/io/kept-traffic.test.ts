@@ -5,9 +5,9 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import { realClock } from "../../base/io/real.ts";
 import type { Assignments, PeerItem } from "../../model/task/assignment.ts";
-import { noDataplane } from "../dataplane.ts";
-import { Disk } from "./disk.ts";
-import { keepTraffic } from "./kept-traffic.ts";
+import { noopDataPlane } from "../dataplane.ts";
+import { StateStore } from "./disk.ts";
+import { restoreDataPlane } from "./kept-traffic.ts";
 
 let stateDir: string;
 beforeEach(() => {
@@ -21,16 +21,22 @@ const peer: PeerItem = { kind: "peer", nodeId: asId("w1"), slice: 2, dataPathAdd
 async function kept(): Promise<{ readonly managers: readonly string[]; readonly applied: readonly Assignments[] }> {
   const applied: Assignments[] = [];
   const apply = async (assignments: Assignments): Promise<void> => void applied.push(assignments);
-  const dataplane = { ...noDataplane, apply };
-  const { managers, stop } = await keepTraffic({ nodeId, stateDir, dataplane, clock: realClock, log: () => undefined });
+  const dataplane = { ...noopDataPlane, apply };
+  const { managers, stop } = await restoreDataPlane({
+    nodeId,
+    stateDir,
+    dataplane,
+    clock: realClock,
+    log: () => undefined,
+  });
   await stop();
   return { managers, applied };
 }
 
 test("applies the worker's last saved assignments to the data plane", async () => {
-  const disk = new Disk(stateDir, nodeId);
+  const disk = new StateStore(stateDir, nodeId);
   await disk.load();
-  disk.source(() => ({ assignments: new Map([["peer/w1", peer]]), reports: [], managers: ["m2:2377"], images: [] }));
+  disk.setSource(() => ({ assignments: new Map([["peer/w1", peer]]), reports: [], managers: ["m2:2377"], images: [] }));
   await disk.save();
   expect(await kept()).toEqual({ managers: ["m2:2377"], applied: [new Map([["peer/w1", peer]])] });
 });
@@ -43,8 +49,8 @@ test("stores the encryption settings without the swarm's secret", async () => {
   const encryption = { covers: "mesh", port: 4_790, generation: 0, secret: "open sesame" } as const;
   const mesh = { meshPool: "10.200.0.0/16", dataPathPort: 4_789 };
   const self = { ...peer, ...mesh, kind: "self", hostname: "", wantedRole: "worker", encryption } as const;
-  const disk = new Disk(stateDir, nodeId);
-  disk.source(() => ({ assignments: new Map([["self", self]]), reports: [], managers: [], images: [] }));
+  const disk = new StateStore(stateDir, nodeId);
+  disk.setSource(() => ({ assignments: new Map([["self", self]]), reports: [], managers: [], images: [] }));
   await disk.save();
   expect((await kept()).applied[0]?.get("self")).toHaveProperty("encryption", { ...encryption, secret: "" });
 });

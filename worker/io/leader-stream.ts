@@ -10,7 +10,7 @@ import { FragmentReceiver, FragmentSender, fragmentBytes, type Lane } from "../.
 import type { skein } from "../../proto/gen/skein.js";
 import { dispatcher } from "../../proto/rpc.ts";
 import type { AssignmentPart } from "../assignment-set.ts";
-import { partOf } from "./assignment-part.ts";
+import { parseAssignmentPart } from "./assignment-part.ts";
 import { replyTo, type Topics } from "./reply.ts";
 
 /** Receives the leader's messages. */
@@ -18,10 +18,10 @@ export interface LeaderListener {
   readonly topics: Topics;
   onWelcome(): void;
   onAssignments(part: AssignmentPart): void;
-  onReportsTaken(sequence: number): void;
+  onReportsCommitted(sequence: number): void;
   onManagers(addresses: readonly string[]): void;
   /** Called when the leader has been unresponsive for so long that another manager may have taken over. */
-  onDoubt(): void;
+  onLeaderSuspect(): void;
   onLogRequest(request: skein.v1.LogRequest.$Properties, client: grpc.Client): void;
   onLogCancel(id: string): void;
   onTunnelRequest(id: string, client: grpc.Client): void;
@@ -31,7 +31,7 @@ export interface StreamEnd {
   /** "refused" means that the manager is not the leader. "silent" means that it sent no welcome in time. */
   readonly kind: "refused" | "silent" | "failed";
   /** Whether the manager rejected this node's certificate. */
-  readonly isStranger?: boolean;
+  readonly isCertificateRejected?: boolean;
   readonly reason: string;
   /** The leader's address, if the manager that rejected the session provided one. */
   readonly leaderAddress?: string;
@@ -42,7 +42,7 @@ export interface StreamOptions {
   /** The caller closes or reuses the client after the stream has ended. */
   readonly client: grpc.Client;
   /** How long to wait for the manager's welcome. */
-  readonly patienceMs: number;
+  readonly timeoutMs: number;
   readonly listener: LeaderListener;
 }
 
@@ -52,7 +52,7 @@ type WorkerMessage = skein.v1.WorkerMessage.$Properties;
 type ManagerMessage = skein.v1.ManagerMessage.$Properties;
 
 /** Opens a new connection to a manager with the given credentials. */
-export function leaderClient(address: string, credentials: grpc.ChannelCredentials): grpc.Client {
+export function createLeaderClient(address: string, credentials: grpc.ChannelCredentials): grpc.Client {
   enableWindowScaling();
   return new grpc.Client(address, credentials, channelOptions);
 }
@@ -72,28 +72,28 @@ export class LeaderStream {
   #periodMs: number | undefined;
   #missed = 0;
   #spreadMs = 0;
-  #beat: NodeJS.Timeout;
+  #timer: NodeJS.Timeout;
   #closed: Pick<StreamEnd, "kind" | "reason"> | undefined;
 
-  constructor({ address, client, patienceMs, listener }: StreamOptions) {
+  constructor({ address, client, timeoutMs, listener }: StreamOptions) {
     this.#listener = listener;
     this.#client = client;
     const { path, requestSerialize, responseDeserialize } = dispatcher.session;
     this.#call = this.#client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
-    this.#beat = setTimeout(() => this.#end({ kind: "silent", reason: `${address} did not respond` }), patienceMs);
+    this.#timer = setTimeout(() => this.#end({ kind: "silent", reason: `${address} did not respond` }), timeoutMs);
     this.ended = new Promise((resolve) => {
-      const end = (how: StreamEnd): void => {
-        clearTimeout(this.#beat);
-        resolve({ ...how, ...this.#closed });
+      const end = (outcome: StreamEnd): void => {
+        clearTimeout(this.#timer);
+        resolve({ ...outcome, ...this.#closed });
       };
-      this.#call.on("error", (error: grpc.ServiceError) => end(endOf(error)));
+      this.#call.on("error", (error: grpc.ServiceError) => end(toStreamEnd(error)));
       this.#call.on("end", () => end({ kind: "failed", reason: `${address} closed the session` }));
     });
     this.#call.on("data", (message: ManagerMessage) => this.#receive(message));
   }
 
   /** Whether two heartbeats have been missed. The leader may still be alive. */
-  get isInDoubt(): boolean {
+  get isLeaderSuspect(): boolean {
     return this.#missed >= missed.doubt;
   }
 
@@ -106,26 +106,28 @@ export class LeaderStream {
   }
 
   /** `buckets` describes the assignments that this node already has, so that the leader can omit them. */
-  hello(description: NodeDescription, dataPathAddress: string, shelves: readonly AssignmentBucket[]): void {
+  hello(description: NodeDescription, dataPathAddress: string, buckets: readonly AssignmentBucket[]): void {
     const topics = Object.keys(this.#listener.topics);
-    const bytes = shelves.reduce((sum, { name, digest }) => sum + name.length + digest.length, 0);
+    const bytes = buckets.reduce((sum, { name, digest }) => sum + name.length + digest.length, 0);
     const inventoryFollows = bytes > fragmentBytes;
-    if (inventoryFollows) this.#inventory = shelves;
-    const held = inventoryFollows ? { inventoryFollows } : { shelves: [...shelves] };
-    this.#send({ hello: { description: bytesOf(description), dataPathAddress, topics, incremental: true, ...held } });
+    if (inventoryFollows) this.#inventory = buckets;
+    const held = inventoryFollows ? { inventoryFollows } : { shelves: [...buckets] };
+    this.#send({
+      hello: { description: encodeJson(description), dataPathAddress, topics, incremental: true, ...held },
+    });
   }
 
   /** Sent instead of the normal hello while this node cannot run tasks. The leader confirms it with its welcome. */
-  helloUnable(reason: string): void {
+  helloNotReady(reason: string): void {
     this.#send({ hello: { unable: reason } });
   }
 
   describe(description: NodeDescription): void {
-    this.#queue({ describe: { description: bytesOf(description) } });
+    this.#queue({ describe: { description: encodeJson(description) } });
   }
 
   report(reports: readonly TaskReport[], sequence: number): void {
-    this.#queue({ reports: { reports: reports.map(bytesOf), sequence } });
+    this.#queue({ reports: { reports: reports.map(encodeJson), sequence } });
   }
 
   close(reason: string): void {
@@ -133,26 +135,26 @@ export class LeaderStream {
   }
 
   /** Closes the session with a final message. By default, the message reports that this node cannot run tasks. */
-  leave(reason: string, lastWord: WorkerMessage = { unable: { reason } }): void {
+  leave(reason: string, finalMessage: WorkerMessage = { unable: { reason } }): void {
     if (this.#closed !== undefined) return;
     this.#sender?.flush();
-    this.#send(lastWord);
+    this.#send(finalMessage);
     this.#call.end(); // Canceling the call could drop the message, so the leader is left to close it.
-    this.#hush({ kind: "failed", reason });
-    this.#beat = setTimeout(() => this.#call.cancel(), farewellMs);
+    this.#markClosed({ kind: "failed", reason });
+    this.#timer = setTimeout(() => this.#call.cancel(), closeTimeoutMs);
   }
 
-  #end(how: Pick<StreamEnd, "kind" | "reason">): void {
+  #end(outcome: Pick<StreamEnd, "kind" | "reason">): void {
     if (this.#closed !== undefined) return;
-    this.#hush(how);
+    this.#markClosed(outcome);
     this.#call.cancel();
   }
 
   /** Ignores all further messages from the leader. */
-  #hush(how: Pick<StreamEnd, "kind" | "reason">): void {
-    this.#closed = how;
+  #markClosed(outcome: Pick<StreamEnd, "kind" | "reason">): void {
+    this.#closed = outcome;
     this.#spreadMs = 0;
-    clearTimeout(this.#beat);
+    clearTimeout(this.#timer);
   }
 
   /** Sends a small message ahead of the queued messages. */
@@ -194,15 +196,15 @@ export class LeaderStream {
     if (welcome != null) {
       this.#welcomed = true;
       this.#spreadMs = welcome.spreadMs ?? 0;
-      this.#beatEvery(welcome.heartbeatMs ?? 0);
+      this.#scheduleHeartbeat(welcome.heartbeatMs ?? 0);
       if (welcome.acceptsFragments) this.#startFragments();
       this.#listener.onWelcome();
     } else if (heartbeat != null) {
       this.#spreadMs = heartbeat.spreadMs ?? 0;
       // The timer keeps running, so that a late response does not delay the next heartbeat.
-      if (heartbeat.heartbeatMs !== this.#periodMs) this.#beatEvery(heartbeat.heartbeatMs ?? 0);
-    } else if (assignments != null) this.#listener.onAssignments(partOf(assignments));
-    else if (reportsTaken != null) this.#listener.onReportsTaken(reportsTaken.sequence ?? 0);
+      if (heartbeat.heartbeatMs !== this.#periodMs) this.#scheduleHeartbeat(heartbeat.heartbeatMs ?? 0);
+    } else if (assignments != null) this.#listener.onAssignments(parseAssignmentPart(assignments));
+    else if (reportsTaken != null) this.#listener.onReportsCommitted(reportsTaken.sequence ?? 0);
     else if (logRequest != null) this.#listener.onLogRequest(logRequest, this.#client);
     else if (logCancel != null) this.#listener.onLogCancel(logCancel.id ?? "");
     else if (tunnelRequest != null) this.#listener.onTunnelRequest(tunnelRequest.id ?? "", this.#client);
@@ -220,11 +222,11 @@ export class LeaderStream {
   }
 
   /** The leader chooses the heartbeat period, and may change it in every response. */
-  #beatEvery(periodMs: number): void {
+  #scheduleHeartbeat(periodMs: number): void {
     if (!this.#welcomed) return;
     this.#periodMs = periodMs;
-    clearTimeout(this.#beat);
-    this.#beat = setTimeout(() => this.#tick(periodMs), Math.max(periodMs, periodMsMin));
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => this.#tick(periodMs), Math.max(periodMs, periodMsMin));
   }
 
   #tick(periodMs: number): void {
@@ -234,15 +236,15 @@ export class LeaderStream {
       return;
     }
     this.#send({ heartbeat: {} });
-    this.#beatEvery(periodMs);
-    if (this.isInDoubt) this.#listener.onDoubt();
+    this.#scheduleHeartbeat(periodMs);
+    if (this.isLeaderSuspect) this.#listener.onLeaderSuspect();
     finishDueWaits();
   }
 }
 
 const periodMsMin = 50;
 /** How long the leader has to close the call after the final message, before this worker cancels it. */
-const farewellMs = 2_000;
+const closeTimeoutMs = 2_000;
 
 /**
  * Every node certificate is also valid for the name `skein`. That name is verified, because addresses change and do not
@@ -269,13 +271,13 @@ const channelOptions: grpc.ChannelOptions = {
   "grpc.use_local_subchannel_pool": 1,
 };
 
-function bytesOf(value: unknown): Uint8Array {
+function encodeJson(value: unknown): Uint8Array {
   return Buffer.from(JSON.stringify(value));
 }
 
-function endOf(error: grpc.ServiceError): StreamEnd {
+function toStreamEnd(error: grpc.ServiceError): StreamEnd {
   const reason = error.details || error.message;
-  if (error.code === grpc.status.UNAUTHENTICATED) return { kind: "failed", reason, isStranger: true };
+  if (error.code === grpc.status.UNAUTHENTICATED) return { kind: "failed", reason, isCertificateRejected: true };
   if (error.code !== grpc.status.FAILED_PRECONDITION) return { kind: "failed", reason };
   const [address] = error.metadata.get("leader-address");
   const isKnown = typeof address === "string" && address !== "";

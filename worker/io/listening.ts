@@ -1,11 +1,11 @@
 import { readFileSync } from "node:fs";
 import type { Clock } from "../../base/clock.ts";
 import { wait } from "../../base/io/wait.ts";
-import { type AwaitedPorts, isListening, listeningPorts } from "../awaited-ports.ts";
+import { type AwaitedPorts, isListening, parseListeningPorts } from "../awaited-ports.ts";
 
 /** After this time a task receives traffic even if it is not listening, because it may never open the port. */
 export const listenMs = 5_000;
-const pauseMs = { first: 10, most: 100 } as const;
+const pollMs = { first: 10, most: 100 } as const;
 
 /**
  * Returns the externally reachable TCP ports in a network namespace. If it returns undefined, /proc is read instead,
@@ -16,10 +16,10 @@ export type OpenPorts = (namespace: string) => readonly number[] | undefined;
 export interface ListeningOptions {
   readonly openPorts: OpenPorts | undefined;
   /** The procfs directory of the container's process, such as "/proc/42". */
-  readonly folder: string;
+  readonly directory: string;
   readonly ports: AwaitedPorts;
   /** Whether the container is still running, according to the engine's last report. */
-  runs(): boolean;
+  isRunning(): boolean;
   readonly clock: Pick<Clock, "monotonic">;
   readonly signal: AbortSignal;
 }
@@ -29,22 +29,22 @@ export interface ListeningOptions {
  * instead of connecting, because the application might log or count a connection. Rejects when the signal aborts.
  */
 export async function untilListening(options: ListeningOptions): Promise<void> {
-  const { folder, ports, openPorts, runs, clock, signal } = options;
+  const { directory, ports, openPorts, isRunning, clock, signal } = options;
   const started = clock.monotonic();
-  while (runs()) {
-    const passed = clock.monotonic() - started;
-    const open = openPorts?.(`${folder}/ns/net`) ?? socketTables(folder).flatMap(listeningPorts);
-    if (passed >= listenMs || isListening(ports, open)) return;
+  while (isRunning()) {
+    const elapsedMs = clock.monotonic() - started;
+    const open = openPorts?.(`${directory}/ns/net`) ?? socketTables(directory).flatMap(parseListeningPorts);
+    if (elapsedMs >= listenMs || isListening(ports, open)) return;
     // The polling interval grows with the startup time, because many containers may start at once.
-    await wait(Math.min(pauseMs.first + passed / 4, pauseMs.most), signal);
+    await wait(Math.min(pollMs.first + elapsedMs / 4, pollMs.most), signal);
   }
 }
 
 /** Reads synchronously, because procfs is in memory and a new container has few sockets. */
-function socketTables(folder: string): readonly string[] {
+function socketTables(directory: string): readonly string[] {
   return ["tcp", "tcp6"].flatMap((name) => {
     try {
-      return [readFileSync(`${folder}/net/${name}`, "latin1")];
+      return [readFileSync(`${directory}/net/${name}`, "latin1")];
     } catch {
       return []; // The process has just exited, or the host has no IPv6.
     }

@@ -5,11 +5,11 @@ import type { LeaderListener } from "./leader-stream.ts";
 import { type ContainerOf, publishLog } from "./log-publisher.ts";
 
 /** Handles the leader's log requests, which the leader can cancel by ID. */
-export class LogDesk implements Pick<LeaderListener, "onLogRequest" | "onLogCancel"> {
+export class LogRequestHandler implements Pick<LeaderListener, "onLogRequest" | "onLogCancel"> {
   readonly #engine: Engine;
   readonly #containerOf: ContainerOf;
   readonly #signal: AbortSignal;
-  readonly #readings = new Map<string, AbortController>();
+  readonly #requests = new Map<string, AbortController>();
   readonly #running = new Set<Promise<void>>();
 
   constructor(engine: Engine, containerOf: ContainerOf, signal: AbortSignal) {
@@ -20,18 +20,18 @@ export class LogDesk implements Pick<LeaderListener, "onLogRequest" | "onLogCanc
 
   readonly onLogRequest = (request: skein.v1.LogRequest.$Properties, client: grpc.Client): void => {
     const id = request.id ?? "";
-    const reading = new AbortController();
-    this.#readings.set(id, reading);
-    const desk = { client, engine: this.#engine, containerOf: this.#containerOf };
-    const work = publishLog(desk, request, AbortSignal.any([this.#signal, reading.signal])).finally(() => {
-      this.#readings.delete(id);
+    const abortController = new AbortController();
+    this.#requests.set(id, abortController);
+    const context = { client, engine: this.#engine, containerOf: this.#containerOf };
+    const work = publishLog(context, request, AbortSignal.any([this.#signal, abortController.signal])).finally(() => {
+      this.#requests.delete(id);
       this.#running.delete(work);
     });
     this.#running.add(work);
   };
 
   readonly onLogCancel = (id: string): void => {
-    this.#readings.get(id)?.abort();
+    this.#requests.get(id)?.abort();
   };
 
   /** Resolves when no log is being read. */

@@ -7,7 +7,7 @@ import { wait } from "../../base/io/wait.ts";
 import type { skein } from "../../proto/gen/skein.js";
 import { dispatcher } from "../../proto/rpc.ts";
 import type { Engine, LogLine, LogRequest } from "../engine/engine.ts";
-import { answers } from "./answers.ts";
+import { respondsToPing } from "./answers.ts";
 import { splitLogLines } from "./log-lines.ts";
 
 /** Returns the ID of the task's container, or undefined if there is none. */
@@ -29,17 +29,17 @@ export async function publishLog(
   const call = client.makeClientStreamRequest(path, requestSerialize, responseDeserialize, new grpc.Metadata(), () => {
     // The response is empty, and errors arrive through the events below.
   });
-  const over = new AbortController();
-  call.on("error", () => over.abort());
-  call.on("status", () => over.abort());
-  const stop = AbortSignal.any([signal, over.signal]);
+  const closed = new AbortController();
+  call.on("error", () => closed.abort());
+  call.on("status", () => closed.abort());
+  const stop = AbortSignal.any([signal, closed.signal]);
   const writer = new ChunkWriter(call, request.id ?? "", stop);
   try {
     const container = containerOf(asId(request.taskId ?? ""));
     // The container has been pruned along with its log. This is not an error, because the service's other tasks still
     // have logs.
     if (container === undefined) return writer.close();
-    const lines = linesOf(engine, container, { request: wanted(request), signal: stop });
+    const lines = readLines(engine, container, { request: toLogRequest(request), signal: stop });
     for await (const line of splitLogLines(lines)) await writer.write(line);
     writer.close();
   } catch (error) {
@@ -53,32 +53,32 @@ export async function publishLog(
  * that. Throws if the engine responds to pings but not to this request, for example when the server of the container's
  * volume is down.
  */
-async function* linesOf(
+async function* readLines(
   engine: Engine,
   container: string,
   { request, signal }: { readonly request: LogRequest; readonly signal: AbortSignal },
 ): AsyncGenerator<LogLine> {
-  for (let refusals = 0; ; ) {
-    let isBegun = false;
+  for (let timeouts = 0; ; ) {
+    let hasStarted = false;
     try {
       for await (const line of engine.logs(container, request, signal)) {
-        isBegun = true;
+        hasStarted = true;
         yield line;
       }
       return;
     } catch (error) {
-      if (isBegun || signal.aborted || !isEngineError(error, "away")) throw error;
-      if (await answers(engine)) refusals += 1;
-      if (refusals === refusalsMax) throw error;
+      if (hasStarted || signal.aborted || !isEngineError(error, "away")) throw error;
+      if (await respondsToPing(engine)) timeouts += 1;
+      if (timeouts === timeoutsMax) throw error;
     }
     await wait(retryMs, signal);
   }
 }
 
-const refusalsMax = 2;
+const timeoutsMax = 2;
 const retryMs = 500;
 
-function wanted(request: skein.v1.LogRequest.$Properties): LogRequest {
+function toLogRequest(request: skein.v1.LogRequest.$Properties): LogRequest {
   const { follow, stdout, stderr, tail, since } = request;
   return {
     follow: follow ?? false,

@@ -6,6 +6,6 @@ test.each([
   ["/proc/self", false],
   ["/absent/folder", false],
   ["", false],
-])("detects whether '%s' is a mount point: %s", async (folder, expected) => {
-  expect(await isMounted(folder)).toBe(expected);
+])("detects whether '%s' is a mount point: %s", async (directory, expected) => {
+  expect(await isMounted(directory)).toBe(expected);
 });

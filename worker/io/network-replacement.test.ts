@@ -2,10 +2,10 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { nanosPerMs } from "../../base/clock.ts";
 import { EngineError } from "../../base/docker/error.ts";
 import { MemoryEngine } from "../engine/memory.ts";
-import { aTask, taskWith } from "../sample.ts";
-import { pathPatienceMs } from "../step.ts";
-import { RecordingPath, sampleNetwork } from "./recording-path.ts";
-import { until, World } from "./world.ts";
+import { sampleTask, taskWith } from "../sample.ts";
+import { dataPlaneTimeoutMs } from "../step.ts";
+import { RecordingDataPlane, sampleNetwork } from "./recording-path.ts";
+import { until, WorkerHarness } from "./world.ts";
 
 /*
  * Simulates `stack rm` followed by `stack deploy`: t1 is stopping on the old network, and t2 needs a new network with
@@ -13,24 +13,24 @@ import { until, World } from "./world.ts";
  */
 
 let engine: MemoryEngine;
-let world: World;
+let harness: WorkerHarness;
 
 beforeEach(async () => {
   engine = new MemoryEngine();
   engine.images.add("busybox:latest");
-  const path = new RecordingPath(engine.calls);
-  world = await World.open(engine, path);
+  const path = new RecordingDataPlane(engine.calls);
+  harness = await WorkerHarness.open(engine, path);
   path.network = sampleNetwork;
   const old = taskWith("t1", { StopGracePeriod: 600_000 * nanosPerMs });
-  world.leader.assign(old);
-  await world.start();
-  await world.untilState("t1", "running");
+  harness.leader.assign(old);
+  await harness.start();
+  await harness.untilState("t1", "running");
   vi.spyOn(engine, "signal").mockResolvedValue(); // The container ignores SIGTERM.
   path.network = { ...sampleNetwork, subnet: "10.0.2.0/24" };
-  world.leader.change([{ ...old, desiredState: "remove" }]);
+  harness.leader.change([{ ...old, desiredState: "remove" }]);
 });
 
-afterEach(() => world.close());
+afterEach(() => harness.close());
 
 /** Assigns t2, and lets the normal timeout expire between its attempts to create the network. */
 async function exceedTimeout(): Promise<void> {
@@ -38,19 +38,19 @@ async function exceedTimeout(): Promise<void> {
   const untilAttempts = (count: number) =>
     until(
       `${count} attempts`,
-      () => ensure.mock.calls.length >= count || world.leader.lastOf("t2")?.state === "rejected",
+      () => ensure.mock.calls.length >= count || harness.leader.lastOf("t2")?.state === "rejected",
     );
-  world.leader.change([aTask("t2", { slot: 2 })]);
+  harness.leader.change([sampleTask("t2", { slot: 2 })]);
   await untilAttempts(2);
-  world.clock.passedMs += pathPatienceMs;
+  harness.clock.passedMs += dataPlaneTimeoutMs;
   await untilAttempts(4);
 }
 
 test("waits for the full stop grace period of a container on the old network", async () => {
   await exceedTimeout();
-  expect(world.leader.lastOf("t2")?.state).not.toBe("rejected");
+  expect(harness.leader.lastOf("t2")?.state).not.toBe("rejected");
   engine.exit("web.1.t1", 0);
-  await world.untilState("t2", "running");
+  await harness.untilState("t2", "running");
 });
 
 test("rejects a task for an unrelated conflict even while a container is stopping", async () => {
@@ -60,5 +60,5 @@ test("rejects a task for an unrelated conflict even while a container is stoppin
   );
   vi.spyOn(engine, "ensureNetwork").mockRejectedValue(conflict);
   await exceedTimeout();
-  expect(world.leader.lastOf("t2")).toMatchObject({ state: "rejected", error: conflict.message });
+  expect(harness.leader.lastOf("t2")).toMatchObject({ state: "rejected", error: conflict.message });
 });

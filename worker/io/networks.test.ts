@@ -1,12 +1,12 @@
 import { expect, test, vi } from "vitest";
 import { EngineError } from "../../base/docker/error.ts";
 import { MemoryEngine } from "../engine/memory.ts";
-import { Networks } from "./networks.ts";
+import { NetworkManager } from "./networks.ts";
 import { sampleNetwork } from "./recording-path.ts";
 
 test("replaces the engine's network when the swarm network is recreated with the same name", async () => {
   const engine = new MemoryEngine();
-  const networks = new Networks(engine);
+  const networks = new NetworkManager(engine);
   const first = { ...sampleNetwork, options: { id: "first" } };
   await networks.ensure(first);
   await networks.ensure(first);
@@ -18,10 +18,10 @@ test("replaces the engine's network when the swarm network is recreated with the
 
 test("removes the other networks when one removal fails", async () => {
   const engine = new MemoryEngine();
-  const networks = new Networks(engine);
+  const networks = new NetworkManager(engine);
   for (const name of ["damaged", "old"]) await networks.ensure({ ...sampleNetwork, name });
   const damaged = new EngineError("refused", "error while removing network");
   vi.spyOn(engine, "removeNetwork").mockRejectedValueOnce(damaged);
-  await expect(networks.collect(() => false)).rejects.toBe(damaged);
+  await expect(networks.removeUnused(() => false)).rejects.toBe(damaged);
   expect(engine.calls).toContain("remove network old");
 });

@@ -4,7 +4,7 @@ import type { Engine } from "../engine/engine.ts";
 import { label } from "../naming.ts";
 
 /** Creates and removes engine networks as tasks need them. Operations on the same network are serialized. */
-export class Networks {
+export class NetworkManager {
   readonly #engine: Engine;
   readonly #tails = new Map<string, Promise<void>>();
   /** The networks that are known to be up to date, by name, so that `ensure` can skip them. */
@@ -17,11 +17,11 @@ export class Networks {
 
   ensure(network: EngineNetwork): Promise<void> {
     // Compares all fields, because a network that was recreated with the same name differs only in its options.
-    const wanted = JSON.stringify(network);
-    return this.#inTurn(network.name, async () => {
-      if (this.#known.get(network.name) === wanted) return;
+    const fingerprint = JSON.stringify(network);
+    return this.#serialize(network.name, async () => {
+      if (this.#known.get(network.name) === fingerprint) return;
       await this.#engine.ensureNetwork(network, label.managed);
-      this.#known.set(network.name, wanted);
+      this.#known.set(network.name, fingerprint);
     });
   }
 
@@ -35,7 +35,7 @@ export class Networks {
   }
 
   /** Makes `ensure` check every network again, because the engine may have changed. */
-  doubt(): void {
+  invalidate(): void {
     this.#bridge = undefined;
     this.#known.clear();
   }
@@ -44,12 +44,12 @@ export class Networks {
    * Removes the networks that no task needs. A network that a container still uses is left for a later call. Tries
    * every network, then throws the first other error.
    */
-  async collect(isWanted: (name: string) => boolean): Promise<void> {
+  async removeUnused(isNeeded: (name: string) => boolean): Promise<void> {
     const failures: unknown[] = [];
     for (const { name } of await this.#engine.networks(label.managed)) {
-      if (isWanted(name)) continue;
-      await this.#inTurn(name, async () => {
-        if (isWanted(name)) return; // Checks again, because a task may have arrived while this operation was queued.
+      if (isNeeded(name)) continue;
+      await this.#serialize(name, async () => {
+        if (isNeeded(name)) return; // Checks again, because a task may have arrived while this operation was queued.
         this.#known.delete(name);
         await this.#engine.removeNetwork(name);
       }).catch((error: unknown) => {
@@ -60,14 +60,14 @@ export class Networks {
     if (failures.length > 0) throw failures[0];
   }
 
-  #inTurn(name: string, job: () => Promise<void>): Promise<void> {
+  #serialize(name: string, job: () => Promise<void>): Promise<void> {
     const before = this.#tails.get(name) ?? Promise.resolve();
-    const turn = before.catch(() => undefined).then(job); // The previous job's error belongs to its own caller.
-    this.#tails.set(name, turn);
-    const tidy = (): void => {
-      if (this.#tails.get(name) === turn) this.#tails.delete(name);
+    const result = before.catch(() => undefined).then(job); // The previous job's error belongs to its own caller.
+    this.#tails.set(name, result);
+    const cleanUp = (): void => {
+      if (this.#tails.get(name) === result) this.#tails.delete(name);
     };
-    turn.then(tidy, tidy);
-    return turn;
+    result.then(cleanUp, cleanUp);
+    return result;
   }
 }

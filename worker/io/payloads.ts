@@ -10,21 +10,21 @@ import type { FileTarget } from "../../model/service/spec.ts";
 import type { Assignments, TaskItem } from "../../model/task/assignment.ts";
 import type { TemplateNode } from "../../model/template/context.ts";
 import type { FileOwner } from "../engine/engine.ts";
-import { type PayloadData, payloadData } from "../payload-data.ts";
+import { type FileContent, renderContent } from "../payload-data.ts";
 
-export interface PayloadFile {
+export interface MountedFile {
   readonly source: string;
   readonly target: string;
 }
 
-interface Wanted {
+interface FileReference {
   readonly kind: "secret" | "config";
   readonly id: string;
   readonly name: string;
   readonly file: FileTarget;
 }
 
-export interface PayloadFolders {
+export interface TaskFileDirectories {
   /** Must be on a tmpfs. */
   readonly secrets: string;
   readonly configs: string;
@@ -33,12 +33,12 @@ export interface PayloadFolders {
 const hostRoot: FileOwner = { uid: 0, gid: 0 };
 
 /** Writes secrets and configs as files for containers, in one directory per task. Secrets are stored only in memory. */
-export class Payloads {
-  readonly #folders: PayloadFolders;
+export class TaskFiles {
+  readonly #directories: TaskFileDirectories;
 
-  constructor({ secrets, configs }: PayloadFolders) {
+  constructor({ secrets, configs }: TaskFileDirectories) {
     // Uses a subdirectory, so that Skein can safely delete everything in it.
-    this.#folders = { secrets: join(secrets, "tasks"), configs: join(configs, "tasks") };
+    this.#directories = { secrets: join(secrets, "tasks"), configs: join(configs, "tasks") };
   }
 
   /**
@@ -50,28 +50,28 @@ export class Payloads {
     node: TemplateNode,
     assignments: Assignments,
     root: FileOwner = hostRoot,
-  ): Promise<readonly PayloadFile[]> {
+  ): Promise<readonly MountedFile[]> {
     // Reads everything before writing the first file, so that an error leaves no files behind.
-    const wanted: (Wanted & PayloadData)[] = [];
-    for (const one of wantedBy(task)) {
-      wanted.push({ ...one, ...dataOf(one, task, node, assignments) });
+    const referenced: (FileReference & FileContent)[] = [];
+    for (const reference of listReferences(task)) {
+      referenced.push({ ...reference, ...dataOf(reference, task, node, assignments) });
       await setImmediate(); // Decoding a hundred large configs at once would delay heartbeats.
     }
-    const files: PayloadFile[] = [];
-    for (const [index, one] of wanted.entries()) {
-      const folder = await this.#folderOf(one.isSecret ? "secret" : "config", task.id);
-      const source = join(folder, `${index}-${one.id}`); // A task can mount the same secret twice with different modes.
-      await writeFile(source, one.bytes, { mode: 0o600 });
-      await chown(source, root.uid + Number(one.file.UID), root.gid + Number(one.file.GID));
-      await chmod(source, one.file.Mode);
-      files.push({ source, target: getContainerPath(one.kind, one.file) });
+    const files: MountedFile[] = [];
+    for (const [index, reference] of referenced.entries()) {
+      const directory = await this.#ensureDirectory(reference.isSecret ? "secret" : "config", task.id);
+      const source = join(directory, `${index}-${reference.id}`); // A task can mount the same secret twice with different modes.
+      await writeFile(source, reference.bytes, { mode: 0o600 });
+      await chown(source, root.uid + Number(reference.file.UID), root.gid + Number(reference.file.GID));
+      await chmod(source, reference.file.Mode);
+      files.push({ source, target: getContainerPath(reference.kind, reference.file) });
     }
     return files;
   }
 
   /** Writes the file that becomes the container's /etc/hosts, and returns its stable path. */
   async writeHosts(id: TaskId, text: string, remappedRoot?: FileOwner): Promise<string> {
-    const path = join(await this.#folderOf("config", id), "hosts");
+    const path = join(await this.#ensureDirectory("config", id), "hosts");
     await writeFile(path, text, { mode: 0o644 });
     if (remappedRoot !== undefined) await chown(path, remappedRoot.uid, remappedRoot.gid);
     return path;
@@ -79,37 +79,38 @@ export class Payloads {
 
   /** Removes the task's files after its container has been removed. */
   async remove(id: TaskId): Promise<void> {
-    const folders = Object.values(this.#folders).map((folder) => join(folder, id));
+    const directories = Object.values(this.#directories).map((directory) => join(directory, id));
     // Most tasks have no files, and `rm` is much slower than an existence check.
-    for (const folder of folders) if (existsSync(folder)) await rm(folder, { recursive: true, force: true });
+    for (const directory of directories)
+      if (existsSync(directory)) await rm(directory, { recursive: true, force: true });
   }
 
   /** Removes the files of all tasks that are not in `known`. */
   async keepOnly(known: ReadonlySet<string>): Promise<void> {
-    for (const folder of Object.values(this.#folders)) {
-      const there = await readdir(folder).catch(() => []); // The directory does not exist yet.
-      for (const name of there) if (!known.has(name)) await rm(join(folder, name), { recursive: true, force: true });
+    for (const directory of Object.values(this.#directories)) {
+      const names = await readdir(directory).catch(() => []); // The directory does not exist yet.
+      for (const name of names) if (!known.has(name)) await rm(join(directory, name), { recursive: true, force: true });
     }
   }
 
-  async #folderOf(kind: "secret" | "config", id: TaskId): Promise<string> {
-    const root = kind === "secret" ? this.#folders.secrets : this.#folders.configs;
+  async #ensureDirectory(kind: "secret" | "config", id: TaskId): Promise<string> {
+    const root = kind === "secret" ? this.#directories.secrets : this.#directories.configs;
     await mkdir(root, { recursive: true, mode: 0o700 });
     if (kind === "secret" && !isInMemory(root)) {
       throw new SkeinError("PRECONDITION", { reason: `secrets require a tmpfs, but ${root} is not on one` });
     }
-    const folder = join(root, id);
-    await mkdir(folder, { recursive: true, mode: 0o755 });
-    return folder;
+    const directory = join(root, id);
+    await mkdir(directory, { recursive: true, mode: 0o755 });
+    return directory;
   }
 }
 
 /** Whether the assignments contain all secrets and configs that the task's container mounts. */
-export function hasPayloads(task: TaskItem, assignments: Assignments): boolean {
-  return wantedBy(task).every(({ kind, id }) => assignments.has(`${kind}/${id}`));
+export function hasSecretsAndConfigs(task: TaskItem, assignments: Assignments): boolean {
+  return listReferences(task).every(({ kind, id }) => assignments.has(`${kind}/${id}`));
 }
 
-function wantedBy(task: TaskItem): readonly Wanted[] {
+function listReferences(task: TaskItem): readonly FileReference[] {
   const { Secrets = [], Configs = [] } = task.spec.ContainerSpec;
   const secrets = Secrets.map(({ File, SecretID, SecretName }) => ({
     ...({ kind: "secret", id: SecretID, name: SecretName, file: File } as const),
@@ -120,10 +121,10 @@ function wantedBy(task: TaskItem): readonly Wanted[] {
   return [...secrets, ...configs];
 }
 
-function dataOf(wanted: Wanted, task: TaskItem, node: TemplateNode, assignments: Assignments): PayloadData {
-  const item = assignments.get(`${wanted.kind}/${wanted.id}`);
+function dataOf(referenced: FileReference, task: TaskItem, node: TemplateNode, assignments: Assignments): FileContent {
+  const item = assignments.get(`${referenced.kind}/${referenced.id}`);
   if (item?.kind !== "secret" && item?.kind !== "config") {
-    throw new SkeinError("NOT_FOUND", { kind: wanted.kind, name: wanted.name });
+    throw new SkeinError("NOT_FOUND", { kind: referenced.kind, name: referenced.name });
   }
-  return payloadData(item, task, node, assignments);
+  return renderContent(item, task, node, assignments);
 }

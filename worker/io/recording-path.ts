@@ -1,7 +1,7 @@
 import { SkeinError } from "../../base/error.ts";
 import type { EngineNetwork } from "../../model/network/container-networking.ts";
 import type { Assignments, TaskItem } from "../../model/task/assignment.ts";
-import type { Dataplane } from "../dataplane.ts";
+import type { DataPlane } from "../dataplane.ts";
 
 /** A network as overlay-net would request it. */
 export const sampleNetwork: EngineNetwork = {
@@ -19,31 +19,31 @@ export const sampleNetwork: EngineNetwork = {
  * A fake data plane. It appends each `apply` call to a list, such as the engine's `calls`, so that tests can check the
  * order.
  */
-export class RecordingPath implements Dataplane {
+export class RecordingDataPlane implements DataPlane {
   network: EngineNetwork | undefined;
   /** The second network of every task. */
   gateway: EngineNetwork | undefined;
   broken = false;
   /** The ID of a task whose network is missing from the assignments. */
-  stray: string | undefined;
+  taskWithoutNetwork: string | undefined;
   /** Notifies the worker that the node has lost or regained connectivity. */
   cutOff: (reason: string | undefined) => void = () => undefined;
-  readonly #diary: string[];
+  readonly #calls: string[];
 
-  constructor(diary: string[]) {
-    this.#diary = diary;
+  constructor(calls: string[]) {
+    this.#calls = calls;
   }
 
   async apply(assignments: Assignments): Promise<void> {
     if (this.broken) throw new Error("no such device");
     const tasks = [...assignments.values()].flatMap((item) => (item.kind === "task" ? [item] : []));
-    this.#diary.push(`apply ${tasks.map(({ id, desiredState }) => `${id}=${desiredState}`).join(" ")}`);
+    this.#calls.push(`apply ${tasks.map(({ id, desiredState }) => `${id}=${desiredState}`).join(" ")}`);
   }
   onCutOff(listener: (reason: string | undefined) => void): void {
     this.cutOff = listener;
   }
-  networkingOf(task: TaskItem): ReturnType<Dataplane["networkingOf"]> {
-    if (task.id === this.stray) throw new SkeinError("NOT_FOUND", { kind: "network", name: "red" });
+  networkingOf(task: TaskItem): ReturnType<DataPlane["networkingOf"]> {
+    if (task.id === this.taskWithoutNetwork) throw new SkeinError("NOT_FOUND", { kind: "network", name: "red" });
     const networks = [this.network, this.gateway].filter((network) => network !== undefined);
     return { attachments: networks.map((network) => ({ network, address: "10.0.1.5" })), dns: [] };
   }

@@ -4,7 +4,7 @@ import { asId } from "../../base/id.ts";
 import { limits } from "../../base/limit.ts";
 import { MemoryEngine } from "../engine/memory.ts";
 import { containerLabels, label } from "../naming.ts";
-import { aTask } from "../sample.ts";
+import { sampleTask } from "../sample.ts";
 import { removeContainers } from "./remove-containers.ts";
 
 let engine: MemoryEngine;
@@ -15,7 +15,7 @@ beforeEach(async () => {
   engine.images.add("busybox:latest");
   const plan = { labels: { [label.managed]: "" }, networking: { attachments: [], dns: [] }, files: [] };
   for (let count = 0; count < 2 * limits.workerParallelMax; count += 1) {
-    await engine.create({ ...plan, name: `web.${count}`, spec: aTask("t1").spec });
+    await engine.create({ ...plan, name: `web.${count}`, spec: sampleTask("t1").spec });
   }
 });
 afterEach(() => void vi.useRealTimers());
@@ -45,7 +45,7 @@ test.each([
 
 test("fails immediately when the engine is unavailable", async () => {
   vi.spyOn(engine, "remove").mockImplementation(async () => {
-    engine.setAway(true);
+    engine.setUnavailable(true);
     await engine.ping();
   });
   await expect(removeContainers(engine, () => undefined)).rejects.toThrow(
@@ -54,7 +54,7 @@ test("fails immediately when the engine is unavailable", async () => {
 });
 
 test("removes a task's container regardless of inherited labels, but keeps a standalone container from the same image", async () => {
-  const task = aTask("t1");
+  const task = sampleTask("t1");
   const plan = { spec: task.spec, networking: { attachments: [], dns: [] }, files: [] };
   const labels = { [label.attachment]: "other", ...containerLabels(task, asId("node1")) };
   await engine.create({ ...plan, name: "disguised", labels });

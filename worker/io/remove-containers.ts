@@ -3,22 +3,22 @@ import { getErrorMessage } from "../../base/error.ts";
 import { wait } from "../../base/io/wait.ts";
 import { limits } from "../../base/limit.ts";
 import type { Engine } from "../engine/engine.ts";
-import { attachmentIn, label } from "../naming.ts";
+import { getAttachmentTaskId, label } from "../naming.ts";
 import type { Log } from "./log.ts";
-import { Slots } from "./slots.ts";
+import { Semaphore } from "./slots.ts";
 
 /**
  * Removes all task containers from this host, with limited concurrency. Standalone containers are kept. Throws if a
  * removal fails.
  */
 export async function removeContainers(engine: Engine, log: Log): Promise<void> {
-  const made = await engine.list(label.managed);
-  const ours = made.filter(({ labels }) => attachmentIn(labels) === undefined);
-  log("info", "removing the swarm's containers", { count: ours.length });
-  const slots = new Slots(limits.workerParallelMax);
+  const managed = await engine.list(label.managed);
+  const taskContainers = managed.filter(({ labels }) => getAttachmentTaskId(labels) === undefined);
+  log("info", "removing the swarm's containers", { count: taskContainers.length });
+  const slots = new Semaphore(limits.workerParallelMax);
   const failures: string[] = [];
   await Promise.all(
-    ours.map(({ id }) =>
+    taskContainers.map(({ id }) =>
       slots.run(() => remove(engine, id)).catch((error: unknown) => failures.push(getErrorMessage(error))),
     ),
   );
@@ -30,15 +30,15 @@ export async function removeContainers(engine: Engine, log: Log): Promise<void> 
  * the first is in progress.
  */
 async function remove(engine: Engine, id: string): Promise<void> {
-  const patience = AbortSignal.timeout(removalMsMax);
+  const timeout = AbortSignal.timeout(removalMsMax);
   for (;;) {
     try {
       return await engine.remove(id);
     } catch (error) {
-      const isUnderWay = isEngineError(error, "away") || isEngineError(error, "conflict");
-      if (!isUnderWay || patience.aborted) throw error;
+      const isInProgress = isEngineError(error, "away") || isEngineError(error, "conflict");
+      if (!isInProgress || timeout.aborted) throw error;
       await engine.ping(); // Throws if the engine is completely unresponsive.
-      await wait(retryMs, patience).catch(() => undefined); // On timeout, the last attempt throws its own error.
+      await wait(retryMs, timeout).catch(() => undefined); // On timeout, the last attempt throws its own error.
     }
   }
 }

@@ -10,15 +10,15 @@ const replyBytesMax = limits.workerMessageBytesMax - 1_024;
 
 /** Never rejects. Errors are returned in the reply. */
 export async function replyTo(
-  question: skein.v1.Question.$Properties,
+  request: skein.v1.Question.$Properties,
   topics: Topics,
 ): Promise<skein.v1.Reply.$Properties> {
-  const id = question.id ?? 0;
+  const id = request.id ?? 0;
   try {
-    const answer = topics[question.topic ?? ""];
-    if (answer === undefined) return { id, error: `this node does not support ${question.topic} requests` };
-    const body: unknown = JSON.parse(Buffer.from(question.body ?? []).toString());
-    const reply = Buffer.from(JSON.stringify((await answer(body)) ?? null));
+    const handler = topics[request.topic ?? ""];
+    if (handler === undefined) return { id, error: `this node does not support ${request.topic} requests` };
+    const body: unknown = JSON.parse(Buffer.from(request.body ?? []).toString());
+    const reply = Buffer.from(JSON.stringify((await handler(body)) ?? null));
     if (reply.length > replyBytesMax) return { id, error: `the reply is too large: ${reply.length} bytes` };
     return { id, body: reply };
   } catch (error) {

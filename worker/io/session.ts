@@ -12,9 +12,9 @@ import type { Assignments, TaskReport } from "../../model/task/assignment.ts";
 import type { AssignmentBucket } from "../../model/task/assignment-bucket.ts";
 import { taskStates } from "../../model/task/task.ts";
 import { AssignmentReader } from "../assignment-set.ts";
-import { Candidates, type Dial } from "../candidates.ts";
+import { type Dial, LeaderSearch } from "../candidates.ts";
 import { Outbox } from "../outbox.ts";
-import { type LeaderListener, LeaderStream, leaderClient, type StreamEnd } from "./leader-stream.ts";
+import { createLeaderClient, type LeaderListener, LeaderStream, type StreamEnd } from "./leader-stream.ts";
 import type { Log } from "./log.ts";
 
 export interface SessionOptions {
@@ -31,14 +31,14 @@ export interface SessionOptions {
   /** The current assignments, to which deltas apply. */
   assignments(): Assignments;
   /** Returns the bucket digests of these assignments. */
-  shelves(assignments: Assignments): readonly AssignmentBucket[];
+  bucketDigests(assignments: Assignments): readonly AssignmentBucket[];
   /** The newest report of every task. */
   currentReports(): readonly TaskReport[];
   /** `payloadsFollow` is true if the leader has yet to send secrets or configs for these tasks. */
   onAssignments(assignments: Assignments, complete: boolean, payloadsFollow: boolean): void;
   onManagers(addresses: readonly string[]): void;
   /** Called when a manager rejects this node's certificate. */
-  onStranger?(): void;
+  onCertificateRejected?(): void;
   readonly logs: Pick<LeaderListener, "onLogRequest" | "onLogCancel">;
   readonly tunnels: Pick<LeaderListener, "onTunnelRequest">;
   readonly topics?: LeaderListener["topics"];
@@ -51,7 +51,7 @@ interface Attempt {
   readonly stream: LeaderStream;
   /** The node description sent to the manager. Undefined if the node reported that it cannot run tasks. */
   readonly description: NodeDescription | undefined;
-  readonly over: AbortController;
+  readonly abortController: AbortController;
 }
 
 const describeMs = 20_000;
@@ -72,18 +72,18 @@ type Flush = keyof typeof flushMs;
  */
 export class Session {
   readonly #options: SessionOptions;
-  readonly #candidates: Candidates;
+  readonly #search: LeaderSearch;
   readonly #outbox = new Outbox();
   #commits = Promise.withResolvers<void>();
   readonly #attempts = new Map<string, Attempt>();
   /** Open connections to followers that rejected a session. They can be reused without another handshake. */
-  readonly #spare = new Map<string, grpc.Client>();
+  readonly #idleClients = new Map<string, grpc.Client>();
   #current: Attempt | undefined;
   /** The reader of the current or last session. It holds the items of an unfinished transfer. */
   #reader: AssignmentReader | undefined;
-  #described: { readonly description: NodeDescription; readonly at: number } | undefined;
+  #lastDescription: { readonly description: NodeDescription; readonly at: number } | undefined;
   /** The description last sent to the leader, as JSON. */
-  #said = "";
+  #sentDescription = "";
   /** The flushes that are scheduled. */
   readonly #flushes = new Set<Flush>();
   /** The `spreadMs` of the session that was lost. */
@@ -91,13 +91,13 @@ export class Session {
   /**
    * Set while this node cannot run tasks. It then has no session, and contacts the leader only to report the reason.
    */
-  #unable: { readonly reason: string; readonly isSaid: boolean } | undefined;
+  #suspension: { readonly reason: string; readonly isReported: boolean } | undefined;
   #wake: () => void = () => undefined;
 
   constructor(options: SessionOptions) {
     this.#options = options;
-    this.#candidates = new Candidates(options.managers, options.random);
-    if (options.leader !== undefined) this.#candidates.certain(options.leader);
+    this.#search = new LeaderSearch(options.managers, options.random);
+    if (options.leader !== undefined) this.#search.confirmLeader(options.leader);
   }
 
   /** The address of the current session's leader. Undefined without a session. */
@@ -106,16 +106,16 @@ export class Session {
   }
 
   get managers(): readonly string[] {
-    return this.#candidates.known;
+    return this.#search.known;
   }
 
   /** Moves the session to `leader` immediately. Called when this node's own Raft reports a new leader. */
-  reconsider(leader: string): void {
+  switchLeader(leader: string): void {
     if (this.#current?.address === leader) return;
     // Adds the address to the list, because a hint is dialed only once, and after `swarm reconnect` no other manager
     // can redirect to it.
-    this.#candidates.learn([...new Set([...this.#candidates.known, leader])]);
-    this.#candidates.hint(leader);
+    this.#search.setManagers([...new Set([...this.#search.known, leader])]);
+    this.#search.hint(leader);
     this.#current?.stream.close(`${leader} is the leader`);
     this.#wake();
   }
@@ -125,13 +125,13 @@ export class Session {
    * called.
    */
   suspend(reason: string): void {
-    if (this.#unable !== undefined) return;
-    this.#unable = { reason, isSaid: this.#current !== undefined };
+    if (this.#suspension !== undefined) return;
+    this.#suspension = { reason, isReported: this.#current !== undefined };
     this.#options.log("error", "suspending the session with the leader until this node can run tasks again", {
       reason,
     });
     this.#current?.stream.leave(reason);
-    this.#hangUp([...this.#attempts.values()], reason);
+    this.#cancelAttempts([...this.#attempts.values()], reason);
     this.#wake();
   }
 
@@ -139,22 +139,25 @@ export class Session {
    * Notifies the leader that this process is exiting, and whether its containers keep running. Call it before aborting
    * the signal.
    */
-  sayGoodbye({ containersStay }: { readonly containersStay: boolean }): void {
+  announceShutdown({ containersStay }: { readonly containersStay: boolean }): void {
     if (containersStay) this.#current?.stream.leave("skeind is shutting down", { restarting: {} });
     else this.#current?.stream.leave("the node has left the swarm");
   }
 
   resume(): void {
-    if (this.#unable === undefined) return;
-    this.#unable = undefined;
-    this.#hangUp([...this.#attempts.values()], "this node can run tasks again");
+    if (this.#suspension === undefined) return;
+    this.#suspension = undefined;
+    this.#cancelAttempts([...this.#attempts.values()], "this node can run tasks again");
     this.#wake();
   }
 
   /** Updates part of the node's description immediately, without waiting for the next refresh. */
-  amend(part: Partial<NodeDescription>): void {
-    if (this.#described === undefined) return;
-    this.#described = { ...this.#described, description: { ...this.#described.description, ...part } };
+  updateDescription(part: Partial<NodeDescription>): void {
+    if (this.#lastDescription === undefined) return;
+    this.#lastDescription = {
+      ...this.#lastDescription,
+      description: { ...this.#lastDescription.description, ...part },
+    };
     this.#sendDescription();
   }
 
@@ -185,58 +188,61 @@ export class Session {
     for (let searching = false; !signal.aborted; ) {
       const before = searching;
       searching = this.#isSearching;
-      if (searching && !before) this.#candidates.begin(performance.now(), this.#spreadMs);
-      if (!searching) this.#closeSpare();
+      if (searching && !before) this.#search.begin(performance.now(), this.#spreadMs);
+      if (!searching) this.#closeIdleClients();
       await this.#sleep(searching ? this.#dial() : never);
     }
     const ended = [...this.#attempts.values()].map(({ stream }) => stream.ended);
-    this.#hangUp([...this.#attempts.values()], "the node is shutting down");
-    this.#closeSpare();
+    this.#cancelAttempts([...this.#attempts.values()], "the node is shutting down");
+    this.#closeIdleClients();
     await Promise.all([described, ...ended]);
   }
 
   get #isSearching(): boolean {
-    if (this.#unable !== undefined) return !this.#unable.isSaid;
-    return this.#described !== undefined && (this.#current === undefined || this.#current.stream.isInDoubt);
+    if (this.#suspension !== undefined) return !this.#suspension.isReported;
+    return this.#lastDescription !== undefined && (this.#current === undefined || this.#current.stream.isLeaderSuspect);
   }
 
   /** Dials every manager that is due, and returns the time of the next check. */
   #dial(): number {
     for (;;) {
-      const { dial, wakeAt } = this.#candidates.next(performance.now());
+      const { dial, wakeAt } = this.#search.next(performance.now());
       if (dial === undefined) return wakeAt;
-      this.#attempt(dial);
+      this.#startAttempt(dial);
     }
   }
 
-  #attempt({ address, patienceMs }: Dial): void {
-    const { credentials, dataPathAddress, assignments, shelves } = this.#options;
-    const client = this.#spare.get(address) ?? leaderClient(address, credentials());
-    this.#spare.delete(address);
-    const held = this.#reader?.received(assignments()) ?? assignments();
+  #startAttempt({ address, timeoutMs: patienceMs }: Dial): void {
+    const { credentials, dataPathAddress, assignments, bucketDigests } = this.#options;
+    const client = this.#idleClients.get(address) ?? createLeaderClient(address, credentials());
+    this.#idleClients.delete(address);
+    const held = this.#reader?.withPartialSet(assignments()) ?? assignments();
     const listener = this.#listener(() => attempt, new AssignmentReader(held));
-    const stream = new LeaderStream({ address, client, patienceMs, listener });
-    const description = this.#unable === undefined ? this.#described?.description : undefined;
-    const attempt: Attempt = { address, client, stream, description, over: new AbortController() };
+    const stream = new LeaderStream({ address, client, timeoutMs: patienceMs, listener });
+    const description = this.#suspension === undefined ? this.#lastDescription?.description : undefined;
+    const attempt: Attempt = { address, client, stream, description, abortController: new AbortController() };
     this.#attempts.set(address, attempt);
     if (description === undefined)
-      stream.helloUnable(assertPresent(this.#unable, "the reason why the node cannot run tasks").reason);
-    else stream.hello(description, dataPathAddress, shelves(held));
-    void stream.ended.then((end) => this.#over(attempt, end));
+      stream.helloNotReady(assertPresent(this.#suspension, "the reason why the node cannot run tasks").reason);
+    else stream.hello(description, dataPathAddress, bucketDigests(held));
+    void stream.ended.then((end) => this.#onAttemptEnded(attempt, end));
   }
 
-  #over(attempt: Attempt, { kind, reason, leaderAddress, isStranger }: StreamEnd): void {
+  #onAttemptEnded(
+    attempt: Attempt,
+    { kind, reason, leaderAddress, isCertificateRejected: isStranger }: StreamEnd,
+  ): void {
     const { address, client } = attempt;
-    attempt.over.abort();
-    if (isStranger === true) this.#options.onStranger?.();
-    const isOurs = this.#attempts.get(address) === attempt;
-    if (isOurs && kind === "refused") this.#spare.set(address, client);
+    attempt.abortController.abort();
+    if (isStranger === true) this.#options.onCertificateRejected?.();
+    const isTracked = this.#attempts.get(address) === attempt;
+    if (isTracked && kind === "refused") this.#idleClients.set(address, client);
     else client.close();
-    if (!isOurs) return; // This worker canceled the attempt.
+    if (!isTracked) return; // This worker canceled the attempt.
     this.#attempts.delete(address);
-    if (kind === "silent") this.#candidates.silent(address, performance.now());
-    else this.#candidates.failed(address, performance.now());
-    if (leaderAddress !== undefined && leaderAddress !== address) this.#candidates.hint(leaderAddress);
+    if (kind === "silent") this.#search.markTimedOut(address, performance.now());
+    else this.#search.markFailed(address, performance.now());
+    if (leaderAddress !== undefined && leaderAddress !== address) this.#search.hint(leaderAddress);
     const level = this.#current === attempt ? "warn" : "debug";
     if (this.#current === attempt) {
       this.#current = undefined;
@@ -246,10 +252,10 @@ export class Session {
     this.#wake();
   }
 
-  #hangUp(attempts: readonly Attempt[], reason: string): void {
+  #cancelAttempts(attempts: readonly Attempt[], reason: string): void {
     for (const { address, stream } of attempts) {
       this.#attempts.delete(address);
-      this.#candidates.dropped(address, performance.now());
+      this.#search.markCanceled(address, performance.now());
       stream.close(reason);
     }
     if (this.#current !== undefined && attempts.includes(this.#current)) this.#current = undefined;
@@ -261,47 +267,47 @@ export class Session {
       ...logs,
       ...tunnels,
       topics,
-      onWelcome: () => this.#welcomed(attempt(), reader),
-      onDoubt: () => this.#wake(),
+      onWelcome: () => this.#onWelcome(attempt(), reader),
+      onLeaderSuspect: () => this.#wake(),
       onAssignments: (part) => {
         const next = reader.read(assignments(), part);
         if (next !== undefined) onAssignments(next, part.complete, part.payloadsFollow === true);
       },
-      onReportsTaken: (sequence) => {
-        this.#outbox.taken(sequence);
+      onReportsCommitted: (sequence) => {
+        this.#outbox.acknowledge(sequence);
         this.#commits.resolve();
         this.#commits = Promise.withResolvers();
       },
       onManagers: (addresses) => {
-        this.#candidates.learn(addresses);
-        onManagers(this.#candidates.known);
+        this.#search.setManagers(addresses);
+        onManagers(this.#search.known);
       },
     };
   }
 
-  #welcomed(attempt: Attempt, reader: AssignmentReader): void {
+  #onWelcome(attempt: Attempt, reader: AssignmentReader): void {
     const { log, currentReports } = this.#options;
-    const { address, description, over } = attempt;
+    const { address, description, abortController } = attempt;
     if (description === undefined) {
-      this.#saidUnable();
+      this.#onSuspensionReported();
       return;
     }
     const others = [...this.#attempts.values()].filter((other) => other !== attempt);
-    this.#hangUp(others, `${address} is the leader`);
+    this.#cancelAttempts(others, `${address} is the leader`);
     this.#current = attempt;
     this.#reader = reader;
-    this.#candidates.found(performance.now());
+    this.#search.markConnected(performance.now());
     this.#spreadMs = 0;
     log("info", "established session with the leader", { manager: address });
     this.#outbox.restart(currentReports());
     this.#flush("all");
-    void this.#keepDescribed(description, over.signal);
+    void this.#refreshDescription(description, abortController.signal);
     this.#wake();
   }
 
-  #saidUnable(): void {
-    if (this.#unable !== undefined) this.#unable = { ...this.#unable, isSaid: true };
-    this.#hangUp([...this.#attempts.values()], "reported to the leader that this node cannot run tasks");
+  #onSuspensionReported(): void {
+    if (this.#suspension !== undefined) this.#suspension = { ...this.#suspension, isReported: true };
+    this.#cancelAttempts([...this.#attempts.values()], "reported to the leader that this node cannot run tasks");
     this.#wake();
   }
 
@@ -314,9 +320,9 @@ export class Session {
     clearTimeout(timer);
   }
 
-  #closeSpare(): void {
-    for (const client of this.#spare.values()) client.close();
-    this.#spare.clear();
+  #closeIdleClients(): void {
+    for (const client of this.#idleClients.values()) client.close();
+    this.#idleClients.clear();
   }
 
   /**
@@ -331,11 +337,11 @@ export class Session {
   }
 
   /** Notifies the leader when the node's description changes, for example after an engine upgrade or a new label. */
-  async #keepDescribed(before: NodeDescription, signal: AbortSignal): Promise<void> {
-    this.#said = JSON.stringify(before);
+  async #refreshDescription(before: NodeDescription, signal: AbortSignal): Promise<void> {
+    this.#sentDescription = JSON.stringify(before);
     while (!signal.aborted) {
       this.#sendDescription();
-      const age = performance.now() - (this.#described?.at ?? 0);
+      const age = performance.now() - (this.#lastDescription?.at ?? 0);
       await waitCoalesced(Math.max(0, describeMs - age), signal).catch(() => undefined); // Rejects when the session ends.
       if (signal.aborted) return;
       await this.#describe();
@@ -343,10 +349,10 @@ export class Session {
   }
 
   #sendDescription(): void {
-    if (this.#current === undefined || this.#described === undefined) return;
-    const text = JSON.stringify(this.#described.description);
-    if (text !== this.#said) this.#current.stream.describe(this.#described.description);
-    this.#said = text;
+    if (this.#current === undefined || this.#lastDescription === undefined) return;
+    const text = JSON.stringify(this.#lastDescription.description);
+    if (text !== this.#sentDescription) this.#current.stream.describe(this.#lastDescription.description);
+    this.#sentDescription = text;
   }
 
   /**
@@ -358,25 +364,25 @@ export class Session {
     try {
       description = await this.#options.describe();
     } catch (error) {
-      description = this.#described?.description;
+      description = this.#lastDescription?.description;
       this.#options.log("debug", "failed to describe the node", { reason: getErrorMessage(error) });
     }
     // Also updates the time after a failure, so that the next attempt waits for the full interval.
-    if (description !== undefined) this.#described = { description, at: performance.now() };
+    if (description !== undefined) this.#lastDescription = { description, at: performance.now() };
     return description;
   }
 
-  #flushSoon(which: Flush): void {
-    if (this.#flushes.has(which)) return;
-    this.#flushes.add(which);
+  #flushSoon(kind: Flush): void {
+    if (this.#flushes.has(kind)) return;
+    this.#flushes.add(kind);
     setTimeout(() => {
-      this.#flushes.delete(which);
-      this.#flush(which);
-    }, flushMs[which]);
+      this.#flushes.delete(kind);
+      this.#flush(kind);
+    }, flushMs[kind]);
   }
 
-  #flush(which: Flush): void {
-    const isDue = which === "all" ? (): boolean => true : isAwaited;
+  #flush(kind: Flush): void {
+    const isDue = kind === "all" ? (): boolean => true : isAwaited;
     while (this.#current !== undefined) {
       const message = this.#outbox.next(limits.reportsPerMessageMax, isDue);
       if (message === undefined) return;

@@ -6,9 +6,9 @@ import { type AssignmentBucket, getSharedBucket, hasDedicatedBucket } from "../.
  * Returns the shared buckets of these assignments, with their digests. The digests are computed from the items instead
  * of being stored, so that the leader detects an item that disk corruption or an older release has altered.
  */
-export function shelvesOf(assignments: Assignments): readonly AssignmentBucket[] {
-  const known = made.get(assignments) ?? reckon(assignments);
-  made.set(assignments, known);
+export function digestSharedBuckets(assignments: Assignments): readonly AssignmentBucket[] {
+  const known = digestCache.get(assignments) ?? computeDigests(assignments);
+  digestCache.set(assignments, known);
   return known;
 }
 
@@ -16,26 +16,26 @@ export function shelvesOf(assignments: Assignments): readonly AssignmentBucket[]
  * Returns the digests of shared buckets, tasks, secrets and configs. The leader resends anything beyond
  * `inventoryLengthMax`.
  */
-export function inventoryOf(assignments: Assignments): readonly AssignmentBucket[] {
+export function buildInventory(assignments: Assignments): readonly AssignmentBucket[] {
   const own = [...assignments].filter(([, item]) => hasDedicatedBucket(item));
   const buckets = own.map(([name, item]) => ({ name, digest: digestJson(item) }));
-  return [...buckets, ...shelvesOf(assignments)].slice(0, inventoryLengthMax);
+  return [...buckets, ...digestSharedBuckets(assignments)].slice(0, inventoryLengthMax);
 }
 
 /** Keeps an inventory below the size limit of a worker's message. */
 const inventoryLengthMax = 100_000;
 
 /** Cached, because a search for the leader sends the same digests to several managers. */
-const made = new WeakMap<Assignments, readonly AssignmentBucket[]>();
+const digestCache = new WeakMap<Assignments, readonly AssignmentBucket[]>();
 
-function reckon(assignments: Assignments): readonly AssignmentBucket[] {
-  const texts = new Map<string, string[]>();
+function computeDigests(assignments: Assignments): readonly AssignmentBucket[] {
+  const itemsByBucket = new Map<string, string[]>();
   for (const item of assignments.values()) {
     const name = getSharedBucket(item);
     if (name === undefined) continue;
-    const shelf = texts.get(name) ?? [];
-    shelf.push(JSON.stringify(item));
-    texts.set(name, shelf);
+    const bucket = itemsByBucket.get(name) ?? [];
+    bucket.push(JSON.stringify(item));
+    itemsByBucket.set(name, bucket);
   }
-  return [...texts].map(([name, items]) => ({ name, digest: digestStrings(items) }));
+  return [...itemsByBucket].map(([name, items]) => ({ name, digest: digestStrings(items) }));
 }

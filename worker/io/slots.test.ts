@@ -1,11 +1,11 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { Slots } from "./slots.ts";
+import { Semaphore } from "./slots.ts";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 test("releases a long-running job's permit early, and only once", async () => {
-  const slots = new Slots(1);
+  const slots = new Semaphore(1);
   const begun: string[] = [];
   const job = (name: string): PromiseWithResolvers<void> => {
     const end = Promise.withResolvers<void>();

@@ -2,7 +2,7 @@
  * Runs at most `count` jobs at once, and queues the rest. A very slow job is assumed to be blocked, and releases its
  * permit early.
  */
-export class Slots {
+export class Semaphore {
   readonly #count: number;
   #free: number;
   readonly #waiting: (() => void)[] = [];
@@ -12,7 +12,7 @@ export class Slots {
     this.#free = count;
   }
 
-  get taken(): number {
+  get inUse(): number {
     return this.#count - this.#free;
   }
 
@@ -24,7 +24,7 @@ export class Slots {
       if (isHeld) this.#release();
       isHeld = false;
     };
-    const timer = setTimeout(release, longMs);
+    const timer = setTimeout(release, blockedAfterMs);
     try {
       return await job();
     } finally {
@@ -44,4 +44,4 @@ export class Slots {
  * A job that takes this long is blocked rather than busy. For example, mounting a volume from a dead server takes
  * minutes.
  */
-const longMs = 10_000;
+const blockedAfterMs = 10_000;

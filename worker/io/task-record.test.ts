@@ -1,13 +1,13 @@
 import { expect, test, vi } from "vitest";
 import { asId } from "../../base/id.ts";
 import { MemoryEngine } from "../engine/memory.ts";
-import { aTask } from "../sample.ts";
+import { sampleTask } from "../sample.ts";
 import { TaskRecord } from "./task-record.ts";
 
 test("ignores a stale inspection of a removed container after a new container was created", async () => {
   const engine = new MemoryEngine();
   engine.images.add("busybox:latest");
-  const { spec } = aTask("t1");
+  const { spec } = sampleTask("t1");
   const make = () => engine.create({ ...plan, spec });
   const record = new TaskRecord(asId("t1"), engine, () => undefined);
   const first = await make();
@@ -19,7 +19,7 @@ test("ignores a stale inspection of a removed container after a new container wa
   });
   await record.refresh();
   await record.refresh();
-  expect(record.facts.container?.id).toBe([...engine.containers.values()][0]?.id);
+  expect(record.context.container?.id).toBe([...engine.containers.values()][0]?.id);
 });
 
 const plan = { name: "web.1.t1", labels: {}, networking: { attachments: [], dns: [] }, files: [] };

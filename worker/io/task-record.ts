@@ -12,12 +12,12 @@ import { label } from "../naming.ts";
 import type { TaskFacts } from "../step.ts";
 import type { Log } from "./log.ts";
 
-type Facts = Omit<TaskFacts, "path">;
+type RecordContext = Omit<TaskFacts, "path">;
 
 /** The executor's record of one task: its state and the action in progress. */
 export class TaskRecord {
   readonly id: TaskId;
-  facts: Facts = { gone: false, imageReady: false, containerReady: false, reportedAt: 0 };
+  context: RecordContext = { gone: false, imageReady: false, containerReady: false, reportedAt: 0 };
   /**
    * The version of the assignments that last changed the task. The data plane must have applied at least this version.
    */
@@ -25,33 +25,33 @@ export class TaskRecord {
   /** The ID of the task's container, if there is one. */
   containerId: string | undefined;
   /** Aborts the action in progress when the task is no longer desired. */
-  effort: AbortController | undefined;
+  abortController: AbortController | undefined;
   failures = 0;
   failingSince: MonotonicTime | undefined;
   retryAt: MonotonicTime = 0;
-  readonly #looks: CoalescedJob;
+  readonly #inspections: CoalescedJob;
   /** The event that this node's last action will cause. Cleared when it arrives. */
   #expected: ContainerEvent["action"] | undefined;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(id: TaskId, engine: Engine, log: Log) {
     this.id = id;
-    this.#looks = new CoalescedJob(() => this.#look(engine, log));
+    this.#inspections = new CoalescedJob(() => this.#refreshContainer(engine, log));
   }
 
-  learn(facts: Partial<Facts>): void {
-    this.facts = { ...this.facts, ...facts };
+  update(context: Partial<RecordContext>): void {
+    this.context = { ...this.context, ...context };
   }
 
   /**
    * Inspects the task's container. Inspections are serialized, so that an older response never replaces a newer one.
    */
   refresh(): Promise<void> {
-    return this.#looks.request();
+    return this.#inspections.request();
   }
 
   /** Awaits an engine call, and records the event that it will cause. */
-  async causing(event: ContainerEvent["action"], call: Promise<void>): Promise<void> {
+  async expectEvent(event: ContainerEvent["action"], call: Promise<void>): Promise<void> {
     this.#expected = event;
     try {
       await call;
@@ -70,36 +70,36 @@ export class TaskRecord {
   }
 
   /** Records a container that has been created but not inspected yet. */
-  made(container: ContainerStatus): void {
+  markCreated(container: ContainerStatus): void {
     this.containerId = container.id;
-    this.learn({ container, containerReady: true });
+    this.update({ container, containerReady: true });
   }
 
   /** Records that the container has been removed. The result of any inspection in progress is ignored. */
-  removed(): void {
+  markRemoved(): void {
     this.containerId = undefined;
-    const { container: _, ...rest } = this.facts;
-    this.facts = rest;
+    const { container: _, ...rest } = this.context;
+    this.context = rest;
   }
 
   item(): TaskItem {
-    return assertPresent(this.facts.item, "the assignment of an active task");
+    return assertPresent(this.context.item, "the assignment of an active task");
   }
 
   requireContainer(): string {
     return assertPresent(this.containerId, "the task's container ID");
   }
 
-  succeeded(): void {
+  markSucceeded(): void {
     this.failures = 0;
     this.failingSince = undefined;
     this.retryAt = 0;
   }
 
-  failed(now: MonotonicTime, pauseMs: number): void {
+  markFailed(now: MonotonicTime, delayMs: number): void {
     this.failures += 1;
     this.failingSince ??= now;
-    this.retryAt = now + pauseMs;
+    this.retryAt = now + delayMs;
   }
 
   wakeAfter(ms: number, wake: () => void): void {
@@ -111,13 +111,13 @@ export class TaskRecord {
     clearTimeout(this.#timer);
   }
 
-  async #look(engine: Engine, log: Log): Promise<void> {
+  async #refreshContainer(engine: Engine, log: Log): Promise<void> {
     const id = this.containerId;
     const status = id === undefined ? undefined : await this.#inspect(id, engine, log);
     if (this.containerId !== id) return; // The container has been replaced, and the new container is inspected separately.
     if (status === undefined) this.containerId = undefined;
-    const { container: _, ...rest } = this.facts;
-    this.facts = status === undefined ? rest : { ...rest, container: status };
+    const { container: _, ...rest } = this.context;
+    this.context = status === undefined ? rest : { ...rest, container: status };
   }
 
   /**
@@ -132,22 +132,23 @@ export class TaskRecord {
       // Also throws if the engine itself is unavailable.
       const listed = (await engine.list(label.managed)).find((one) => one.id === id);
       // A container attached with `docker network connect` is not in that list, and must keep its addresses.
-      if (this.facts.item !== undefined && getConnectedContainerId(this.facts.item.spec) === id)
-        return this.facts.container ?? statusOf({ id, labels: {}, state: "created", health: "none" });
+      if (this.context.item !== undefined && getConnectedContainerId(this.context.item.spec) === id)
+        return this.context.container ?? statusFromListing({ id, labels: {}, state: "created", health: "none" });
       if (listed === undefined) return undefined;
       const reason = getErrorMessage(error);
       const isBusy = isEngineError(error, "away");
-      if (listed.state !== "running" && !isBusy) return { ...statusOf(listed), state: "exited", error: reason };
+      if (listed.state !== "running" && !isBusy)
+        return { ...statusFromListing(listed), state: "exited", error: reason };
       log("warn", "failed to inspect container", { task: this.id, state: listed.state, reason });
-      const { container } = this.facts;
+      const { container } = this.context;
       // If the container has exited, the exit code is reported once it can be inspected.
-      return container?.state === "running" ? container : { ...statusOf(listed), error: reason };
+      return container?.state === "running" ? container : { ...statusFromListing(listed), error: reason };
     }
   }
 }
 
 /** Builds a minimal container status from an entry in the engine's list. */
-export function statusOf(listed: ContainerListing): ContainerStatus {
+export function statusFromListing(listed: ContainerListing): ContainerStatus {
   return {
     ...listed,
     name: "",

@@ -6,7 +6,7 @@ import { dispatcher } from "../../proto/rpc.ts";
 import type { LeaderListener } from "./leader-stream.ts";
 
 /** Opens tunnels from managers to this node's engine at the leader's request. */
-export class TunnelDesk implements Pick<LeaderListener, "onTunnelRequest"> {
+export class TunnelRequestHandler implements Pick<LeaderListener, "onTunnelRequest"> {
   readonly #engineSocket: string;
   readonly #signal: AbortSignal;
 
@@ -18,7 +18,7 @@ export class TunnelDesk implements Pick<LeaderListener, "onTunnelRequest"> {
 
   readonly onTunnelRequest = (id: string, client: grpc.Client): void => {
     const { path, requestSerialize, responseDeserialize } = dispatcher.tunnel;
-    const answer = (first: { readonly id: string; readonly error?: string }): Tunnel | undefined => {
+    const openTunnel = (first: { readonly id: string; readonly error?: string }): Tunnel | undefined => {
       try {
         return new Tunnel(client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize), { first });
       } catch {
@@ -26,13 +26,13 @@ export class TunnelDesk implements Pick<LeaderListener, "onTunnelRequest"> {
       }
     };
     const engine = addAbortSignal(this.#signal, connect({ path: this.#engineSocket, allowHalfOpen: true }));
-    const refuse = ({ message }: Error): void => {
-      answer({ id, error: message })?.on("error", () => undefined); // Either the leader has received the error, or it is unreachable.
+    const reportError = ({ message }: Error): void => {
+      openTunnel({ id, error: message })?.on("error", () => undefined); // Either the leader has received the error, or it is unreachable.
     };
-    engine.once("error", refuse);
+    engine.once("error", reportError);
     engine.once("connect", () => {
-      engine.off("error", refuse);
-      const tunnel = answer({ id });
+      engine.off("error", reportError);
+      const tunnel = openTunnel({ id });
       // If one side fails, the pipeline closes the other, and the API client sees the error.
       if (tunnel !== undefined) pipeline(engine, tunnel, engine, () => undefined);
       else engine.destroy();

@@ -46,7 +46,7 @@ export class VolumeReporter {
   async #poll(known: unknown): Promise<{ version: number; inventory: VolumeInventory }> {
     this.#watching ??= this.#watch();
     const poll = ++this.#polls;
-    this.#announce(); // Ends any poll from an earlier session.
+    this.#notify(); // Ends any poll from an earlier session.
     while (this.#inventory === undefined || known === this.#version) {
       await this.#changed.promise;
       if (poll !== this.#polls) throw new Error("superseded by a newer request");
@@ -81,10 +81,10 @@ export class VolumeReporter {
     }
     this.#inventory = inventory;
     this.#version += 1;
-    this.#announce();
+    this.#notify();
   }
 
-  #announce(): void {
+  #notify(): void {
     this.#changed.resolve();
     this.#changed = Promise.withResolvers();
   }

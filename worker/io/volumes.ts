@@ -5,12 +5,12 @@ import type { Assignments, TaskItem } from "../../model/task/assignment.ts";
 import type { Engine, EngineVolume, VolumeUser } from "../engine/engine.ts";
 import type { ContainerPlan } from "../engine/plan.ts";
 import { label } from "../naming.ts";
-import { askedOf, isPointer, suits, volumeText } from "../volume-options.ts";
+import { formatVolume, isDeviceReference, matchesRequest, requestedVolume } from "../volume-options.ts";
 import type { Log } from "./log.ts";
 import { isMounted } from "./mounted.ts";
 
 /** The task whose volumes are checked, and the plan for its container. */
-interface Need {
+interface VolumeCheck {
   readonly plan: ContainerPlan;
   readonly task: TaskItem;
   readonly hostname: string;
@@ -18,12 +18,12 @@ interface Need {
 }
 
 /** The volume cannot get its new options until the previous task, which still uses it, has stopped. */
-export class VolumeAwaited extends Error {
+export class VolumeInUseError extends Error {
   override readonly name = "VolumeAwaited";
 }
 
 /** Ensures that volumes have the options that tasks request, without losing data. */
-export class Volumes {
+export class VolumeManager {
   readonly #engine: Engine;
   readonly #log: Log;
 
@@ -37,28 +37,28 @@ export class Volumes {
    * that the engine recreates them as requested. Throws PRECONDITION if a volume must be kept, and VolumeInUseError if
    * it can be removed once the previous task has stopped.
    */
-  async renew({ plan, task, hostname, assignments }: Need): Promise<void> {
+  async reconcile({ plan, task, hostname, assignments }: VolumeCheck): Promise<void> {
     if (task.volumeStoreId !== undefined) await this.#checkStore({ plan, task, hostname });
     for (const mount of plan.spec.ContainerSpec.Mounts ?? []) {
       const { Source: name = "" } = mount;
-      const asked = askedOf(mount);
-      const found = asked === undefined ? undefined : await this.#engine.volume(name);
-      if (asked === undefined || found === undefined || suits(found, asked)) continue;
-      const differs = `volume ${name} on node ${hostname} has ${volumeText(found)}, but the service requests ${volumeText(asked)}`;
-      if (!isPointer(found))
-        throw refusal(`${differs}. The volume may hold data, so it was not recreated: ${remedy(name)}`);
-      const users = found.users.filter((user) => !isOver(user, assignments));
-      if (users.length > 0 && task.desiredState === "ready" && users.every((user) => isBefore(user, plan))) {
-        throw new VolumeAwaited(differs);
+      const requested = requestedVolume(mount);
+      const found = requested === undefined ? undefined : await this.#engine.volume(name);
+      if (requested === undefined || found === undefined || matchesRequest(found, requested)) continue;
+      const mismatch = `volume ${name} on node ${hostname} has ${formatVolume(found)}, but the service requests ${formatVolume(requested)}`;
+      if (!isDeviceReference(found))
+        throw preconditionError(`${mismatch}. The volume may hold data, so it was not recreated: ${formatHint(name)}`);
+      const users = found.users.filter((user) => !isFinished(user, assignments));
+      if (users.length > 0 && task.desiredState === "ready" && users.every((user) => isPredecessor(user, plan))) {
+        throw new VolumeInUseError(mismatch);
       }
       if (users.length > 0) {
         const names = users.map((user) => user.name).join(", ");
-        throw refusal(
-          `${differs}. The volume cannot be recreated while containers use it (${names}): remove them first, or ${other}`,
+        throw preconditionError(
+          `${mismatch}. The volume cannot be recreated while containers use it (${names}): remove them first, or ${renameHint}`,
         );
       }
       await this.#remove(name, found);
-      this.#log("info", "recreating volume with different options", { volume: name, reason: differs });
+      this.#log("info", "recreating volume with different options", { volume: name, reason: mismatch });
     }
   }
 
@@ -66,9 +66,11 @@ export class Volumes {
    * Checks a task that is pinned to its volume data. Throws PRECONDITION if the task would start without the data, or
    * corrupt it.
    */
-  async #checkStore({ plan, task, hostname }: Omit<Need, "assignments">): Promise<void> {
+  async #checkStore({ plan, task, hostname }: Omit<VolumeCheck, "assignments">): Promise<void> {
     if (task.volumeStoreId !== (await this.#engine.volumeStore.id())) {
-      throw refusal(`the Docker data directory on node ${hostname} is not the one that holds the task's volume data`);
+      throw preconditionError(
+        `the Docker data directory on node ${hostname} is not the one that holds the task's volume data`,
+      );
     }
     // A host that lost its state and rejoined still runs the containers of its previous node ID.
     const isLeftOver = ({ state, labels }: VolumeUser): boolean =>
@@ -80,50 +82,50 @@ export class Volumes {
       const user = (await this.#engine.volume(name))?.users.find(isLeftOver);
       if (user === undefined) continue;
       const cause = `volume ${name} on node ${hostname} is still used by a task from the host's previous node ID`;
-      throw refusal(`${cause}: run "docker stop ${user.name}" on that node`);
+      throw preconditionError(`${cause}: run "docker stop ${user.name}" on that node`);
     }
   }
 
-  async #remove(name: string, { users, folder }: EngineVolume): Promise<void> {
+  async #remove(name: string, { users, directory }: EngineVolume): Promise<void> {
     // These containers will not run again, and were kept only for their logs.
     for (const { id } of users) await this.#engine.remove(id);
     // The engine deletes everything in the directory. After a restart it may have lost track of a remote mount there,
     // and would delete the server's files.
-    if (await isMounted(folder)) {
-      throw new EngineError("conflict", `failed to recreate volume ${name}: ${folder} is still a mount point`);
+    if (await isMounted(directory)) {
+      throw new EngineError("conflict", `failed to recreate volume ${name}: ${directory} is still a mount point`);
     }
     await this.#engine.removeVolume(name);
   }
 }
 
-const other = "use a different volume name in the service";
+const renameHint = "use a different volume name in the service";
 
-function remedy(name: string): string {
-  return `${other}, or run "docker volume rm ${name}" on that node if the data is no longer needed`;
+function formatHint(name: string): string {
+  return `${renameHint}, or run "docker volume rm ${name}" on that node if the data is no longer needed`;
 }
 
 /** Whether the container will never run again, because it has exited or its task was canceled before the start. */
-function isOver({ state, labels }: VolumeUser, assignments: Assignments): boolean {
+function isFinished({ state, labels }: VolumeUser, assignments: Assignments): boolean {
   if (state === "running" || !(label.managed in labels) || !(label.taskId in labels)) return false;
   const item = assignments.get(`task/${labels[label.taskId]}`);
-  const isWanted = item?.kind === "task" && item.desiredState !== "shutdown" && item.desiredState !== "remove";
-  return state === "exited" || !isWanted;
+  const isDesired = item?.kind === "task" && item.desiredState !== "shutdown" && item.desiredState !== "remove";
+  return state === "exited" || !isDesired;
 }
 
 /**
  * Whether the container belongs to the task that the planned task replaces: the same service, and the same slot or
  * node.
  */
-function isBefore({ labels }: VolumeUser, plan: ContainerPlan): boolean {
-  const isOfService = labels[label.serviceId] === plan.labels[label.serviceId];
-  return isOfService && placeIn(labels[label.taskName]) === placeIn(plan.labels[label.taskName]);
+function isPredecessor({ labels }: VolumeUser, plan: ContainerPlan): boolean {
+  const isSameService = labels[label.serviceId] === plan.labels[label.serviceId];
+  return isSameService && withoutTaskId(labels[label.taskName]) === withoutTaskId(plan.labels[label.taskName]);
 }
 
 /** Strips the task ID from a task name: "web.1.id" becomes "web.1". */
-function placeIn(taskName = ""): string {
+function withoutTaskId(taskName = ""): string {
   return taskName.slice(0, taskName.lastIndexOf("."));
 }
 
-function refusal(reason: string): SkeinError {
+function preconditionError(reason: string): SkeinError {
   return new SkeinError("PRECONDITION", { reason });
 }

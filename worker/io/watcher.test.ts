@@ -3,14 +3,14 @@ import { asId, type TaskId } from "../../base/id.ts";
 import { realRandom } from "../../base/io/real.ts";
 import { MemoryEngine } from "../engine/memory.ts";
 import { containerLabels } from "../naming.ts";
-import { aTask } from "../sample.ts";
+import { sampleTask } from "../sample.ts";
 import { TaskRecord } from "./task-record.ts";
-import { Watcher } from "./watcher.ts";
+import { ContainerWatcher } from "./watcher.ts";
 
 let engine: MemoryEngine;
 let stop: AbortController;
 let ended: Promise<void>;
-let told: string[];
+let notifications: string[];
 /** How long the host was suspended. The clock advanced during that time, but no timers ran. */
 let sleptMs: number;
 
@@ -18,22 +18,28 @@ beforeEach(async () => {
   vi.useFakeTimers();
   engine = new MemoryEngine();
   stop = new AbortController();
-  told = [];
+  notifications = [];
   sleptMs = 0;
   const watched = {
     records: () => [],
     known: () => undefined,
     recordOf: (id: TaskId) => new TaskRecord(id, engine, () => undefined),
     look: ({ id }: TaskRecord) => {
-      told.push(`looks at ${id}`);
+      notifications.push(`looks at ${id}`);
       return new Promise<void>(() => undefined); // Busy containers do not respond.
     },
-    onSynced: () => told.push("synced"),
-    onLost: (reason: string) => told.push(`lost: ${reason}`),
+    onSynced: () => notifications.push("synced"),
+    onLost: (reason: string) => notifications.push(`lost: ${reason}`),
   };
   const clock = { monotonic: () => performance.now() + sleptMs };
   const others = { clock, random: { ...realRandom, fraction: () => 0.5 }, log: () => undefined };
-  const watcher = new Watcher({ nodeId: asId("node1"), engine, watched, ...others, signal: stop.signal });
+  const watcher = new ContainerWatcher({
+    nodeId: asId("node1"),
+    engine,
+    target: watched,
+    ...others,
+    signal: stop.signal,
+  });
   ended = watcher.run();
   await pass(0);
 });
@@ -45,15 +51,15 @@ afterEach(async () => {
 });
 
 async function pass(seconds: number): Promise<readonly string[]> {
-  told.length = 0;
+  notifications.length = 0;
   await vi.advanceTimersByTimeAsync(seconds * 1_000);
-  return [...new Set(told)];
+  return [...new Set(notifications)];
 }
 
 test("resyncs after an engine restart without reporting the engine as lost", async () => {
-  engine.setAway(true);
+  engine.setUnavailable(true);
   expect(await pass(14)).toEqual([]);
-  engine.setAway(false);
+  engine.setUnavailable(false);
   expect(await pass(2)).toEqual(["synced"]);
 });
 
@@ -75,34 +81,34 @@ test("does not report the engine as lost after the host was suspended", async ()
 
 test("handles other containers' events while one inspection is slow", async () => {
   engine.images.add("busybox:latest");
-  for (const task of [aTask("t1"), aTask("t2")]) {
+  for (const task of [sampleTask("t1"), sampleTask("t2")]) {
     const labels = containerLabels(task, asId("node1"));
     const networking = { attachments: [], dns: [] };
     await engine.start(await engine.create({ name: task.id, labels, spec: task.spec, networking, files: [] }));
   }
   await vi.advanceTimersByTimeAsync(0);
-  expect(told).toEqual(["synced", "looks at t1", "looks at t2"]);
+  expect(notifications).toEqual(["synced", "looks at t1", "looks at t2"]);
 });
 
 test("watches a task's container even if it inherits the standalone label from its service or image", async () => {
   engine.images.add("busybox:latest");
-  const task = aTask("t1");
+  const task = sampleTask("t1");
   const labels = { "skein.attachment": "other", ...containerLabels(task, asId("node1")) };
   const networking = { attachments: [], dns: [] };
   await engine.start(await engine.create({ name: task.id, labels, spec: task.spec, networking, files: [] }));
   await vi.advanceTimersByTimeAsync(0);
-  expect(told).toEqual(["synced", "looks at t1"]);
+  expect(notifications).toEqual(["synced", "looks at t1"]);
 });
 
 test("checks containers once a minute when idle, and sooner after an event", async () => {
   const checksIn = async (seconds: number) => {
     await pass(seconds);
-    return told.filter((word) => word === "synced").length;
+    return notifications.filter((word) => word === "synced").length;
   };
   expect(await checksIn(31)).toBe(2);
   expect(await checksIn(180)).toBe(3);
   engine.images.add("busybox:latest");
-  const task = aTask("t1");
+  const task = sampleTask("t1");
   const labels = containerLabels(task, asId("node1"));
   const networking = { attachments: [], dns: [] };
   await engine.start(await engine.create({ name: task.id, labels, spec: task.spec, networking, files: [] }));

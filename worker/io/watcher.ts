@@ -11,10 +11,10 @@ import { limits } from "../../base/limit.ts";
 import type { Labels } from "../../model/cluster/meta.ts";
 import type { ContainerStatus } from "../container.ts";
 import type { ContainerEvent, ContainerListing, Engine } from "../engine/engine.ts";
-import { attachmentIn, label } from "../naming.ts";
+import { getAttachmentTaskId, label } from "../naming.ts";
 import type { Log } from "./log.ts";
-import { Slots } from "./slots.ts";
-import { statusOf, type TaskRecord } from "./task-record.ts";
+import { Semaphore } from "./slots.ts";
+import { statusFromListing, type TaskRecord } from "./task-record.ts";
 
 /** The worker's task records, and the callbacks for the watcher's findings. */
 interface Watched {
@@ -36,7 +36,7 @@ interface Watched {
 export interface WatcherOptions {
   readonly nodeId: NodeId;
   readonly engine: Engine;
-  readonly watched: Watched;
+  readonly target: Watched;
   readonly clock: Pick<Clock, "monotonic">;
   readonly random: Random;
   readonly log: Log;
@@ -49,49 +49,49 @@ const relistMs = 15_000;
  * Engines drop events during bursts, so an idle node checks less often. After `after` checks without an event, only one
  * in `every` checks runs.
  */
-const calm = { after: 2, every: 4 } as const;
+const idleChecks = { after: 2, every: 4 } as const;
 const retryMs = { first: 100, max: 2_000 } as const;
 /** How often the engine is pinged, because a hanging engine keeps its event stream open. */
-const pulseMs = 5_000;
+const pingIntervalMs = 5_000;
 /**
  * The node is reported as down after its engine has been unavailable for this long, because its containers may be dead
  * and new tasks could not start. An engine restart takes only a few seconds, and must not trigger this.
  */
-const lostMs = 20_000;
+const engineDownMs = 20_000;
 
 /** Tracks the state of task containers through engine events and periodic full checks. */
-export class Watcher {
+export class ContainerWatcher {
   readonly #options: WatcherOptions;
-  readonly #sync = new CoalescedJob(() => this.#lookAtAll());
+  readonly #sync = new CoalescedJob(() => this.#checkAll());
   /** Limits concurrent container inspections. A hanging inspection does not block the others for long. */
-  readonly #looks = new Slots(limits.workerParallelMax);
+  readonly #inspections = new Semaphore(limits.workerParallelMax);
   /** Consecutive failures. */
   #failures = 0;
-  #answeredAt: number;
+  #lastResponseAt: number;
   /** The number of checks that have been due since the last event. */
   #quietChecks = 0;
 
   constructor(options: WatcherOptions) {
     this.#options = options;
-    this.#answeredAt = options.clock.monotonic();
+    this.#lastResponseAt = options.clock.monotonic();
   }
 
   /** Watches until the signal aborts. Reconnects whenever the engine becomes unavailable. */
   async run(): Promise<void> {
     const { signal, random } = this.#options;
     while (!signal.aborted) {
-      const episode = new AbortController();
+      const attempt = new AbortController();
       try {
-        await this.#watch(AbortSignal.any([signal, episode.signal]));
+        await this.#watch(AbortSignal.any([signal, attempt.signal]));
       } catch (error) {
         if (signal.aborted) return;
-        this.#failed(error);
+        this.#recordFailure(error);
       } finally {
-        episode.abort();
+        attempt.abort();
       }
-      const pause = withJitter(backoffDelay(retryMs, this.#failures), random.fraction());
+      const delayMs = withJitter(backoffDelay(retryMs, this.#failures), random.fraction());
       this.#failures += 1;
-      await wait(pause, signal).catch(() => undefined); // Rejects only when the worker stops, which ends the loop.
+      await wait(delayMs, signal).catch(() => undefined); // Rejects only when the worker stops, which ends the loop.
     }
   }
 
@@ -109,30 +109,32 @@ export class Watcher {
     // The event stream is opened before the check, so that a change in between is seen twice instead of being missed.
     const events = await this.#options.engine.events(label.managed, signal);
     await this.sync();
-    this.#answered();
-    await Promise.all([this.#follow(events), this.#relist(signal), this.#feelPulse(signal)]);
+    this.#recordSuccess();
+    await Promise.all([this.#follow(events), this.#relist(signal), this.#pingPeriodically(signal)]);
   }
 
-  #answered(): void {
+  #recordSuccess(): void {
     this.#failures = 0;
-    this.#answeredAt = this.#options.clock.monotonic();
+    this.#lastResponseAt = this.#options.clock.monotonic();
   }
 
-  #failed(error: unknown): void {
-    const { watched, clock, log } = this.#options;
+  #recordFailure(error: unknown): void {
+    const { target, clock, log } = this.#options;
     const reason = getErrorMessage(error);
-    const isAway = isEngineError(error, "away");
+    const isUnavailable = isEngineError(error, "away");
     if (this.#failures === 0)
-      log("warn", isAway ? "Docker Engine is unavailable" : "unexpected response from Docker Engine", { reason });
+      log("warn", isUnavailable ? "Docker Engine is unavailable" : "unexpected response from Docker Engine", {
+        reason,
+      });
     // The first failure is not enough, because the host may only have been suspended.
-    else if (clock.monotonic() - this.#answeredAt >= lostMs) watched.onLost(reason);
+    else if (clock.monotonic() - this.#lastResponseAt >= engineDownMs) target.onLost(reason);
   }
 
-  async #feelPulse(signal: AbortSignal): Promise<void> {
+  async #pingPeriodically(signal: AbortSignal): Promise<void> {
     for (;;) {
-      await waitCoalesced(pulseMs, signal);
+      await waitCoalesced(pingIntervalMs, signal);
       await this.#options.engine.ping();
-      this.#answered();
+      this.#recordSuccess();
     }
   }
 
@@ -146,7 +148,7 @@ export class Watcher {
         if (record === undefined || (record.containerId ?? containerId) !== containerId) continue;
         if (record.isExpected(action)) continue;
         record.containerId = containerId;
-        this.#looks.run(() => this.#options.watched.look(record)).catch(reject);
+        this.#inspections.run(() => this.#options.target.look(record)).catch(reject);
       }
     };
     await Promise.race([read(), failure]);
@@ -157,39 +159,40 @@ export class Watcher {
     for (;;) {
       await wait(relistMs, signal);
       this.#quietChecks += 1;
-      const calmChecks = this.#quietChecks - calm.after;
-      if (calmChecks <= 0 || calmChecks % calm.every === 0) await this.sync();
+      const skippableChecks = this.#quietChecks - idleChecks.after;
+      if (skippableChecks <= 0 || skippableChecks % idleChecks.every === 0) await this.sync();
     }
   }
 
-  async #lookAtAll(): Promise<void> {
-    const { engine, watched } = this.#options;
+  async #checkAll(): Promise<void> {
+    const { engine, target } = this.#options;
     const seen = new Set<TaskRecord>();
     const changed = new Set<TaskRecord>();
     for (const listed of await engine.list(label.managed)) {
       const record = this.#recordFor(listed.labels);
       if (record === undefined) continue;
       seen.add(record);
-      const { container } = record.facts;
+      const { container } = record.context;
       record.containerId ??= listed.id;
       // The list entry fully describes a container that has not been started, and `inspect` blocks while a start hangs.
-      if (container === undefined && listed.state === "created") record.learn({ container: statusOf(listed) });
-      else if (!isSettled(container, listed)) changed.add(record);
+      if (container === undefined && listed.state === "created")
+        record.update({ container: statusFromListing(listed) });
+      else if (!isUnchanged(container, listed)) changed.add(record);
     }
-    for (const record of watched.records()) {
+    for (const record of target.records()) {
       if (!seen.has(record) && record.containerId !== undefined) changed.add(record);
     }
-    await Promise.all([...changed].map((record) => this.#looks.run(() => record.refresh())));
-    watched.onSynced();
+    await Promise.all([...changed].map((record) => this.#inspections.run(() => record.refresh())));
+    target.onSynced();
   }
 
   #recordFor(labels: Labels, isGone = false): TaskRecord | undefined {
-    const attachment = attachmentIn(labels);
-    if (attachment !== undefined) return this.#options.watched.known(asId(attachment));
+    const attachment = getAttachmentTaskId(labels);
+    if (attachment !== undefined) return this.#options.target.known(asId(attachment));
     const taskId = labels[label.taskId];
     if (taskId === undefined || labels[label.nodeId] !== this.#options.nodeId) return undefined;
-    const { watched } = this.#options;
-    return isGone ? watched.known(asId(taskId)) : watched.recordOf(asId(taskId));
+    const { target } = this.#options;
+    return isGone ? target.known(asId(taskId)) : target.recordOf(asId(taskId));
   }
 }
 
@@ -197,7 +200,7 @@ export class Watcher {
  * Whether nothing has changed since the last inspection. A running container with pid 0 was too busy to be inspected,
  * so it is inspected again.
  */
-function isSettled(known: ContainerStatus | undefined, { id, state, health }: ContainerListing): boolean {
+function isUnchanged(known: ContainerStatus | undefined, { id, state, health }: ContainerListing): boolean {
   if (known?.id !== id || known.state !== state) return false;
   return state !== "running" || (known.health === health && known.pid > 0);
 }

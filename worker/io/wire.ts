@@ -5,7 +5,7 @@ import { connect, createServer, type Server, type Socket } from "node:net";
  * A TCP proxy in front of a manager. It can simulate a power cut by dropping all data without a reset, while still
  * accepting connections.
  */
-export class Wire {
+export class BlackholeProxy {
   /** The number of connections that were forwarded. */
   passed = 0;
   readonly #server: Server;
@@ -13,16 +13,16 @@ export class Wire {
   #isDead = false;
 
   /** Forwards to the given "host:port". Without an address, the proxy drops all data from the start. */
-  static async open(to?: string): Promise<Wire> {
-    const wire = new Wire(to);
-    wire.#server.listen(0, "127.0.0.1");
-    await once(wire.#server, "listening");
-    return wire;
+  static async open(to?: string): Promise<BlackholeProxy> {
+    const proxy = new BlackholeProxy(to);
+    proxy.#server.listen(0, "127.0.0.1");
+    await once(proxy.#server, "listening");
+    return proxy;
   }
 
   private constructor(to: string | undefined) {
     this.#isDead = to === undefined;
-    this.#server = createServer((near) => this.#join(near, to));
+    this.#server = createServer((client) => this.#join(client, to));
   }
 
   get address(): string {
@@ -32,7 +32,7 @@ export class Wire {
   }
 
   /** Silently drops all data from now on. */
-  vanish(): void {
+  dropTraffic(): void {
     this.#isDead = true;
   }
 
@@ -43,25 +43,25 @@ export class Wire {
     await closed;
   }
 
-  #join(near: Socket, to: string | undefined): void {
-    this.#keep(near);
+  #join(client: Socket, to: string | undefined): void {
+    this.#track(client);
     if (this.#isDead || to === undefined) {
-      near.resume();
+      client.resume();
       return;
     }
     this.passed += 1;
     const [host, port] = to.split(":");
-    const far = this.#keep(connect(Number(port), host));
+    const upstream = this.#track(connect(Number(port), host));
     for (const [one, other] of [
-      [near, far],
-      [far, near],
+      [client, upstream],
+      [upstream, client],
     ] as const) {
       one.on("data", (bytes) => !this.#isDead && other.write(bytes));
       one.on("close", () => !this.#isDead && other.destroy());
     }
   }
 
-  #keep(socket: Socket): Socket {
+  #track(socket: Socket): Socket {
     this.#sockets.add(socket);
     socket.on("close", () => this.#sockets.delete(socket));
     socket.on("error", () => undefined); // The test itself may reset the connection.

@@ -2,13 +2,13 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
 import type { ContainerSpec } from "../../model/service/spec.ts";
 import type { TaskItem } from "../../model/task/assignment.ts";
-import { noDataplane } from "../dataplane.ts";
+import { noopDataPlane } from "../dataplane.ts";
 import { DockerEngine } from "../engine/docker.ts";
 import { label } from "../naming.ts";
 import { taskWith } from "../sample.ts";
 import type { FakeLeader } from "./fake-leader.ts";
 import type { Worker } from "./worker.ts";
-import { until, World } from "./world.ts";
+import { until, WorkerHarness } from "./world.ts";
 
 /*
  * Runs a worker against the real engine at SKEIN_ENGINE_SOCKET, with the image SKEIN_ENGINE_IMAGE (default
@@ -22,20 +22,20 @@ const socketPath = assertPresent(
 const image = process.env["SKEIN_ENGINE_IMAGE"] ?? "busybox:latest";
 const engine = new DockerEngine(socketPath);
 const sleeper = { Command: ["/bin/sh", "-c", "trap 'exit 143' TERM; echo up; while :; do sleep 0.05; done"] };
-let world: World;
+let harness: WorkerHarness;
 let leader: FakeLeader;
 let worker: Worker;
 
 beforeAll(async () => {
-  world = await World.open(engine, noDataplane);
-  leader = world.leader;
-  worker = await world.start();
+  harness = await WorkerHarness.open(engine, noopDataPlane);
+  leader = harness.leader;
+  worker = await harness.start();
 });
 
 afterAll(async () => {
   leader.assign();
   await until("nothing is left", async () => (await engine.list(label.managed)).length === 0);
-  await world.close();
+  await harness.close();
   engine.close();
 });
 
@@ -46,15 +46,15 @@ function task(id: string, slot: number, container: Partial<ContainerSpec> = slee
 test("runs ten tasks, keeps them across an agent restart, and removes them on request", async () => {
   const tasks = Array.from({ length: 10 }, (_, index) => task(`ten${index}`, index + 1));
   leader.change(tasks);
-  await Promise.all(tasks.map(({ id }) => world.untilState(id, "running")));
+  await Promise.all(tasks.map(({ id }) => harness.untilState(id, "running")));
   const pids = await pidsOf(tasks);
   await worker.stop();
   leader.reports.length = 0;
-  worker = await world.start();
-  await Promise.all(tasks.map(({ id }) => world.untilState(id, "running")));
+  worker = await harness.start();
+  await Promise.all(tasks.map(({ id }) => harness.untilState(id, "running")));
   expect(await pidsOf(tasks)).toEqual(pids);
   leader.change(tasks.map((one) => ({ ...one, desiredState: "remove" })));
-  await Promise.all(tasks.map(({ id }) => world.untilState(id, "shutdown")));
+  await Promise.all(tasks.map(({ id }) => harness.untilState(id, "shutdown")));
   expect(leader.lastOf("ten0")?.exitCode).toBe(143);
   leader.change(
     [],
@@ -72,8 +72,8 @@ test("reports exit codes", async () => {
     task("e0", 1, { Command: ["/bin/sh", "-c", "exit 0"] }),
     task("e5", 2, { Command: ["/bin/sh", "-c", "exit 5"] }),
   ]);
-  await world.untilState("e0", "complete");
-  await world.untilState("e5", "failed");
+  await harness.untilState("e0", "complete");
+  await harness.untilState("e5", "failed");
   expect(leader.lastOf("e5")).toMatchObject({ error: "task: non-zero exit (5)", exitCode: 5 });
 });
 
@@ -84,13 +84,13 @@ test("reports the engine's own error message", async () => {
     task("nobind", 2, bind),
     task("noimage", 3, { Image: "absent.invalid/x:1" }),
   ]);
-  await world.untilState("noprogram", "failed");
+  await harness.untilState("noprogram", "failed");
   expect(leader.lastOf("noprogram")?.error).toMatch(/^starting container failed: .*\/absent/);
-  await world.untilState("nobind", "rejected");
+  await harness.untilState("nobind", "rejected");
   expect(leader.lastOf("nobind")?.error).toBe(
     'invalid mount config for type "bind": bind source path does not exist: /absent/folder',
   );
-  await world.untilState("noimage", "rejected");
+  await harness.untilState("noimage", "rejected");
   expect(leader.lastOf("noimage")?.error).toMatch(/^No such image: absent.invalid\/x:1/);
 });
 
@@ -99,9 +99,9 @@ test("reports a task as running only when it is healthy", async () => {
   const slow = { Command: ["/bin/sh", "-c", "sleep 0.5; touch /well; exec sleep 1000"], Init: true };
   const sick = { Test: ["CMD-SHELL", "false"], Interval: 100_000_000, Retries: 1 };
   leader.change([task("well", 1, { ...slow, Healthcheck: check }), task("sick", 2, { ...sleeper, Healthcheck: sick })]);
-  await world.untilState("well", "running");
+  await harness.untilState("well", "running");
   expect((await engine.inspect("web.1.well"))?.health).toBe("healthy");
-  await world.untilState("sick", "failed");
+  await harness.untilState("sick", "failed");
   expect(leader.lastOf("sick")?.error).toBe("task: non-zero exit (143): dockerexec: unhealthy container");
 });
 
@@ -111,9 +111,9 @@ test("kills a container that ignores the stop signal after its grace period", as
     StopGracePeriod: 300_000_000,
   };
   leader.change([task("stubborn", 1, stubborn)]);
-  await world.untilState("stubborn", "running");
+  await harness.untilState("stubborn", "running");
   leader.change([{ ...task("stubborn", 1, stubborn), desiredState: "shutdown" }]);
-  await world.untilState("stubborn", "shutdown");
+  await harness.untilState("stubborn", "shutdown");
   expect(leader.lastOf("stubborn")?.exitCode).toBe(137);
 });
 
@@ -131,7 +131,7 @@ test("mounts readable secrets, and streams logs", async () => {
     { kind: "config", id: "c1", name: "app", data: data("-conf") },
     task("reader", 1, reader),
   ]);
-  await world.untilState("reader", "running");
+  await harness.untilState("reader", "running");
   leader.send({
     logRequest: { id: "l1", taskId: "reader", follow: true, stdout: true, stderr: true, tail: "all", since: "" },
   });
@@ -164,7 +164,7 @@ test("applies labels, owners and modes, and keeps secrets and configs that inclu
     { kind: "config", id: "c3", name: "plain", data: data("{{.Task.Slot}}") },
     task("looker", 7, looker),
   ]);
-  await world.untilState("looker", "running");
+  await harness.untilState("looker", "running");
   expect((await engine.inspect("web.7.looker"))?.labels).toMatchObject({ tier: "front", [label.taskId]: "looker" });
   leader.send({
     logRequest: { id: "l2", taskId: "looker", follow: true, stdout: true, stderr: true, tail: "all", since: "" },

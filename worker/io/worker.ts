@@ -10,31 +10,31 @@ import type { PortConfig } from "../../model/service/spec.ts";
 import type { AssignmentItem, Assignments, TaskItem, TaskReport } from "../../model/task/assignment.ts";
 import type { AttachedTask, StandaloneContainer } from "../../model/task/attached-task.ts";
 import { isTerminal } from "../../model/task/task.ts";
-import type { Dataplane } from "../dataplane.ts";
+import type { DataPlane } from "../dataplane.ts";
 import type { Engine } from "../engine/engine.ts";
-import { Actions } from "./actions.ts";
-import { type AwaitedChange, ConnectedContainers, hasChange, isTaskOf } from "./connected-containers.ts";
+import { ContainerActions } from "./actions.ts";
+import { type AwaitedChange, ConnectedContainerWatcher, hasChange, isTaskOf } from "./connected-containers.ts";
 import { DataPath } from "./data-path.ts";
-import { Disk, type Remembered } from "./disk.ts";
+import { type SavedState, StateStore } from "./disk.ts";
 import { doctorTopics } from "./doctor-topics.ts";
 import { EndpointMonitor, type ReadSandbox } from "./endpoint-monitor.ts";
 import { Executor } from "./executor.ts";
-import { Fitness } from "./fitness.ts";
+import { NodeHealth } from "./fitness.ts";
 import { ImageCleaner } from "./image-cleaner.ts";
 import type { OpenPorts } from "./listening.ts";
 import type { Log } from "./log.ts";
-import { LogDesk } from "./log-desk.ts";
-import { hasPayloads, type PayloadFolders } from "./payloads.ts";
+import { LogRequestHandler } from "./log-desk.ts";
+import { hasSecretsAndConfigs, type TaskFileDirectories } from "./payloads.ts";
 import { removeContainers } from "./remove-containers.ts";
 import { Session } from "./session.ts";
-import { inventoryOf } from "./shelves.ts";
+import { buildInventory } from "./shelves.ts";
 import type { TaskRecord } from "./task-record.ts";
-import { TunnelDesk } from "./tunnel-desk.ts";
+import { TunnelRequestHandler } from "./tunnel-desk.ts";
 import { DiskMonitor } from "./usage/disk-monitor.ts";
 import { UsageRecorder } from "./usage/recorder.ts";
-import { runningIn } from "./usage/sampler.ts";
+import { listRunningTasks } from "./usage/sampler.ts";
 import { VolumeReporter } from "./volume-reporter.ts";
-import { Watcher } from "./watcher.ts";
+import { ContainerWatcher } from "./watcher.ts";
 
 export interface WorkerOptions {
   readonly nodeId: NodeId;
@@ -46,10 +46,10 @@ export interface WorkerOptions {
   readonly engineSocket: string;
   /** Skein's API socket on this node. */
   readonly socket: string;
-  readonly dataplane: Dataplane;
+  readonly dataplane: DataPlane;
   /** This node's data path address on the underlay network. */
   readonly dataPathAddress: string;
-  readonly folders: PayloadFolders;
+  readonly directories: TaskFileDirectories;
   /** The procfs mount point. Defaults to "/proc". */
   readonly processes?: string;
   readonly openPorts?: OpenPorts;
@@ -66,7 +66,7 @@ export interface WorkerOptions {
   /** Called with the full assignments after each update from the leader. They include the node's desired role. */
   onAssignments?(assignments: Assignments): void;
   /** Called when a manager rejects this node's certificate. */
-  onStranger?(): void;
+  onCertificateRejected?(): void;
   /** Called when part of the worker has failed unexpectedly and the process should exit. */
   onFatal(error: unknown): void;
 }
@@ -91,7 +91,7 @@ export interface Worker {
   /** Returns the host-mode ports of running containers, by container ID. */
   hostPorts(): ReadonlyMap<string, readonly PortConfig[]>;
   /** Moves the session to `leader` immediately. */
-  reconsider(leader: string): void;
+  switchLeader(leader: string): void;
   /** Closes the session and stops all watchers. Containers are not affected. */
   stop(): Promise<void>;
   /**
@@ -104,28 +104,28 @@ export interface Worker {
 
 /** Starts a node's worker. It resumes its saved tasks immediately, with or without a manager. */
 export async function createWorker(options: WorkerOptions): Promise<Worker> {
-  const disk = new Disk(options.stateDir, options.nodeId);
-  const remembered = await disk.load();
-  const running = new Running(options, disk, remembered);
-  running.restore(remembered.assignments, remembered.reports);
+  const store = new StateStore(options.stateDir, options.nodeId);
+  const saved = await store.load();
+  const running = new WorkerImpl(options, store, saved);
+  running.restore(saved.assignments, saved.reports);
   running.start();
   return running;
 }
 
-class Running implements Worker {
+class WorkerImpl implements Worker {
   readonly #options: WorkerOptions;
-  readonly #disk: Disk;
+  readonly #store: StateStore;
   readonly #abort = new AbortController();
   readonly #dataPath: DataPath;
-  readonly #actions: Actions;
+  readonly #actions: ContainerActions;
   readonly #imageCleaner: ImageCleaner;
   readonly #executor: Executor;
-  readonly #watcher: Watcher;
+  readonly #watcher: ContainerWatcher;
   readonly #endpointMonitor: EndpointMonitor;
-  readonly #connected: ConnectedContainers;
-  readonly #logs: LogDesk;
+  readonly #connected: ConnectedContainerWatcher;
+  readonly #logs: LogRequestHandler;
   readonly #session: Session;
-  readonly #fitness: Fitness;
+  readonly #health: NodeHealth;
   readonly #usage: UsageRecorder;
   readonly #diskMonitor: DiskMonitor;
   #recording: Promise<void> | undefined;
@@ -135,21 +135,21 @@ class Running implements Worker {
    * Whether a leader has sent a complete set since this process started. Until then, an unknown task may still be
    * desired.
    */
-  #complete = false;
+  #hasCompleteSet = false;
   /** The leader has announced secrets or configs that have not arrived yet. */
   #payloadsFollow = false;
-  #described: Promise<NodeDescription> | undefined;
+  #description: Promise<NodeDescription> | undefined;
   #saving: NodeJS.Timeout | undefined;
   /** Resolves on the next report, assignment set or data plane change, and is then replaced by a new promise. */
-  #news = Promise.withResolvers<void>();
+  #changeSignal = Promise.withResolvers<void>();
   /** The error of the last failed cleanup. */
-  #untidy: string | undefined;
+  #lastCleanupError: string | undefined;
   #stopped: Promise<void> | undefined;
   #ended: Promise<unknown> = Promise.resolve();
 
-  constructor(options: WorkerOptions, disk: Disk, remembered: Remembered) {
+  constructor(options: WorkerOptions, store: StateStore, saved: SavedState) {
     this.#options = options;
-    this.#disk = disk;
+    this.#store = store;
     const { engine, dataplane, clock, random, log, nodeId } = options;
     const { signal } = this.#abort;
     const common = { engine, dataplane, clock, random, log, nodeId, signal };
@@ -157,28 +157,28 @@ class Running implements Worker {
       ...common,
       onChange: (version) => {
         this.#executor.advanceNewer(version);
-        this.#announce();
+        this.#notify();
       },
     });
-    this.#actions = new Actions({
+    this.#actions = new ContainerActions({
       nodeId,
       engine,
       clock,
       dataplane,
       log,
-      folders: options.folders,
+      directories: options.directories,
       socket: options.socket,
       describe: () => this.#describeOnce(),
-      awaitPayloads: (task, until) => this.#awaitPayloads(task, until),
+      awaitSecretsAndConfigs: (task, until) => this.#awaitSecretsAndConfigs(task, until),
       assignments: () => this.#assignments,
     });
-    for (const [image, at] of remembered.images) this.#actions.images.pulled.set(image, at);
+    for (const [image, at] of saved.images) this.#actions.images.pulled.set(image, at);
     this.#imageCleaner = new ImageCleaner({
       engine,
       log,
       pulled: this.#actions.images.pulled,
       limit: () => this.#imageLimit(),
-      wanted: () => new Set([...this.#items()].map(({ spec }) => spec.ContainerSpec.Image)),
+      neededImages: () => new Set([...this.#items()].map(({ spec }) => spec.ContainerSpec.Image)),
     });
     this.#executor = new Executor({
       ...common,
@@ -186,11 +186,11 @@ class Running implements Worker {
       dataPath: this.#dataPath,
       processes: options.processes ?? "/proc",
       openPorts: options.openPorts,
-      onReport: (report) => this.#reported(report),
+      onReport: (report) => this.#onReport(report),
       onForget: () => this.#save(),
     });
-    this.#connected = new ConnectedContainers(engine, (record) => this.#executor.look(record), signal);
-    this.#watcher = new Watcher({ ...common, watched: this.#watched() });
+    this.#connected = new ConnectedContainerWatcher(engine, (record) => this.#executor.look(record), signal);
+    this.#watcher = new ContainerWatcher({ ...common, target: this.#watchTarget() });
     this.#endpointMonitor = new EndpointMonitor({
       ...common,
       executor: this.#executor,
@@ -199,44 +199,44 @@ class Running implements Worker {
       processes: options.processes ?? "/proc",
       assignments: () => this.#assignments,
     });
-    this.#logs = new LogDesk(engine, (task) => this.#executor.records.get(task)?.containerId, signal);
+    this.#logs = new LogRequestHandler(engine, (task) => this.#executor.records.get(task)?.containerId, signal);
     this.#usage = new UsageRecorder({
       ...common,
       stateDir: options.stateDir,
       kernel: { proc: options.processes ?? "/proc", sys: "/sys" },
-      running: () => runningIn(this.#executor.records.values()),
-      engineFolder: async () => (await engine.info()).directory,
+      running: () => listRunningTasks(this.#executor.records.values()),
+      engineDirectory: async () => (await engine.info()).directory,
     });
     this.#diskMonitor = new DiskMonitor({
       log,
       stateDir: options.daemonStateDir ?? options.stateDir,
       engineDirectory: async () => (await engine.info()).directory,
-      onChange: (exhaustedDisks) => this.#session.amend({ exhaustedDisks }),
+      onChange: (exhaustedDisks) => this.#session.updateDescription({ exhaustedDisks }),
     });
     this.#session = new Session({
       ...{
         ...common,
-        managers: union(remembered.managers, options.managers()),
+        managers: union(saved.managers, options.managers()),
         leader: options.leader,
         dataPathAddress: options.dataPathAddress,
       },
       credentials: () => options.credentials(),
       describe: async () => ({
         ...(await options.describe()),
-        ...this.#usage.described,
-        ...this.#diskMonitor.described,
+        ...this.#usage.descriptionFields,
+        ...this.#diskMonitor.descriptionFields,
       }),
       assignments: () => this.#assignments,
-      shelves: inventoryOf,
+      bucketDigests: buildInventory,
       // A saved task may have exited while this process was down. If it were reported as running, the leader would stop
       // its replacement on another node.
       currentReports: () => (this.#executor.isOpen ? this.#reports() : []),
       onAssignments: (assignments, complete, payloadsFollow) => {
         this.#payloadsFollow = payloadsFollow;
-        this.#assigned(assignments, complete);
+        this.#onAssignments(assignments, complete);
       },
       onManagers: () => this.#save(),
-      onStranger: () => options.onStranger?.(),
+      onCertificateRejected: () => options.onCertificateRejected?.(),
       logs: this.#logs,
       topics: {
         ...this.#usage.topics,
@@ -244,17 +244,17 @@ class Running implements Worker {
         ...doctorTopics(options),
         ...new VolumeReporter(common).topics,
       },
-      tunnels: new TunnelDesk(options.engineSocket, signal),
+      tunnels: new TunnelRequestHandler(options.engineSocket, signal),
     });
-    this.#fitness = new Fitness(this.#session);
-    dataplane.onEncryption?.((encryption) => this.#session.amend({ encryption }));
-    dataplane.onPathMtu?.((pathMtu) => this.#session.amend({ pathMtu }));
-    dataplane.onMeshReach?.((meshReach) => this.#session.amend({ meshReach }));
+    this.#health = new NodeHealth(this.#session);
+    dataplane.onEncryption?.((encryption) => this.#session.updateDescription({ encryption }));
+    dataplane.onPathMtu?.((pathMtu) => this.#session.updateDescription({ pathMtu }));
+    dataplane.onMeshReach?.((meshReach) => this.#session.updateDescription({ meshReach }));
     dataplane.onCutOff?.((reason) => {
-      if (reason === undefined) this.#fitness.found("network");
-      else this.#fitness.lost("network", reason);
+      if (reason === undefined) this.#health.markAvailable("network");
+      else this.#health.markUnavailable("network", reason);
     });
-    disk.source(() => ({
+    store.setSource(() => ({
       assignments: this.#assignments,
       reports: this.#reports(),
       managers: this.#session.managers,
@@ -267,8 +267,8 @@ class Running implements Worker {
     // using.
     if (assignments.size === 0) return;
     // Restores the reports first, because they show which tasks have terminated and must be hidden from the data plane.
-    for (const report of reports) if (assignments.has(`task/${report.taskId}`)) this.#executor.remember(report);
-    this.#take(assignments);
+    for (const report of reports) if (assignments.has(`task/${report.taskId}`)) this.#executor.recordReport(report);
+    this.#applyAssignments(assignments);
   }
 
   start(): void {
@@ -293,12 +293,12 @@ class Running implements Worker {
     return this.#session.managers;
   }
 
-  reconsider(leader: string): void {
-    this.#session.reconsider(leader);
+  switchLeader(leader: string): void {
+    this.#session.switchLeader(leader);
   }
 
   async attachmentOf(container: StandaloneContainer, signal: AbortSignal): Promise<AttachedTask | undefined> {
-    for (const item of this.#living().values()) {
+    for (const item of this.#activeAssignments().values()) {
       if (item.kind === "task" && isTaskOf(item, container)) return await this.attachedTask(item.id, undefined, signal);
     }
     return undefined;
@@ -313,7 +313,7 @@ class Running implements Worker {
       record.containerId ??= container.id;
       await abortable(this.#executor.look(record), signal);
       // Sent even if nothing has changed, because the leader keeps the reservation for a start until the next report.
-      if (record.facts.report !== undefined) this.#session.report(record.facts.report);
+      if (record.context.report !== undefined) this.#session.report(record.context.report);
       await this.#session.untilCommitted(record.id, signal);
     } catch (error) {
       this.#options.log("debug", "container state will be reported later", {
@@ -325,7 +325,7 @@ class Running implements Worker {
 
   hostPorts(): ReadonlyMap<string, readonly PortConfig[]> {
     return new Map(
-      [...this.#executor.records.values()].flatMap(({ facts: { item, container } }) => {
+      [...this.#executor.records.values()].flatMap(({ context: { item, container } }) => {
         const ports = item?.ports.filter(({ PublishMode }) => PublishMode === "host") ?? [];
         return container?.state === "running" && ports.length > 0 ? [[container.id, ports] as const] : [];
       }),
@@ -335,15 +335,16 @@ class Running implements Worker {
   async attachedTask(id: TaskId, awaited: AwaitedChange | undefined, signal: AbortSignal): Promise<AttachedTask> {
     for (;;) {
       const task = this.#assignments.get(`task/${id}`);
-      const { facts: { report } = {}, version = 0 } = this.#executor.records.get(id) ?? {};
+      const { context: { report } = {}, version = 0 } = this.#executor.records.get(id) ?? {};
       if (task?.kind === "task" && report?.state === "running") {
         const isReady =
-          awaited === undefined || (hasChange(task, awaited, this.#assignments) && this.#dataPath.facts(version).ready);
+          awaited === undefined ||
+          (hasChange(task, awaited, this.#assignments) && this.#dataPath.context(version).ready);
         if (isReady) return { task, networking: await this.#actions.attach(task) };
       }
       if (report !== undefined && isTerminal({ status: report }))
         throw new SkeinError("UNAVAILABLE", { reason: report.error ?? report.message });
-      await abortable(this.#news.promise, signal);
+      await abortable(this.#changeSignal.promise, signal);
     }
   }
 
@@ -354,15 +355,16 @@ class Running implements Worker {
   async leave(): Promise<void> {
     await this.#stop({ containersStay: false });
     await removeContainers(this.#options.engine, this.#options.log);
-    await this.#actions.payloads.keepOnly(new Set());
+    await this.#actions.taskFiles.keepOnly(new Set());
   }
 
-  #stop(how: { readonly containersStay: boolean }): Promise<void> {
+  #stop(options: { readonly containersStay: boolean }): Promise<void> {
     // If the engine is also unavailable, the host is probably shutting down. No restart is announced then, so that the
     // leader marks the node as down sooner.
-    if (this.#stopped === undefined && !(how.containersStay && this.#watcher.isWaiting)) this.#session.sayGoodbye(how);
+    if (this.#stopped === undefined && !(options.containersStay && this.#watcher.isWaiting))
+      this.#session.announceShutdown(options);
     // Runs only once, because another worker may own the directory by the second call.
-    this.#stopped ??= this.#halt().then(() => this.#logSaveFailure(this.#disk.close()));
+    this.#stopped ??= this.#halt().then(() => this.#logSaveFailure(this.#store.close()));
     return this.#stopped;
   }
 
@@ -372,61 +374,62 @@ class Running implements Worker {
     clearTimeout(this.#saving);
   }
 
-  #assigned(assignments: Assignments, complete: boolean): void {
-    const first = complete && !this.#complete;
-    if (complete) this.#complete = true;
-    this.#take(assignments);
-    this.#announce();
+  #onAssignments(assignments: Assignments, complete: boolean): void {
+    const first = complete && !this.#hasCompleteSet;
+    if (complete) this.#hasCompleteSet = true;
+    this.#applyAssignments(assignments);
+    this.#notify();
     this.#save();
     this.#options.onAssignments?.(assignments);
     // The first complete set identifies orphaned containers, which can now be removed.
-    if (first) this.#quietly(this.#watcher.sync());
+    if (first) this.#runInBackground(this.#watcher.sync());
   }
 
-  async #awaitPayloads(task: TaskItem, signal: AbortSignal): Promise<void> {
-    while (this.#payloadsFollow && !hasPayloads(task, this.#assignments)) await abortable(this.#news.promise, signal);
+  async #awaitSecretsAndConfigs(task: TaskItem, signal: AbortSignal): Promise<void> {
+    while (this.#payloadsFollow && !hasSecretsAndConfigs(task, this.#assignments))
+      await abortable(this.#changeSignal.promise, signal);
   }
 
   /** The only place where assignments change. They go to the data plane first, then to the tasks. */
-  #take(assignments: Assignments): void {
+  #applyAssignments(assignments: Assignments): void {
     const before = this.#assignments;
-    const { after, news, dropped } = compared(before, assignments);
+    const { after, changed, dropped } = diffAssignments(before, assignments);
     // Nothing has changed, which is typical after a reconnect. The data plane retries automatically.
-    if (news.length === 0 && dropped.length === 0) return;
+    if (changed.length === 0 && dropped.length === 0) return;
     this.#assignments = after;
     this.#version += 1;
     // Terminated tasks are omitted, because a running task may have reused their address.
-    this.#dataPath.set(this.#living(), this.#version);
-    for (const item of news) if (item.kind === "task") this.#changed(item);
-    for (const item of dropped) if (item.kind === "task") this.#dropped(item);
-    if (news.some(({ kind }) => kind === "port")) this.#quietly(this.#openPorts());
+    this.#dataPath.set(this.#activeAssignments(), this.#version);
+    for (const item of changed) if (item.kind === "task") this.#onTaskChanged(item);
+    for (const item of dropped) if (item.kind === "task") this.#onTaskDropped(item);
+    if (changed.some(({ kind }) => kind === "port")) this.#runInBackground(this.#openPorts());
   }
 
   #openPorts(): Promise<void> {
     return this.#actions.openPorts(({ id }) => {
-      const { container } = this.#executor.records.get(id)?.facts ?? {};
+      const { container } = this.#executor.records.get(id)?.context ?? {};
       return container?.state === "running" ? container.id : undefined;
     });
   }
 
-  #changed(item: TaskItem): void {
+  #onTaskChanged(item: TaskItem): void {
     const record = this.#executor.record(item.id);
     record.version = this.#version;
-    record.learn({ item, gone: false });
+    record.update({ item, gone: false });
     this.#connected.watch(record);
     this.#executor.advance(record);
   }
 
-  #dropped({ id }: TaskItem): void {
+  #onTaskDropped({ id }: TaskItem): void {
     const record = this.#executor.records.get(id);
-    if (record === undefined || record.facts.gone) return;
+    if (record === undefined || record.context.gone) return;
     record.version = this.#version;
-    record.learn({ gone: true });
-    this.#connected.forget(record);
+    record.update({ gone: true });
+    this.#connected.unwatch(record);
     this.#executor.advance(record);
   }
 
-  #watched(): ConstructorParameters<typeof Watcher>[0]["watched"] {
+  #watchTarget(): ConstructorParameters<typeof ContainerWatcher>[0]["target"] {
     return {
       records: () => this.#executor.records.values(),
       known: (id) => this.#executor.records.get(id),
@@ -436,29 +439,29 @@ class Running implements Worker {
         const isFirst = !this.#executor.isOpen;
         this.#executor.open();
         if (isFirst) for (const report of this.#reports()) this.#session.report(report);
-        this.#fitness.found("engine"); // Only after the check, because earlier reports may be stale.
-        this.#quietly(this.#tidy());
+        this.#health.markAvailable("engine"); // Only after the check, because earlier reports may be stale.
+        this.#runInBackground(this.#cleanUp());
         this.#recording ??= this.#usage.run().catch((error: unknown) => this.#options.onFatal(error));
       },
-      onLost: (reason) => this.#fitness.lost("engine", reason),
+      onLost: (reason) => this.#health.markUnavailable("engine", reason),
     };
   }
 
   #recordOf(id: TaskId): TaskRecord | undefined {
     const known = this.#executor.records.get(id);
-    if (known !== undefined || !this.#complete) return known;
+    if (known !== undefined || !this.#hasCompleteSet) return known;
     const record = this.#executor.record(id);
-    record.learn({ gone: true });
+    record.update({ gone: true });
     return record;
   }
 
   /** Removes networks and files that no task needs. */
-  async #tidy(): Promise<void> {
-    if (!this.#complete) return;
+  async #cleanUp(): Promise<void> {
+    if (!this.#hasCompleteSet) return;
     await this.#openPorts(); // Retries any connections that failed when the ports were published.
-    await this.#actions.payloads.keepOnly(new Set(this.#executor.records.keys()));
-    const wanted = (): ReadonlySet<string> | undefined => this.#actions.wantedNetworks(this.#living());
-    if (wanted() !== undefined) await this.#actions.networks.collect((name) => wanted()?.has(name) ?? true);
+    await this.#actions.taskFiles.keepOnly(new Set(this.#executor.records.keys()));
+    const needed = (): ReadonlySet<string> | undefined => this.#actions.neededNetworks(this.#activeAssignments());
+    if (needed() !== undefined) await this.#actions.networks.removeUnused((name) => needed()?.has(name) ?? true);
   }
 
   #imageLimit(): number {
@@ -470,9 +473,9 @@ class Running implements Worker {
    * Returns the assignments without the tasks that have terminated on this node. Such tasks stay assigned for a while,
    * but need no resources.
    */
-  #living(): Assignments {
+  #activeAssignments(): Assignments {
     const hasEnded = (id: TaskId): boolean => {
-      const report = this.#executor.records.get(id)?.facts.report;
+      const report = this.#executor.records.get(id)?.context.report;
       return report !== undefined && isTerminal({ status: report });
     };
     return new Map([...this.#assignments].filter(([, item]) => item.kind !== "task" || !hasEnded(item.id)));
@@ -483,18 +486,18 @@ class Running implements Worker {
   }
 
   #reports(): readonly TaskReport[] {
-    return [...this.#executor.records.values()].flatMap(({ facts }) => facts.report ?? []);
+    return [...this.#executor.records.values()].flatMap(({ context }) => context.report ?? []);
   }
 
-  #reported(report: TaskReport): void {
+  #onReport(report: TaskReport): void {
     this.#session.report(report, { starting: this.#executor.starting });
-    this.#announce();
+    this.#notify();
     this.#save();
   }
 
-  #announce(): void {
-    this.#news.resolve();
-    this.#news = Promise.withResolvers();
+  #notify(): void {
+    this.#changeSignal.resolve();
+    this.#changeSignal = Promise.withResolvers();
   }
 
   /**
@@ -502,18 +505,18 @@ class Running implements Worker {
    * change while the node is up, and the request costs the engine more than a create.
    */
   #describeOnce(): Promise<NodeDescription> {
-    this.#described ??= this.#options.describe().catch((error: unknown) => {
-      this.#described = undefined;
+    this.#description ??= this.#options.describe().catch((error: unknown) => {
+      this.#description = undefined;
       throw error;
     });
-    return this.#described;
+    return this.#description;
   }
 
   /** Saves after a delay of `saveMs`, because ten tasks that start together pass through dozens of states. */
   #save(): void {
     this.#saving ??= setTimeout(() => {
       this.#saving = undefined;
-      void this.#logSaveFailure(this.#disk.save());
+      void this.#logSaveFailure(this.#store.save());
     }, saveMs);
   }
 
@@ -525,11 +528,11 @@ class Running implements Worker {
   }
 
   /** Runs work in the background and only logs its errors, because it is repeated later anyway. */
-  #quietly(work: Promise<void>): void {
+  #runInBackground(work: Promise<void>): void {
     work.catch((error: unknown) => {
       const reason = getErrorMessage(error);
-      if (isEngineError(error, "away") || reason === this.#untidy) return;
-      this.#untidy = reason; // Logged only once, because the cleanup runs several times a minute.
+      if (isEngineError(error, "away") || reason === this.#lastCleanupError) return;
+      this.#lastCleanupError = reason; // Logged only once, because the cleanup runs several times a minute.
       this.#options.log("warn", "cleanup failed", { reason });
     });
   }
@@ -543,25 +546,25 @@ const saveMs = 1_000;
 /** The default fraction of the engine's disk above which unused images are removed. */
 const imageLimit = 0.85;
 
-interface Comparison {
+interface AssignmentDiff {
   /** The new assignments, reusing the old objects for unchanged items. */
   readonly after: Assignments;
-  readonly news: readonly AssignmentItem[];
+  readonly changed: readonly AssignmentItem[];
   readonly dropped: readonly AssignmentItem[];
 }
 
-function compared(before: Assignments, assignments: Assignments): Comparison {
+function diffAssignments(before: Assignments, assignments: Assignments): AssignmentDiff {
   const after = new Map<string, AssignmentItem>();
-  const news: AssignmentItem[] = [];
+  const changed: AssignmentItem[] = [];
   const dropped: AssignmentItem[] = [];
   for (const [key, item] of assignments) {
     const known = before.get(key);
     const isNew = known === undefined || (known !== item && !isDeepStrictEqual(known, item));
     after.set(key, isNew ? item : known);
-    if (isNew) news.push(item);
+    if (isNew) changed.push(item);
   }
   for (const [key, item] of before) if (!after.has(key)) dropped.push(item);
-  return { after, news, dropped };
+  return { after, changed, dropped };
 }
 
 function union(first: readonly string[], second: readonly string[]): readonly string[] {

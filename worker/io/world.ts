@@ -5,35 +5,35 @@ import * as grpc from "@grpc/grpc-js";
 import type { Clock, Random } from "../../base/clock.ts";
 import { asId } from "../../base/id.ts";
 import { realClock, realRandom } from "../../base/io/real.ts";
-import type { Dataplane } from "../dataplane.ts";
-import { descriptionOf } from "../engine/description.ts";
+import type { DataPlane } from "../dataplane.ts";
+import { toNodeDescription } from "../engine/description.ts";
 import type { Engine } from "../engine/engine.ts";
 import { FakeLeader } from "./fake-leader.ts";
 import { createWorker, type Worker } from "./worker.ts";
 
-const patienceMs = 20_000;
+const timeoutMs = 20_000;
 
 /** A test harness for a worker: its directories, an engine, a data plane and a leader. */
-export class World {
+export class WorkerHarness {
   readonly stateDir: string;
   readonly socket = "/run/skein/skein.sock";
   /** A directory on a tmpfs. */
   readonly secretsDir: string;
   readonly leader: FakeLeader;
-  readonly clock = new MovingClock();
+  readonly clock = new AdjustableClock();
   /** The warnings that the worker has logged. */
   readonly warnings: string[] = [];
   /** A directory that replaces /proc, for an engine whose containers have no processes. */
   processes: string | undefined;
   readonly #engine: Engine;
-  readonly #dataplane: Dataplane;
+  readonly #dataplane: DataPlane;
   readonly #workers: Worker[] = [];
   readonly #leaders: FakeLeader[] = [];
 
-  static async open(engine: Engine, dataplane: Dataplane): Promise<World> {
+  static async open(engine: Engine, dataplane: DataPlane): Promise<WorkerHarness> {
     const stateDir = await mkdtemp(join(tmpdir(), "skein-worker-"));
     const secretsDir = await mkdtemp("/dev/shm/skein-worker-");
-    return new World({ stateDir, secretsDir, leader: await new FakeLeader().start(), engine, dataplane });
+    return new WorkerHarness({ stateDir, secretsDir, leader: await new FakeLeader().start(), engine, dataplane });
   }
 
   private constructor(parts: {
@@ -41,7 +41,7 @@ export class World {
     readonly secretsDir: string;
     readonly leader: FakeLeader;
     readonly engine: Engine;
-    readonly dataplane: Dataplane;
+    readonly dataplane: DataPlane;
   }) {
     this.stateDir = parts.stateDir;
     this.secretsDir = parts.secretsDir;
@@ -52,7 +52,7 @@ export class World {
   }
 
   /** The worker's state file. */
-  get memory(): string {
+  get stateFile(): string {
     return join(this.stateDir, "worker.json");
   }
 
@@ -62,7 +62,7 @@ export class World {
   }
 
   /** Starts another manager on the given port, or on any free port. */
-  async another(port = 0): Promise<FakeLeader> {
+  async startLeader(port = 0): Promise<FakeLeader> {
     const leader = await new FakeLeader().start(port);
     this.#leaders.push(leader);
     return leader;
@@ -82,7 +82,7 @@ export class World {
       dataPathAddress: "127.0.0.1",
       engineSocket: join(this.stateDir, "engine.sock"),
       socket: this.socket,
-      folders: { secrets: this.secretsDir, configs: this.stateDir },
+      directories: { secrets: this.secretsDir, configs: this.stateDir },
       ...(this.processes !== undefined && { processes: this.processes }),
       clock: this.clock,
       random,
@@ -92,7 +92,7 @@ export class World {
       managers: () => managers,
       leader,
       credentials: () => grpc.credentials.createInsecure(),
-      describe: async () => descriptionOf(await this.#engine.info(), "alpha"),
+      describe: async () => toNodeDescription(await this.#engine.info(), "alpha"),
       onFatal: (error) => {
         throw error;
       },
@@ -109,12 +109,12 @@ export class World {
   async close(): Promise<void> {
     for (const worker of this.#workers) await worker.stop();
     for (const leader of this.#leaders) leader.stop();
-    for (const folder of [this.stateDir, this.secretsDir]) await rm(folder, { recursive: true });
+    for (const directory of [this.stateDir, this.secretsDir]) await rm(directory, { recursive: true });
   }
 }
 
 /** The real clock, with offsets that a test can change. */
-class MovingClock implements Clock {
+class AdjustableClock implements Clock {
   /** Simulated elapsed time, added to both clocks. */
   passedMs = 0;
   /** A simulated change to the wall clock. */
@@ -130,10 +130,10 @@ class MovingClock implements Clock {
 }
 
 /** Waits until the condition holds. On timeout, throws an error that includes the description. */
-export async function until(what: string, condition: () => boolean | Promise<boolean>): Promise<void> {
-  const deadline = Date.now() + patienceMs;
+export async function until(description: string, condition: () => boolean | Promise<boolean>): Promise<void> {
+  const deadline = Date.now() + timeoutMs;
   while (!(await condition())) {
-    if (Date.now() > deadline) throw new Error(`timed out waiting for: ${what}`);
+    if (Date.now() > deadline) throw new Error(`timed out waiting for: ${description}`);
     await new Promise((resolve) => setTimeout(resolve, 5));
   }
 }

@@ -11,7 +11,7 @@ import { RemoteEndpoint, sha256 } from "../../../daemon/test/remote-endpoint.ts"
 import { freePort } from "../../../daemon/test/world.ts";
 import { sample } from "../../../manager/api/test/fake-manager.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
-import { viewingContainer } from "../../../worker/docker-socket.ts";
+import { readOnlyCaller } from "../../../worker/docker-socket.ts";
 import { until } from "../../tools/until.ts";
 import { fillCluster } from "./test/cluster.ts";
 import { Prometheus } from "./test/prometheus.ts";
@@ -83,7 +83,7 @@ beforeAll(async () => {
     .replaceAll("15s", "1s")
     .replace("port: 9324", `port: ${relayPort}`)
     .replace("port: 9093", `port: ${port}`);
-  base.caller = viewingContainer;
+  base.caller = readOnlyCaller;
   const start = async (name: string, config: string): Promise<Prometheus> => {
     const started = await Prometheus.start(`${base.folder}/${name}`, { config, rules: `${folder}rules.yml` });
     cleanups.push(() => started.stop());

@@ -1,6 +1,6 @@
 import { type AssignmentItem, getItemKey } from "../../../model/task/assignment.ts";
 import type { AssignmentBucket } from "../../../model/task/assignment-bucket.ts";
-import { shelvesOf } from "../../../worker/io/shelves.ts";
+import { digestSharedBuckets } from "../../../worker/io/shelves.ts";
 
 /**
  * What the workers of one process have in common, kept once for all of them, because thousands of machines would each
@@ -25,7 +25,7 @@ export class Commons {
   }
 
   get shelves(): readonly AssignmentBucket[] {
-    this.#shelves ??= shelvesOf(new Map(this.#items));
+    this.#shelves ??= digestSharedBuckets(new Map(this.#items));
     return this.#shelves;
   }
 }

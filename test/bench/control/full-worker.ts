@@ -4,7 +4,7 @@ import type { EnrollRequest } from "../../../daemon/enrol.ts";
 import { createLogger } from "../../../daemon/log.ts";
 import { SwarmNode } from "../../../daemon/node.ts";
 import { createContainerKeeper, createWorkerStarter, describe } from "../../../daemon/start-worker.ts";
-import { noDataplane } from "../../../worker/dataplane.ts";
+import { noopDataPlane } from "../../../worker/dataplane.ts";
 import { MemoryEngine } from "../../../worker/engine/memory.ts";
 import { benchImage } from "../rest.ts";
 
@@ -33,8 +33,8 @@ export async function joinFullWorker(
   };
   const node = new SwarmNode({
     ...basis,
-    startWorker: createWorkerStarter({ ...basis, engine, dataplane: noDataplane }),
-    keepContainers: createContainerKeeper({ ...basis, engine, dataplane: noDataplane }),
+    startWorker: createWorkerStarter({ ...basis, engine, dataplane: noopDataPlane }),
+    keepContainers: createContainerKeeper({ ...basis, engine, dataplane: noopDataPlane }),
     handle: () => Promise.reject(new Error("a worker answers no clients")),
     defaults: { advertise: `${dataPathAddress}:2377`, dataPath: "", listen: `${dataPathAddress}:2377` },
     cleanUp: () => Promise.resolve(),

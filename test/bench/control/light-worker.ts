@@ -7,7 +7,7 @@ import type { NodeDescription } from "../../../model/node/node.ts";
 import { type AssignmentItem, type Assignments, getItemKey, type TaskItem } from "../../../model/task/assignment.ts";
 import type { ContainerStatus } from "../../../worker/container.ts";
 import { Session } from "../../../worker/io/session.ts";
-import { step, type TaskFacts } from "../../../worker/step.ts";
+import { nextStep, type TaskFacts } from "../../../worker/step.ts";
 import type { Commons } from "./commons.ts";
 import { inTime } from "./in-time.ts";
 
@@ -46,7 +46,7 @@ export class LightWorker {
       describe: () => Promise.resolve(description),
       assignments: () => this.#items,
       // A worker that was not told anything yet has no copy, not even of its own node.
-      shelves: () => (this.#isAssigned ? this.#commons.shelves : []),
+      bucketDigests: () => (this.#isAssigned ? this.#commons.shelves : []),
       currentReports: () => [...this.#tasks.values()].flatMap(({ report }) => report ?? []),
       onAssignments: (assignments, complete) => {
         this.#isAssigned = true;
@@ -83,7 +83,7 @@ export class LightWorker {
   }
 
   #act(id: string, task: Task): void {
-    const next = step({ ...task, path: { ready: true, since: 0 } }, realClock.monotonic());
+    const next = nextStep({ ...task, path: { ready: true, since: 0 } }, realClock.monotonic());
     const learn = (facts: Partial<Task>): void => this.#learn(id, facts);
     const container = (part: Partial<ContainerStatus>): void => learn({ container: { ...containerOf(task), ...part } });
     switch (next.do) {

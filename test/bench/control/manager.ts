@@ -6,7 +6,7 @@ import { SwarmNode } from "../../../daemon/node.ts";
 import { createContainerKeeper, createWorkerStarter, describe } from "../../../daemon/start-worker.ts";
 import { type Api, createApi } from "../../../manager/api/api.ts";
 import { serve, setupOf } from "../../../raft/bench/ipc.ts";
-import { noDataplane } from "../../../worker/dataplane.ts";
+import { noopDataPlane } from "../../../worker/dataplane.ts";
 import { MemoryEngine } from "../../../worker/engine/memory.ts";
 import { profilerCalls } from "./profiler.ts";
 
@@ -60,8 +60,8 @@ async function start(): Promise<void> {
   const parts: { api?: Api } = {};
   const node = new SwarmNode({
     ...basis,
-    startWorker: createWorkerStarter({ ...basis, socket: setup.socket, engine, dataplane: noDataplane }),
-    keepContainers: createContainerKeeper({ ...basis, engine, dataplane: noDataplane }),
+    startWorker: createWorkerStarter({ ...basis, socket: setup.socket, engine, dataplane: noopDataPlane }),
+    keepContainers: createContainerKeeper({ ...basis, engine, dataplane: noopDataPlane }),
     handle: (handed, signal) => parts.api?.handle(handed, signal) ?? Promise.reject(new Error("no api yet")),
     defaults: { advertise: setup.address, dataPath: "", listen: setup.address },
     cleanUp: () => Promise.resolve(),

@@ -1,6 +1,6 @@
 import { setPriority } from "node:os";
 import { serve, setupOf } from "../../../raft/bench/ipc.ts";
-import { descriptionOf } from "../../../worker/engine/description.ts";
+import { toNodeDescription } from "../../../worker/engine/description.ts";
 import { MemoryEngine } from "../../../worker/engine/memory.ts";
 import { Commons } from "./commons.ts";
 import { joinFullWorker } from "./full-worker.ts";
@@ -74,6 +74,6 @@ async function joinOne(number: number, at: { readonly remote: string; readonly t
   const request = { ...at, availability: "active", dataPathAddress } as const;
   const name = `w${number}`;
   if (setup.kind === "full") return await joinFullWorker(setup.folder, name, request);
-  const description = descriptionOf(await new MemoryEngine().info(), name);
+  const description = toNodeDescription(await new MemoryEngine().info(), name);
   return await new LightWorker(commons).join(request, description);
 }

@@ -75,30 +75,30 @@ const process: readonly FieldCase[] = [
 ];
 
 const host: readonly FieldCase[] = [
-  onHost("init", { Init: true }, { Init: true }),
-  onHost("no init", { Init: false }, { Init: false }),
-  onHost("groups", { Groups: ["7", "8"] }, { GroupAdd: ["7", "8"] }),
-  onHost("read-only", { ReadOnly: true }, { ReadonlyRootfs: true }),
-  onHost(
+  hostConfigCase("init", { Init: true }, { Init: true }),
+  hostConfigCase("no init", { Init: false }, { Init: false }),
+  hostConfigCase("groups", { Groups: ["7", "8"] }, { GroupAdd: ["7", "8"] }),
+  hostConfigCase("read-only", { ReadOnly: true }, { ReadonlyRootfs: true }),
+  hostConfigCase(
     "ulimits",
     { Ulimits: [{ Name: "nofile", Hard: 200, Soft: 100 }] },
     { Ulimits: [{ Name: "nofile", Hard: 200, Soft: 100 }] },
   ),
-  onHost("sysctls", { Sysctls: { "net.core.somaxconn": "99" } }, { Sysctls: { "net.core.somaxconn": "99" } }),
-  onHost(
+  hostConfigCase("sysctls", { Sysctls: { "net.core.somaxconn": "99" } }, { Sysctls: { "net.core.somaxconn": "99" } }),
+  hostConfigCase(
     "capabilities",
     { CapabilityAdd: ["CAP_NET_ADMIN"], CapabilityDrop: ["CAP_CHOWN"] },
     { CapAdd: ["CAP_NET_ADMIN"], CapDrop: ["CAP_CHOWN"] },
   ),
-  onHost("oom score", { OomScoreAdj: 50 }, { OomScoreAdj: 50 }),
-  onHost("hosts", { Hosts: ["10.1.1.1 db db.local"] }, { ExtraHosts: ["db:10.1.1.1", "db.local:10.1.1.1"] }),
-  onHost(
+  hostConfigCase("oom score", { OomScoreAdj: 50 }, { OomScoreAdj: 50 }),
+  hostConfigCase("hosts", { Hosts: ["10.1.1.1 db db.local"] }, { ExtraHosts: ["db:10.1.1.1", "db.local:10.1.1.1"] }),
+  hostConfigCase(
     "names",
     { DNSConfig: { Nameservers: ["9.9.9.9"], Search: ["lan"], Options: ["ndots:1"] } },
     { Dns: ["9.9.9.9"], DnsSearch: ["lan"], DnsOptions: ["ndots:1"] },
   ),
-  onHost("isolation", { Isolation: "default" }, { Isolation: "default" }),
-  onHost(
+  hostConfigCase("isolation", { Isolation: "default" }, { Isolation: "default" }),
+  hostConfigCase(
     "devices",
     { Labels: { "skein.devices": "/dev/null:/dev/nothing:rw,/dev/zero" } },
     {
@@ -108,28 +108,28 @@ const host: readonly FieldCase[] = [
       ],
     },
   ),
-  onHost("host PID namespace", { Labels: { "skein.pid": "host" } }, { PidMode: "host" }),
-  onHost("host IPC namespace", { Labels: { "skein.ipc": "host" } }, { IpcMode: "host" }),
-  onHost("shared memory size", { Labels: { "skein.shm-size": "16m" } }, { ShmSize: 16 * mebibyte }),
-  onHost("no network", {}, { NetworkMode: "none" }),
-  onHost("engine restart policy disabled", {}, { RestartPolicy: { Name: "no" } }),
+  hostConfigCase("host PID namespace", { Labels: { "skein.pid": "host" } }, { PidMode: "host" }),
+  hostConfigCase("host IPC namespace", { Labels: { "skein.ipc": "host" } }, { IpcMode: "host" }),
+  hostConfigCase("shared memory size", { Labels: { "skein.shm-size": "16m" } }, { ShmSize: 16 * mebibyte }),
+  hostConfigCase("no network", {}, { NetworkMode: "none" }),
+  hostConfigCase("engine restart policy disabled", {}, { RestartPolicy: { Name: "no" } }),
 ];
 
 const privileges: readonly FieldCase[] = [
-  security("no new privileges", { NoNewPrivileges: true }, ["no-new-privileges=true"]),
-  security("no seccomp", { Seccomp: { Mode: "unconfined" } }, ["seccomp=unconfined"]),
-  security("custom seccomp profile", { Seccomp: { Mode: "custom", Profile: btoa(seccompProfile) } }, [
+  securityCase("no new privileges", { NoNewPrivileges: true }, ["no-new-privileges=true"]),
+  securityCase("no seccomp", { Seccomp: { Mode: "unconfined" } }, ["seccomp=unconfined"]),
+  securityCase("custom seccomp profile", { Seccomp: { Mode: "custom", Profile: btoa(seccompProfile) } }, [
     `seccomp=${seccompProfile}`,
   ]),
-  security("no apparmor", { AppArmor: { Mode: "disabled" } }, ["apparmor=unconfined"]),
-  security("selinux labels", { SELinuxContext: { User: "u", Role: "r", Type: "t", Level: "l" } }, [
+  securityCase("no apparmor", { AppArmor: { Mode: "disabled" } }, ["apparmor=unconfined"]),
+  securityCase("selinux labels", { SELinuxContext: { User: "u", Role: "r", Type: "t", Level: "l" } }, [
     ...["label=user:u", "label=role:r", "label=type:t", "label=level:l"],
   ]),
-  security("selinux off", { SELinuxContext: { Disable: true } }, ["label=disable"]),
+  securityCase("selinux off", { SELinuxContext: { Disable: true } }, ["label=disable"]),
 ];
 
 const mounts: readonly FieldCase[] = [
-  mounted("volume", {
+  mountCase("volume", {
     ...({ Type: "volume", Source: "skein-fields", Target: "/data", ReadOnly: true } as const),
     VolumeOptions: {
       NoCopy: true,
@@ -137,17 +137,17 @@ const mounts: readonly FieldCase[] = [
       DriverConfig: { Name: "local", Options: { type: "tmpfs", device: "tmpfs" } },
     },
   }),
-  mounted("bind", {
+  mountCase("bind", {
     ...({ Type: "bind", Source: "/tmp", Target: "/b", ReadOnly: true, Consistency: "cached" } as const),
     BindOptions: { Propagation: "rprivate", NonRecursive: true },
   }),
-  mounted("tmpfs", { Type: "tmpfs", Target: "/t", TmpfsOptions: { SizeBytes: mebibyte, Mode: 0o700 } }),
+  mountCase("tmpfs", { Type: "tmpfs", Target: "/t", TmpfsOptions: { SizeBytes: mebibyte, Mode: 0o700 } }),
   {
     what: "anonymous volume",
     container: { Mounts: [{ Type: "volume", Target: "/v" }] },
     body: { HostConfig: { Mounts: [{ Type: "volume", Target: "/v" }] } },
   },
-  onHost(
+  hostConfigCase(
     "tmpfs with mount options",
     {
       Mounts: [
@@ -162,20 +162,20 @@ const mounts: readonly FieldCase[] = [
 ];
 
 const resources: readonly FieldCase[] = [
-  ofTask("cpu limit", { Resources: { Limits: { NanoCPUs: 1.5e9 } } }, { CpuPeriod: 100_000, CpuQuota: 150_000 }),
-  ofTask("process limit", { Resources: { Limits: { Pids: 20 } } }, { PidsLimit: 20 }),
-  ofTask(
+  taskCase("cpu limit", { Resources: { Limits: { NanoCPUs: 1.5e9 } } }, { CpuPeriod: 100_000, CpuQuota: 150_000 }),
+  taskCase("process limit", { Resources: { Limits: { Pids: 20 } } }, { PidsLimit: 20 }),
+  taskCase(
     "memory limit and reservation",
     { Resources: { Limits: { MemoryBytes: 64 * mebibyte }, Reservations: { MemoryBytes: 32 * mebibyte } } },
     { Memory: 64 * mebibyte, MemoryReservation: 32 * mebibyte },
   ),
-  ofTask(
+  taskCase(
     "log driver",
     { LogDriver: { Name: "json-file", Options: { "max-size": "1m" } } },
     { LogConfig: { Type: "json-file", Config: { "max-size": "1m" } } },
   ),
   {
-    ...ofTask("options for the default log driver", { LogDriver: { Options: { "max-file": "2" } } }, {}),
+    ...taskCase("options for the default log driver", { LogDriver: { Options: { "max-file": "2" } } }, {}),
     body: { HostConfig: { LogConfig: { Type: "", Config: { "max-file": "2" } } } },
     shown: { HostConfig: { LogConfig: { Type: "json-file", Config: { "max-file": "2" } } } },
   },
@@ -183,28 +183,28 @@ const resources: readonly FieldCase[] = [
 
 /** Limits that only some kernels support. The engine may warn that it ignores them. */
 export const kernelCases: readonly FieldCase[] = [
-  ofTask(
+  taskCase(
     "swap with a memory limit",
     { Resources: { Limits: { MemoryBytes: 64 * mebibyte }, SwapBytes: 16 * mebibyte } },
     { Memory: 64 * mebibyte, MemorySwap: 80 * mebibyte },
   ),
-  ofTask(
+  taskCase(
     "unlimited swap",
     { Resources: { Limits: { MemoryBytes: 64 * mebibyte }, SwapBytes: -1 } },
     { Memory: 64 * mebibyte, MemorySwap: -1 },
   ),
-  ofTask("swappiness", { Resources: { MemorySwappiness: 10 } }, { MemorySwappiness: 10 }),
+  taskCase("swappiness", { Resources: { MemorySwappiness: 10 } }, { MemorySwappiness: 10 }),
 ];
 
 /** Containers that not every host can start, so the test only creates them. */
 export const unstartedCases: readonly FieldCase[] = [
-  onHost("privileged", { Labels: { "skein.privileged": "true" } }, { Privileged: true }),
-  onHost(
+  hostConfigCase("privileged", { Labels: { "skein.privileged": "true" } }, { Privileged: true }),
+  hostConfigCase(
     "all GPUs",
     { Labels: { "skein.gpus": "all" } },
     { DeviceRequests: [{ Driver: "", Count: -1, Capabilities: [["gpu"]] }] },
   ),
-  onHost(
+  hostConfigCase(
     "two GPUs",
     { Labels: { "skein.gpus": "2" } },
     { DeviceRequests: [{ Driver: "", Count: 2, Capabilities: [["gpu"]] }] },
@@ -248,19 +248,23 @@ export const allFields: Readonly<Record<keyof ContainerSpec, true>> = {
   OomScoreAdj: true,
 };
 
-function onHost(what: string, container: Partial<ContainerSpec>, HostConfig: Body): FieldCase {
+function hostConfigCase(what: string, container: Partial<ContainerSpec>, HostConfig: Body): FieldCase {
   return { what, container, body: { HostConfig } };
 }
 
-function security(what: string, Privileges: ContainerSpec["Privileges"], SecurityOpt: readonly string[]): FieldCase {
+function securityCase(
+  what: string,
+  Privileges: ContainerSpec["Privileges"],
+  SecurityOpt: readonly string[],
+): FieldCase {
   return { what, container: { ...(Privileges && { Privileges }) }, body: { HostConfig: { SecurityOpt } } };
 }
 
-function mounted(what: string, mount: Mount): FieldCase {
-  return onHost(what, { Mounts: [mount] }, { Mounts: [mount] });
+function mountCase(what: string, mount: Mount): FieldCase {
+  return hostConfigCase(what, { Mounts: [mount] }, { Mounts: [mount] });
 }
 
-function ofTask(what: string, task: Partial<TaskSpec>, HostConfig: Body): FieldCase {
+function taskCase(what: string, task: Partial<TaskSpec>, HostConfig: Body): FieldCase {
   return { what, task, body: { HostConfig } };
 }
 

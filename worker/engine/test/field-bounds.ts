@@ -17,19 +17,19 @@ const longName = "a".repeat(255);
 /**
  * Every engine runs containers with these values, including the values that mean "none" or "default" in Docker Swarm.
  */
-export const takenCases: readonly BoundCase[] = [
+export const acceptedCases: readonly BoundCase[] = [
   { what: "nothing", container: { Command: [""], Args: ["/bin/sleep", "60"], Dir: "", User: "", StopSignal: "" } },
-  ...each("Env", [["A=1", "A", "a b=", "A=="]]),
-  ...each("Dir", ["/", "/new/../folder", `/${longName}`]),
-  ...each("Hostname", ["a".repeat(64), "a_b.c d"]),
-  ...each("User", ["2147483647:2147483647", ":0", "0:"]),
-  ...each("Groups", [["0", "2147483647"]]),
-  ...each("StopSignal", ["sigterm", "USR1", "SIGRTMIN+15", "RTMAX-14", "1", "64"]),
-  ...each("CapabilityAdd", [["net_raw", "CAP_CHOWN"]]),
-  ...each("CapabilityDrop", [["ALL"], ["audit_read"]]),
-  ...each("OomScoreAdj", [1000]),
-  ...each("StopGracePeriod", [0, 2 ** 62]),
-  ...each("Ulimits", [
+  ...fieldCases("Env", [["A=1", "A", "a b=", "A=="]]),
+  ...fieldCases("Dir", ["/", "/new/../folder", `/${longName}`]),
+  ...fieldCases("Hostname", ["a".repeat(64), "a_b.c d"]),
+  ...fieldCases("User", ["2147483647:2147483647", ":0", "0:"]),
+  ...fieldCases("Groups", [["0", "2147483647"]]),
+  ...fieldCases("StopSignal", ["sigterm", "USR1", "SIGRTMIN+15", "RTMAX-14", "1", "64"]),
+  ...fieldCases("CapabilityAdd", [["net_raw", "CAP_CHOWN"]]),
+  ...fieldCases("CapabilityDrop", [["ALL"], ["audit_read"]]),
+  ...fieldCases("OomScoreAdj", [1000]),
+  ...fieldCases("StopGracePeriod", [0, 2 ** 62]),
+  ...fieldCases("Ulimits", [
     [
       ...["core", "CPU", "data", "fsize", "locks", "rss", "rttime", "stack"].map((Name) => ulimit(Name, -1, -1)),
       ...["nofile", "nproc", "memlock"].map((Name) => ulimit(Name, 1000, 1000)),
@@ -37,27 +37,29 @@ export const takenCases: readonly BoundCase[] = [
     ],
     [ulimit("as", 2 ** 40, -1), ulimit("core", 0, 5)],
   ]),
-  ...each("Sysctls", [
+  ...fieldCases("Sysctls", [
     { "net.core.somaxconn": "99", "net/ipv4/ip_forward": "1", "kernel.domainname": "a", "fs.mqueue.msg_max": "9" },
     { "kernel.shmmax": "99999", "kernel/msgmax": "8192", "kernel.sem": "250 32000 100 128", "kernel.shmmni": "99" },
   ]),
-  ...each("Hosts", [["10.0.0.1 a b", "::1 c", "::ffff:1.2.3.4 d"]]),
-  ...each("Healthcheck", [{ Test: ["CMD", "true"], Interval: 1_000_000, Timeout: 0, StartPeriod: 0, Retries: 0 }]),
+  ...fieldCases("Hosts", [["10.0.0.1 a b", "::1 c", "::ffff:1.2.3.4 d"]]),
+  ...fieldCases("Healthcheck", [
+    { Test: ["CMD", "true"], Interval: 1_000_000, Timeout: 0, StartPeriod: 0, Retries: 0 },
+  ]),
   ...["{}", '{"defaultAction":"SCMP_ACT_ALLOW","syscalls":[{"names":["mkdir"],"action":"SCMP_ACT_ERRNO"}]}'].map(
     seccomp,
   ),
-  ...mounted([
+  ...mountCases([
     tmpfs({ Target: `/${longName}/b:c`, TmpfsOptions: { SizeBytes: 0, Mode: 0o7777 } }),
     tmpfs({ TmpfsOptions: { Options: [["exec"], ["uid", "5"], ["size", "50%"], ["mode", "1777"], []] } }),
     { Type: "volume", Target: "/v" },
     { Type: "volume", Target: "/v", Source: "skein-bounds", VolumeOptions: { DriverConfig: { Name: "local" } } },
     { Type: "bind", Target: "/proc/uptime", Source: "/etc/hosts", ReadOnly: true },
   ]),
-  ...labelled({
+  ...labelCases({
     "skein.shm-size": ["1", "8000p"],
     "skein.devices": ["/dev/null:/dev/x:rr,/dev/zero:/dev/x"],
   }),
-  ...limited([
+  ...resourceCases([
     { Limits: { NanoCPUs: 0, MemoryBytes: 0, Pids: -1 } },
     { Limits: { NanoCPUs: 10_000_000, MemoryBytes: 6 * mebibyte, Pids: 5 }, SwapBytes: 0 },
     // More than any host has.
@@ -66,7 +68,7 @@ export const takenCases: readonly BoundCase[] = [
     { Limits: { MemoryBytes: 8 * mebibyte }, Reservations: { NanoCPUs: 1_000_000, MemoryBytes: 4 * mebibyte } },
     { Reservations: { NanoCPUs: 64e9, MemoryBytes: 2 ** 62 } },
   ]),
-  ...logged([
+  ...logDriverCases([
     { Name: "none", Options: { anything: "" } },
     { Options: { mode: "", "max-file": "2", "max-size": "1m", compress: "true" } },
     { Name: "json-file", Options: { mode: "non-blocking", "max-buffer-size": "1.5m", tag: "{{.Name}}", env: "A" } },
@@ -75,18 +77,18 @@ export const takenCases: readonly BoundCase[] = [
 ];
 
 /** No engine creates or starts a container with one of these values. */
-export const refusedCases: readonly BoundCase[] = [
+export const rejectedCases: readonly BoundCase[] = [
   { what: "Command", container: { Command: [""], Args: [] } },
-  ...each("Env", [[""], ["=1"], ["A=\0"]]),
-  ...each("Dir", ["relative", "./a", "\\a", `/${longName}a`, "/a\0"]),
-  ...each("Hostname", ["a".repeat(65), "é".repeat(33), "a\0"]),
-  ...each("User", ["-1", "2147483648", "0:2147483648"]),
-  ...each("Groups", [[""], ["-1"], ["2147483648"], ["1:2"]]),
-  ...each("StopSignal", ["0", "SIGNONSENSE", "SIGSIGTERM", " TERM", "SIGRTMIN+16", "RTMAX-15"]),
-  ...each("CapabilityAdd", [["NONSENSE"], [""], ["CAP_ALL"]]),
-  ...each("CapabilityDrop", [["NONSENSE"]]),
-  ...each("OomScoreAdj", [-1001, 1001]),
-  ...each("Ulimits", [
+  ...fieldCases("Env", [[""], ["=1"], ["A=\0"]]),
+  ...fieldCases("Dir", ["relative", "./a", "\\a", `/${longName}a`, "/a\0"]),
+  ...fieldCases("Hostname", ["a".repeat(65), "é".repeat(33), "a\0"]),
+  ...fieldCases("User", ["-1", "2147483648", "0:2147483648"]),
+  ...fieldCases("Groups", [[""], ["-1"], ["2147483648"], ["1:2"]]),
+  ...fieldCases("StopSignal", ["0", "SIGNONSENSE", "SIGSIGTERM", " TERM", "SIGRTMIN+16", "RTMAX-15"]),
+  ...fieldCases("CapabilityAdd", [["NONSENSE"], [""], ["CAP_ALL"]]),
+  ...fieldCases("CapabilityDrop", [["NONSENSE"]]),
+  ...fieldCases("OomScoreAdj", [-1001, 1001]),
+  ...fieldCases("Ulimits", [
     [ulimit("nothing", 1, 1)],
     [ulimit("nofile", 200, 100)],
     [ulimit("core", -1, 100)],
@@ -101,13 +103,13 @@ export const refusedCases: readonly BoundCase[] = [
     what: "IPC sysctls with the host IPC namespace",
     container: { Labels: { "skein.ipc": "host" }, Sysctls: { "kernel.msgmax": "8192" } },
   },
-  ...each("Hosts", [["nowhere a"], ["010.0.0.1 a"], ["fe80::1%eth0 a"], ["10.0.0.1 a:b"]]),
+  ...fieldCases("Hosts", [["nowhere a"], ["010.0.0.1 a"], ["fe80::1%eth0 a"], ["10.0.0.1 a:b"]]),
   ...(["Interval", "Timeout", "StartPeriod"] as const).flatMap((name) =>
-    each("Healthcheck", [{ Test: ["CMD", "true"], [name]: 999_999 }]),
+    fieldCases("Healthcheck", [{ Test: ["CMD", "true"], [name]: 999_999 }]),
   ),
-  ...each("Healthcheck", [{ Retries: -1 }]),
+  ...fieldCases("Healthcheck", [{ Retries: -1 }]),
   ...["[]", "words", '{"defaultAction":"NOTHING"}', '{"syscalls":[{"names":["mkdir"],"action":"NO"}]}'].map(seccomp),
-  ...mounted([
+  ...mountCases([
     ...["/", "/a/..", "/\\", "a", `/${longName}a`, "/a\0"].map((Target) => tmpfs({ Target })),
     { Type: "volume", Target: "/v", ReadOnly: true },
     ...["a", "_ab", "a b", "./a"].map(
@@ -133,12 +135,12 @@ export const refusedCases: readonly BoundCase[] = [
     what: `Mounts ${targets}`,
     container: { Mounts: targets.map((Target) => tmpfs({ Target })) },
   })),
-  ...limited([
+  ...resourceCases([
     { Limits: { NanoCPUs: 9_990_000 } },
     { Limits: { MemoryBytes: 6 * mebibyte - 1 } },
     { Limits: { MemoryBytes: 8 * mebibyte }, MemorySwappiness: 101 },
   ]),
-  ...logged([
+  ...logDriverCases([
     { Name: "json-file", Options: { mode: "loud" } },
     { Name: "json-file", Options: { mode: "blocking", "max-buffer-size": "1m" } },
     { Name: "json-file", Options: { mode: "non-blocking", "max-buffer-size": "x" } },
@@ -157,15 +159,15 @@ export const refusedCases: readonly BoundCase[] = [
  * Values that only some engines accept, depending on their version, host, plugins or the image. Managers must not
  * reject them.
  */
-export const nodeCases: readonly BoundCase[] = [
-  ...each("CapabilityAdd", [["BPF"], ["CAP_PERFMON"], ["CHECKPOINT_RESTORE"], ["ALL"]]),
-  ...each("User", ["somebody"]),
-  ...each("Groups", [["somebody"]]),
-  ...each("OomScoreAdj", [-1000]),
-  ...each("Ulimits", [[ulimit("nofile", 2_147_483_584, 2_147_483_584)], [ulimit("nice", 40, 40)]]),
-  ...each("Sysctls", [{ "net.nothing": "1" }]),
-  ...each("Hosts", [["host-gateway a"]]),
-  ...mounted([
+export const nodeDependentCases: readonly BoundCase[] = [
+  ...fieldCases("CapabilityAdd", [["BPF"], ["CAP_PERFMON"], ["CHECKPOINT_RESTORE"], ["ALL"]]),
+  ...fieldCases("User", ["somebody"]),
+  ...fieldCases("Groups", [["somebody"]]),
+  ...fieldCases("OomScoreAdj", [-1000]),
+  ...fieldCases("Ulimits", [[ulimit("nofile", 2_147_483_584, 2_147_483_584)], [ulimit("nice", 40, 40)]]),
+  ...fieldCases("Sysctls", [{ "net.nothing": "1" }]),
+  ...fieldCases("Hosts", [["host-gateway a"]]),
+  ...mountCases([
     { Type: "bind", Target: "/b", Source: "/not/there", BindOptions: { Propagation: "shared" } },
     { Type: "volume", Target: "/v", Source: "of/a plugin" },
     // The options only matter if the volume does not exist yet.
@@ -179,8 +181,8 @@ export const nodeCases: readonly BoundCase[] = [
     { Type: "volume", Target: "/v", Source: "whole", VolumeOptions: { Subpath: "a/../b" } },
     { Type: "volume", Target: "/v", Source: "{{.Node.Hostname}}", VolumeOptions: { DriverConfig: { Name: "local" } } },
   ]),
-  ...labelled({ "skein.devices": ["/dev/nothere"] }),
-  ...logged([
+  ...labelCases({ "skein.devices": ["/dev/nothere"] }),
+  ...logDriverCases([
     { Name: "a-plugin", Options: { loud: "1", "max-size": "x" } },
     { Options: { "max-buffer-size": "1m" } },
     { Name: "json-file", Options: { compress: "true" } },
@@ -188,14 +190,14 @@ export const nodeCases: readonly BoundCase[] = [
   ]),
 ];
 
-function each<Key extends keyof ContainerSpec>(
+function fieldCases<Key extends keyof ContainerSpec>(
   field: Key,
   values: readonly ContainerSpec[Key][],
 ): readonly BoundCase[] {
   return values.map((value) => ({ what: nameOf(field, value), container: { [field]: value } }));
 }
 
-function mounted(mounts: readonly Mount[]): readonly BoundCase[] {
+function mountCases(mounts: readonly Mount[]): readonly BoundCase[] {
   return mounts.map((mount) => ({ what: nameOf("Mounts", mount), container: { Mounts: [mount] } }));
 }
 
@@ -203,7 +205,7 @@ function tmpfs(mount: Partial<Mount>): Mount {
   return { Type: "tmpfs", Target: "/t", ...mount };
 }
 
-function labelled(labels: Readonly<Record<string, readonly string[]>>): readonly BoundCase[] {
+function labelCases(labels: Readonly<Record<string, readonly string[]>>): readonly BoundCase[] {
   return Object.entries(labels).flatMap(([label, values]) =>
     values.map((value) => ({ what: `${label} ${value}`, container: { Labels: { [label]: value } } })),
   );
@@ -216,11 +218,11 @@ function seccomp(profile: string): BoundCase {
   };
 }
 
-function limited(resources: readonly NonNullable<TaskSpec["Resources"]>[]): readonly BoundCase[] {
+function resourceCases(resources: readonly NonNullable<TaskSpec["Resources"]>[]): readonly BoundCase[] {
   return resources.map((Resources) => ({ what: nameOf("Resources", Resources), task: { Resources } }));
 }
 
-function logged(drivers: readonly NonNullable<TaskSpec["LogDriver"]>[]): readonly BoundCase[] {
+function logDriverCases(drivers: readonly NonNullable<TaskSpec["LogDriver"]>[]): readonly BoundCase[] {
   return drivers.map((LogDriver) => ({ what: nameOf("LogDriver", LogDriver), task: { LogDriver } }));
 }
 

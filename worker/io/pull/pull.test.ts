@@ -6,7 +6,7 @@ import { findRegistryDigest } from "../../engine/docker-images.ts";
 import type { PullRequest } from "../../engine/engine.ts";
 import { MemoryEngine } from "../../engine/memory.ts";
 import { taskWith } from "../../sample.ts";
-import { Images, type PullStatus } from "../images.ts";
+import { ImageManager, type PullStatus } from "../images.ts";
 
 interface ScriptedPull extends PullRequest {
   download(bytes: number): void;
@@ -35,13 +35,13 @@ const image = "registry.example/app:1";
 const rateLimit = "toomanyrequests: You have reached your pull rate limit";
 const minute = 60_000;
 let engine: ScriptedEngine;
-let images: Images;
+let images: ImageManager;
 
 beforeEach(() => {
   vi.useFakeTimers();
   engine = new ScriptedEngine();
   engine.registry.add(image);
-  images = new Images(engine, { now: () => 0 });
+  images = new ImageManager(engine, { now: () => 0 });
 });
 afterEach(() => vi.useRealTimers());
 

@@ -1,8 +1,8 @@
 import { readdirSync, readlinkSync } from "node:fs";
-import { kernelText, numberIn, type Reading, ticksPerSecond, trafficIn } from "./kernel-files.ts";
+import { matchNumber, type Reading, readKernelFile, sumTraffic, ticksPerSecond } from "./kernel-files.ts";
 
 /** The procfs and sysfs mount points, normally "/proc" and "/sys". */
-export interface KernelFolders {
+export interface KernelMounts {
   readonly proc: string;
   readonly sys: string;
 }
@@ -35,36 +35,39 @@ const versions = {
 } as const;
 
 /** Returns undefined if the process no longer belongs to the container. */
-export function containerMeter({ proc, sys }: KernelFolders, id: string, pid: number): ContainerMeter | undefined {
-  const groups = groupsIn(kernelText(`${proc}/${pid}/cgroup`), id);
+export function createContainerMeter({ proc, sys }: KernelMounts, id: string, pid: number): ContainerMeter | undefined {
+  const groups = parseCgroups(readKernelFile(`${proc}/${pid}/cgroup`), id);
   if (groups.size === 0) return undefined;
   const isUnified = !groups.has("cpuacct");
   const { cpu, memory, cache, oom, io } = versions[isUnified ? 2 : 1];
   const directoryOf = (controller: string): string =>
     `${sys}/fs/cgroup${isUnified ? groups.get("") : `/${controller}${groups.get(controller)}`}`;
-  const text = (controller: string, file: string): string => kernelText(`${directoryOf(controller)}/${file}`);
+  const text = (controller: string, file: string): string => readKernelFile(`${directoryOf(controller)}/${file}`);
   // A container on the host network would otherwise be charged with all of the host's traffic.
   const hasOwnNetwork = networkOf(`${proc}/${pid}`) !== networkOf(`${proc}/self`);
-  const ofProcesses = processesDiskUse(proc);
+  const readProcessIo = createProcessIoCounter(proc);
   return {
-    startedAt: numberIn(kernelText(`${proc}/${pid}/stat`), /^.*\)(?: \S+){19} (\d+)/s) / ticksPerSecond,
-    oomKills: () => numberIn(text("memory", oom), /^oom_kill (\d+)/m),
+    startedAt: matchNumber(readKernelFile(`${proc}/${pid}/stat`), /^.*\)(?: \S+){19} (\d+)/s) / ticksPerSecond,
+    oomKills: () => matchNumber(text("memory", oom), /^oom_kill (\d+)/m),
     read() {
       const disks = text("blkio", io.file);
       // With cgroup v1, newer kernels keep no I/O statistics for unthrottled disks.
       const disk = disks.startsWith("Total")
-        ? ofProcesses(text("blkio", "cgroup.procs"))
-        : { read: sumIn(disks, io.read), written: sumIn(disks, io.written) };
-      const traffic = trafficIn(hasOwnNetwork ? kernelText(`${proc}/${pid}/net/dev`) : "", (name) => name !== "lo");
+        ? readProcessIo(text("blkio", "cgroup.procs"))
+        : { read: sumMatches(disks, io.read), written: sumMatches(disks, io.written) };
+      const traffic = sumTraffic(
+        hasOwnNetwork ? readKernelFile(`${proc}/${pid}/net/dev`) : "",
+        (name) => name !== "lo",
+      );
       const charged = text("memory", memory);
       const bytes =
         charged === ""
           ? residentBytes(proc, directoryOf("cpuacct"))
-          : Number(charged) - numberIn(text("memory", "memory.stat"), cache);
+          : Number(charged) - matchNumber(text("memory", "memory.stat"), cache);
       // Read last, because if the cgroup still exists now, it also existed for the earlier reads.
       const time = text("cpuacct", cpu.file);
       if (time === "") return undefined;
-      const seconds = numberIn(time, cpu.pattern) / cpu.perSecond;
+      const seconds = matchNumber(time, cpu.pattern) / cpu.perSecond;
       const counters = { cpu: seconds, ...disk, ...traffic };
       return { counters, memory: Math.max(0, bytes) };
     },
@@ -75,12 +78,12 @@ export function containerMeter({ proc, sys }: KernelFolders, id: string, pid: nu
  * Returns a function that sums the disk I/O of these processes and their exited children. The counters do not decrease
  * when a `docker exec` process exits, even though it has no parent in the container.
  */
-function processesDiskUse(proc: string): (pids: string) => { readonly read: number; readonly written: number } {
+function createProcessIoCounter(proc: string): (pids: string) => { readonly read: number; readonly written: number } {
   const counted = { read: 0, written: 0 };
   let before = { ...counted };
   return (pids) => {
-    const text = (pids.match(/\d+/g) ?? []).map((pid) => kernelText(`${proc}/${pid}/io`)).join("");
-    const sums = { read: sumIn(text, /^read_bytes: (\d+)/gm), written: sumIn(text, /^write_bytes: (\d+)/gm) };
+    const text = (pids.match(/\d+/g) ?? []).map((pid) => readKernelFile(`${proc}/${pid}/io`)).join("");
+    const sums = { read: sumMatches(text, /^read_bytes: (\d+)/gm), written: sumMatches(text, /^write_bytes: (\d+)/gm) };
     counted.read += Math.max(0, sums.read - before.read);
     counted.written += Math.max(0, sums.written - before.written);
     before = sums;
@@ -94,8 +97,9 @@ function processesDiskUse(proc: string): (pids: string) => { readonly read: numb
  * page tables.
  */
 function residentBytes(proc: string, group: string): number {
-  const pids = kernelText(`${group}/cgroup.procs`).match(/\d+/g) ?? [];
-  const own = sumIn(pids.map((pid) => kernelText(`${proc}/${pid}/status`)).join(""), /^VmRSS:\s+(\d+) kB/gm) * 1024;
+  const pids = readKernelFile(`${group}/cgroup.procs`).match(/\d+/g) ?? [];
+  const own =
+    sumMatches(pids.map((pid) => readKernelFile(`${proc}/${pid}/status`)).join(""), /^VmRSS:\s+(\d+) kB/gm) * 1024;
   return subgroupsOf(group).reduce((sum, name) => sum + residentBytes(proc, `${group}/${name}`), own);
 }
 
@@ -111,7 +115,7 @@ function subgroupsOf(group: string): readonly string[] {
  * Returns the container's cgroup for each controller. The empty key is cgroup v2. A process such as systemd may move to
  * a child cgroup.
  */
-function groupsIn(text: string, id: string): ReadonlyMap<string, string> {
+function parseCgroups(text: string, id: string): ReadonlyMap<string, string> {
   const groups = new Map<string, string>();
   for (const [, controllers = "", path = ""] of text.matchAll(/^\d+:([^:]*):(.*)$/gm)) {
     const parts = path.split("/");
@@ -129,7 +133,7 @@ function networkOf(process: string): string | undefined {
   }
 }
 
-function sumIn(text: string, pattern: RegExp): number {
+function sumMatches(text: string, pattern: RegExp): number {
   let sum = 0;
   for (const match of text.matchAll(pattern)) sum += Number(match[1]);
   return sum;

@@ -45,5 +45,5 @@ test("reports skeind's disk when the engine is down", async () => {
     log: () => undefined,
   });
   await monitor.check();
-  expect(monitor.described).toEqual({ exhaustedDisks: ["/state"] });
+  expect(monitor.descriptionFields).toEqual({ exhaustedDisks: ["/state"] });
 });

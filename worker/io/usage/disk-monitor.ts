@@ -31,7 +31,7 @@ export class DiskMonitor {
   }
 
   /** The node description field that lists the exhausted disks. */
-  get described(): Pick<NodeDescription, "exhaustedDisks"> {
+  get descriptionFields(): Pick<NodeDescription, "exhaustedDisks"> {
     return this.#exhausted.length > 0 ? { exhaustedDisks: this.#exhausted } : {};
   }
 

@@ -11,8 +11,8 @@ export interface DiskSpace {
 }
 
 /** Returns the usage of the file system that contains the directory. */
-export async function diskSpaceOf(folder: string): Promise<DiskSpace> {
-  const { bsize, blocks, bfree, bavail, files, ffree } = await statfs(folder);
+export async function diskSpaceOf(directory: string): Promise<DiskSpace> {
+  const { bsize, blocks, bfree, bavail, files, ffree } = await statfs(directory);
   const used = (blocks - bfree) * bsize;
   return {
     used,

@@ -14,7 +14,7 @@ export const ticksPerSecond = 100;
  * Returns an empty string if the process has just exited or the kernel lacks the controller. Reads synchronously,
  * because these files are in memory and using the thread pool would cost more than the read.
  */
-export function kernelText(path: string): string {
+export function readKernelFile(path: string): string {
   try {
     return readFileSync(path, "utf8");
   } catch {
@@ -23,12 +23,12 @@ export function kernelText(path: string): string {
 }
 
 /** Returns the number in the pattern's first group, or 0. */
-export function numberIn(text: string, pattern: RegExp): number {
+export function matchNumber(text: string, pattern: RegExp): number {
   return Number(pattern.exec(text)?.[1] ?? 0);
 }
 
 /** Sums the byte counters of the selected interfaces in a `net/dev` file. */
-export function trafficIn(text: string, isChosen: (name: string) => boolean): Pick<Counters, "received" | "sent"> {
+export function sumTraffic(text: string, isChosen: (name: string) => boolean): Pick<Counters, "received" | "sent"> {
   const traffic = { received: 0, sent: 0 };
   for (const match of text.matchAll(/^ *(\S+): *(\d+)(?: +\d+){7} +(\d+)/gm)) {
     if (!isChosen(match[1] ?? "")) continue;

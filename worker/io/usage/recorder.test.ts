@@ -70,8 +70,8 @@ function newRecorder(signal = new AbortController().signal): UsageRecorder {
     stateDir: root,
     kernel: { proc: `${root}/proc`, sys: `${root}/sys` },
     running: () => [{ task: "t1", service: "web", container: "c0ffee", pid: 7 }],
-    engineFolder: async () => "/engine",
-    spaceOf: async (folder) => (folder === "/engine" ? disk : { used: 1, size: 9, inodes: 0 }),
+    engineDirectory: async () => "/engine",
+    spaceOf: async (directory) => (directory === "/engine" ? disk : { used: 1, size: 9, inodes: 0 }),
     clock: { now: () => now, monotonic: () => now },
     log: () => undefined,
     signal,
@@ -79,7 +79,10 @@ function newRecorder(signal = new AbortController().signal): UsageRecorder {
 }
 
 /** Samples each of these kernel states, one minute apart. */
-async function recorded(states: readonly Record<string, string>[], recorder = newRecorder()): Promise<UsageRecorder> {
+async function recordSamples(
+  states: readonly Record<string, string>[],
+  recorder = newRecorder(),
+): Promise<UsageRecorder> {
   for (const files of states) {
     now += minuteMs;
     write(files);
@@ -99,7 +102,7 @@ async function lastMinute(recorder: UsageRecorder, task: string): Promise<Usage 
 const twoMinutes = (version: 1 | 2) => [600, 660].map((at) => ({ ...machine(at), ...groups[version](at) }));
 
 test.each([1, 2] as const)("records one minute of task and host usage with cgroup v%i", async (version) => {
-  const recorder = await recorded(twoMinutes(version));
+  const recorder = await recordSamples(twoMinutes(version));
   expect(await lastMinute(recorder, "t1")).toEqual({
     cpu: 0.5,
     memory: 200,
@@ -122,7 +125,7 @@ test.each([1, 2] as const)("records one minute of task and host usage with cgrou
 
 test("does not charge a host-network task with the host's traffic", async () => {
   inNetwork("7", "self");
-  expect(await lastMinute(await recorded(twoMinutes(2)), "t1")).toMatchObject({ cpu: 0.5, received: 0 });
+  expect(await lastMinute(await recordSamples(twoMinutes(2)), "t1")).toMatchObject({ cpu: 0.5, received: 0 });
 });
 
 test("falls back to per-process counters when the cgroup has no disk statistics", async () => {
@@ -132,28 +135,28 @@ test("falls back to per-process counters when the cgroup has no disk statistics"
     "sys/fs/cgroup/blkio/docker/c0ffee/cgroup.procs": "7\n8",
     "proc/8/io": `read_bytes: 5\nwrite_bytes: ${minute * 600}\ncancelled_write_bytes: ${minute * 60}`,
   }));
-  expect(await lastMinute(await recorded(states), "t1")).toMatchObject({ read: 0, written: 10 });
+  expect(await lastMinute(await recordSamples(states), "t1")).toMatchObject({ read: 0, written: 10 });
 });
 
 test("measures a new task from its start", async () => {
-  const recorder = await recorded([machine(0), { ...machine(60), ...groups[2](30) }]);
+  const recorder = await recordSamples([machine(0), { ...machine(60), ...groups[2](30) }]);
   expect(await lastMinute(recorder, "t1")).toMatchObject({ cpu: 0.5 });
 });
 
 test("records no spike for a long-running task that is sampled for the first time", async () => {
-  const recorder = await recorded([machine(600), { ...machine(660), ...groups[2](630) }]);
+  const recorder = await recordSamples([machine(600), { ...machine(660), ...groups[2](630) }]);
   expect(await lastMinute(recorder, "t1")).toBeUndefined();
 });
 
 test("ignores another process that has reused the container's PID", async () => {
   const other = { "proc/7/cgroup": "0::/other", "sys/fs/cgroup/other/cpu.stat": "usage_usec 1" };
-  const recorder = await recorded(twoMinutes(2).map((files) => ({ ...files, ...other })));
+  const recorder = await recordSamples(twoMinutes(2).map((files) => ({ ...files, ...other })));
   expect(await lastMinute(recorder, "t1")).toBeUndefined();
 });
 
 test("keeps the history across a restart, and replaces a corrupt file", async () => {
   write({ "usage.json": '[{"task":' });
-  await (await recorded(twoMinutes(2), newRecorder(AbortSignal.abort()))).run();
+  await (await recordSamples(twoMinutes(2), newRecorder(AbortSignal.abort()))).run();
   expect(await lastMinute(newRecorder(), "t1")).toMatchObject({ cpu: 0.5 });
 });
 
@@ -162,7 +165,7 @@ test("reports a disk as full at 90% of its space or inodes, with hysteresis", as
   const said: unknown[] = [];
   for (const change of [{ used: 89 }, { used: 90 }, { used: 89 }, { used: 87 }, { inodes: 0.95 }]) {
     disk = { ...disk, ...change };
-    said.push((await recorded([{}], recorder)).described.fullDisks?.join());
+    said.push((await recordSamples([{}], recorder)).descriptionFields.fullDisks?.join());
   }
   expect(said).toEqual([undefined, "/engine", "/engine", undefined, "/engine"]);
 });
@@ -178,5 +181,5 @@ test("measures the resident memory of a task's processes when the memory control
     ...Object.fromEntries(Object.entries(files).filter(([path]) => !path.includes("/memory."))),
     ...processes,
   }));
-  expect(await lastMinute(await recorded(withoutController), "t1")).toMatchObject({ memory: 128_000 });
+  expect(await lastMinute(await recordSamples(withoutController), "t1")).toMatchObject({ memory: 128_000 });
 });

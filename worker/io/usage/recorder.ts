@@ -9,16 +9,16 @@ import { minuteMs, UsageHistory } from "../../../model/usage/history.ts";
 import type { CurrentUsage, HistoricalUsage, MachineUsage, PackedSeries, Usage } from "../../../model/usage/usage.ts";
 import type { Log } from "../log.ts";
 import type { Topics } from "../reply.ts";
-import type { KernelFolders } from "./container-meter.ts";
+import type { KernelMounts } from "./container-meter.ts";
 import { type DiskSpace, diskSpaceOf, isFull } from "./disk-space.ts";
 import { type RunningTask, type Snapshot, takeSnapshot, usageBetween } from "./sampler.ts";
 
 export interface RecorderOptions {
   readonly stateDir: string;
-  readonly kernel: KernelFolders;
+  readonly kernel: KernelMounts;
   readonly running: () => readonly RunningTask[];
   /** Returns the directory where the engine stores images and containers. */
-  readonly engineFolder: () => Promise<string>;
+  readonly engineDirectory: () => Promise<string>;
   readonly spaceOf?: typeof diskSpaceOf;
   readonly clock: Clock;
   readonly log: Log;
@@ -39,8 +39,8 @@ const currentMs = { least: 1_000, most: 20_000 } as const;
  */
 export class UsageRecorder {
   readonly topics: Topics = {
-    usage: () => this.#current(),
-    "usage-history": (since) => this.#past(Number(since)),
+    usage: () => this.#currentUsage(),
+    "usage-history": (since) => this.#historicalUsage(Number(since)),
   };
   readonly #options: RecorderOptions;
   readonly #path: string;
@@ -48,7 +48,7 @@ export class UsageRecorder {
   readonly #loaded: Promise<void>;
   #snapshot: Snapshot | undefined;
   #lastMinute: MachineUsage | undefined;
-  #asked: { readonly at: number; readonly snapshot: Snapshot; readonly reply: CurrentUsage } | undefined;
+  #lastRequest: { readonly at: number; readonly snapshot: Snapshot; readonly reply: CurrentUsage } | undefined;
   #engineDisk: DiskSpace | undefined;
   #fullDisks: readonly string[] = [];
   #disksChecked: Promise<void> | undefined;
@@ -77,12 +77,12 @@ export class UsageRecorder {
   async sample(): Promise<void> {
     await this.#loaded;
     const before = this.#snapshot;
-    this.#snapshot = await this.#take();
+    this.#snapshot = await this.#takeSnapshot();
     // Not awaited, because a hanging engine or disk must not block shutdown.
     void this.#checkDisks();
     if (before === undefined) return;
     const { machine, tasks } = usageBetween(before, this.#snapshot);
-    this.#lastMinute = this.#machine(machine, this.#snapshot);
+    this.#lastMinute = this.#hostUsage(machine, this.#snapshot);
     this.#history.record(this.#options.clock.now(), [
       { task: "", service: "", usage: this.#lastMinute.usage },
       ...tasks,
@@ -91,31 +91,31 @@ export class UsageRecorder {
   }
 
   /** The node description field that lists the full disks. */
-  get described(): Pick<NodeDescription, "fullDisks"> {
+  get descriptionFields(): Pick<NodeDescription, "fullDisks"> {
     return this.#fullDisks.length > 0 ? { fullDisks: this.#fullDisks } : {};
   }
 
-  async #past(since: Instant): Promise<HistoricalUsage> {
+  async #historicalUsage(since: Instant): Promise<HistoricalUsage> {
     await this.#loaded;
-    const machine = this.#lastMinute ?? (await this.#current()).machine;
+    const machine = this.#lastMinute ?? (await this.#currentUsage()).machine;
     const now = this.#options.clock.now();
     return { now, machine, series: this.#history.pack(since <= now ? since : 0) };
   }
 
-  async #current(): Promise<CurrentUsage> {
+  async #currentUsage(): Promise<CurrentUsage> {
     const { clock, signal } = this.#options;
-    const asked = this.#asked;
-    const age = clock.monotonic() - (asked?.at ?? 0);
-    if (asked !== undefined && age < currentMs.least) return asked.reply;
-    let before = asked?.snapshot;
+    const lastRequest = this.#lastRequest;
+    const age = clock.monotonic() - (lastRequest?.at ?? 0);
+    if (lastRequest !== undefined && age < currentMs.least) return lastRequest.reply;
+    let before = lastRequest?.snapshot;
     if (before === undefined || age > currentMs.most) {
-      before = await this.#take();
+      before = await this.#takeSnapshot();
       await wait(currentMs.least, signal);
     }
-    const snapshot = await this.#take();
+    const snapshot = await this.#takeSnapshot();
     const { machine, tasks } = usageBetween(before, snapshot);
     const reply = {
-      machine: this.#machine(machine, snapshot),
+      machine: this.#hostUsage(machine, snapshot),
       tasks: tasks.map(({ task, usage, counters, meter }) => ({
         id: task,
         usage,
@@ -123,28 +123,30 @@ export class UsageRecorder {
         oomKills: meter.oomKills(),
       })),
     };
-    this.#asked = { at: clock.monotonic(), snapshot, reply };
+    this.#lastRequest = { at: clock.monotonic(), snapshot, reply };
     return reply;
   }
 
-  #take(): Promise<Snapshot> {
+  #takeSnapshot(): Promise<Snapshot> {
     return takeSnapshot(this.#options.kernel, this.#options.running(), this.#snapshot);
   }
 
-  #machine(usage: Usage, { machine }: Snapshot): MachineUsage {
+  #hostUsage(usage: Usage, { machine }: Snapshot): MachineUsage {
     const { used = 0, size = 0 } = this.#engineDisk ?? {};
     return { usage: { ...usage, disk: used }, counters: machine.counters, diskSize: size };
   }
 
   #checkDisks(): Promise<void> {
-    const { engineFolder, stateDir, spaceOf = diskSpaceOf, log } = this.#options;
+    const { engineDirectory, stateDir, spaceOf = diskSpaceOf, log } = this.#options;
     const check = async (): Promise<void> => {
-      const folders = [await engineFolder(), stateDir];
-      const disks = await Promise.all(folders.map(async (folder) => ({ folder, ...(await spaceOf(folder)) })));
+      const directories = [await engineDirectory(), stateDir];
+      const disks = await Promise.all(
+        directories.map(async (directory) => ({ folder: directory, ...(await spaceOf(directory)) })),
+      );
       [this.#engineDisk] = disks;
       this.#fullDisks = disks
         .filter((disk) => isFull(disk, this.#fullDisks.includes(disk.folder)))
-        .map(({ folder }) => folder);
+        .map(({ folder: directory }) => directory);
     };
     this.#disksChecked ??= check()
       .catch((error: unknown) => log("debug", "failed to measure disk usage", { reason: getErrorMessage(error) }))

@@ -1,9 +1,9 @@
 import { setImmediate } from "node:timers/promises";
 import type { Counters, Usage } from "../../../model/usage/usage.ts";
 import type { TaskRecord } from "../task-record.ts";
-import { type ContainerMeter, containerMeter, type KernelFolders } from "./container-meter.ts";
-import { kernelText, numberIn, type Reading } from "./kernel-files.ts";
-import { readMachine } from "./machine-meter.ts";
+import { type ContainerMeter, createContainerMeter, type KernelMounts } from "./container-meter.ts";
+import { matchNumber, type Reading, readKernelFile } from "./kernel-files.ts";
+import { readHostUsage } from "./machine-meter.ts";
 
 export interface RunningTask {
   readonly task: string;
@@ -12,8 +12,8 @@ export interface RunningTask {
   readonly pid: number;
 }
 
-export function runningIn(records: Iterable<TaskRecord>): readonly RunningTask[] {
-  return [...records].flatMap(({ facts: { item, container } }) =>
+export function listRunningTasks(records: Iterable<TaskRecord>): readonly RunningTask[] {
+  return [...records].flatMap(({ context: { item, container } }) =>
     item !== undefined && container?.state === "running"
       ? { task: item.id, service: item.serviceId, container: container.id, pid: container.pid }
       : [],
@@ -37,19 +37,20 @@ const tasksAtOnce = 32;
 
 /** Reuses the cgroup paths from the `before` snapshot. */
 export async function takeSnapshot(
-  folders: KernelFolders,
+  directories: KernelMounts,
   running: readonly RunningTask[],
   before: Snapshot | undefined,
 ): Promise<Snapshot> {
-  const uptime = numberIn(kernelText(`${folders.proc}/uptime`), /^([\d.]+)/);
-  const machine = readMachine(folders);
+  const uptime = matchNumber(readKernelFile(`${directories.proc}/uptime`), /^([\d.]+)/);
+  const machine = readHostUsage(directories);
   const tasks = new Map<string, TaskReading>();
-  for (const one of running) {
-    const known = before?.tasks.get(one.task);
-    const meter = known?.pid === one.pid ? known.meter : containerMeter(folders, one.container, one.pid);
+  for (const entry of running) {
+    const known = before?.tasks.get(entry.task);
+    const meter =
+      known?.pid === entry.pid ? known.meter : createContainerMeter(directories, entry.container, entry.pid);
     const reading = meter?.read();
     if (meter === undefined || reading === undefined) continue;
-    tasks.set(one.task, { ...one, ...reading, meter });
+    tasks.set(entry.task, { ...entry, ...reading, meter });
     if (tasks.size % tasksAtOnce === 0) await setImmediate();
   }
   return { uptime, machine, tasks };
@@ -57,7 +58,7 @@ export async function takeSnapshot(
 
 const zero: Counters = { cpu: 0, read: 0, written: 0, received: 0, sent: 0 };
 
-interface Between {
+interface IntervalUsage {
   readonly machine: Usage;
   readonly tasks: readonly (TaskReading & { readonly usage: Usage })[];
 }
@@ -66,7 +67,7 @@ interface Between {
  * Returns the usage between two snapshots. A task that is only in the second snapshot is omitted, unless it has just
  * started.
  */
-export function usageBetween(before: Snapshot, after: Snapshot): Between {
+export function usageBetween(before: Snapshot, after: Snapshot): IntervalUsage {
   const seconds = after.uptime - before.uptime;
   const tasks = [...after.tasks.values()].flatMap((task) => {
     const known = before.tasks.get(task.task);
