@@ -35,6 +35,7 @@ afterAll(() => lab.down());
 // Clean up after each example, because several examples use the same object names.
 afterEach(async () => {
   await execute("docker service ls -q | xargs -r docker service rm; docker rm -f standalone");
+  await execute("docker secret ls -q | xargs -r docker secret rm");
   await eventually("all containers to be removed", async () => {
     const lists = await Promise.all(
       nodes.map((node) => execute(`on ${node} docker -H unix:///run/docker.sock ps -aq`)),

@@ -18,7 +18,9 @@ export interface Recipe {
   readonly after?: readonly string[];
 }
 
-const createService = "docker service create --detach --no-resolve-image --stop-grace-period 0s";
+/** The short monitor period saves five seconds in every example that waits for an update. */
+const createService =
+  "docker service create --detach --no-resolve-image --stop-grace-period 0s --update-monitor 200ms --rollback-monitor 200ms";
 const idleContainer = "busybox:latest sleep 1d";
 const waitUntilRunning = (service: string): string =>
   `retry sh -c 'docker service ps ${service} --format "{{.CurrentState}}" | grep -q ^Running'`;
@@ -41,6 +43,12 @@ export const recipes: readonly Recipe[] = [
     matches: /service rollback --to/,
     before: [1, 2, 3].map((number) => `skein service update --detach --no-resolve-image --env-add N=${number} web`),
   },
+  {
+    matches: /service rollback web$/,
+    before: ["skein service update --detach --no-resolve-image --env-add N=1 web"],
+  },
+  // In-memory engines do not run health checks.
+  { matches: /--health-cmd 'curl /, replace: [[/--health-cmd '[^']*'/, "--detach --health-cmd true"]] },
   { matches: /service logs .*(--follow|-f) /, replace: [[/^.* service logs .*(--follow|-f) .*/, "follow $&"]] },
   {
     matches: /^skein service update --force migrate/,
@@ -48,13 +56,6 @@ export const recipes: readonly Recipe[] = [
   },
   // In-memory containers never exit on their own, so a job would never complete.
   { matches: /^skein service (create|update) .*\bmigrate\b/, replace: [[/service (create|update)/, "$& --detach"]] },
-  {
-    matches: /--secret-rm db_password/,
-    before: [
-      "echo old | docker secret create db_password -",
-      `${createService} --name db --secret db_password ${idleContainer}`,
-    ],
-  },
   {
     matches: /skein\.affinity=service==db/,
     before: [`${createService} --name db ${idleContainer}`],
@@ -133,6 +134,21 @@ export const recipes: readonly Recipe[] = [
   },
 
   // Examples that need real engines.
+  {
+    matches: /^skein service create .*--secret db_password .*postgres:17$/,
+    needsLab: true,
+    replace: [[/postgres:17$/, `--no-resolve-image --stop-grace-period 0s ${idleContainer}`]],
+    after: ["docker exec db.1 grep hunter2 /run/secrets/db_password"],
+  },
+  {
+    matches: /--secret-rm db_password/,
+    needsLab: true,
+    after: ["retry sh -c 'docker exec db.1 grep horse /run/secrets/db_password'"],
+    before: [
+      "echo old | docker secret create db_password -",
+      `${createService} --name db --secret db_password ${idleContainer}`,
+    ],
+  },
   {
     matches: /^docker exec -it/,
     needsLab: true,
